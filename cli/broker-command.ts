@@ -2,9 +2,9 @@
  * `ottla broker`: one broker in its pod. Its metadata store is the Kubernetes API; the controllers run in the operator.
  */
 import { createLogger } from '../common/logger.ts'
-import { createApiClient } from '../crds/kubernetes-store/api-client.ts'
-import { findConnection } from '../crds/kubernetes-store/connection.ts'
-import { createKubernetesStore } from '../crds/kubernetes-store/kubernetes-store.ts'
+import { createApiClient } from '../store/kubernetes/api-client.ts'
+import { findConnection } from '../store/kubernetes/connection.ts'
+import { createKubernetesStore } from '../store/kubernetes/kubernetes-store.ts'
 import { anyAddress } from './any-address.ts'
 import { BROKER_USAGE, parseBrokerOptions } from './broker-options.ts'
 import { runBroker, type OpenBrokerStore } from './run-broker.ts'

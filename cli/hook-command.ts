@@ -13,10 +13,10 @@ import {
   type ApiClient,
   type ApiInput,
   type ApiKind,
-} from '../crds/kubernetes-store/api-client.ts'
-import { findConnection } from '../crds/kubernetes-store/connection.ts'
+} from '../store/kubernetes/api-client.ts'
+import { findConnection } from '../store/kubernetes/connection.ts'
 import type { ObjectRef } from '../crds/resource.ts'
-import { StoreError } from '../crds/resource-store.ts'
+import { StoreError } from '../store/resource-store.ts'
 import { CommandFailure, UsageError } from './errors.ts'
 import { releaseTopics } from './topic-release.ts'
 

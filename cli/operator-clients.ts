@@ -1,7 +1,7 @@
 /** The operator's ways to the Kubernetes API, each with a budget of its own, so that what is urgent never waits for what is much. */
 import type { Logger } from '../common/logger.ts'
-import { createApiClient, type ApiClient } from '../crds/kubernetes-store/api-client.ts'
-import type { Connection } from '../crds/kubernetes-store/connection.ts'
+import { createApiClient, type ApiClient } from '../store/kubernetes/api-client.ts'
+import type { Connection } from '../store/kubernetes/connection.ts'
 import { FIELD_MANAGER } from '../operator/resources/names.ts'
 
 export interface OperatorClients {

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { StoreError } from '../crds/resource-store.ts'
+import { StoreError } from '../store/resource-store.ts'
 import { DataDirError } from '../broker/storage/log-dir.ts'
 import { UsageError } from './errors.ts'
 import { exitCodeOf } from './program.ts'

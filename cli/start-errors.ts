@@ -1,6 +1,6 @@
 /** What ends a start, as the user is told. */
 import { isNoSpace } from '../common/disk.ts'
-import { JournalCorruptError } from '../crds/local-store/journal.ts'
+import { JournalCorruptError } from '../store/local/journal.ts'
 import { DataDirError } from '../broker/storage/log-dir.ts'
 import { UsageError } from './errors.ts'
 import type { StartOptions } from './start-options.ts'

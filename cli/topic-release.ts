@@ -3,9 +3,9 @@
  * not be deleted once no operator is there.
  */
 import type { Logger } from '../common/logger.ts'
-import type { ApiClient, ApiKind } from '../crds/kubernetes-store/api-client.ts'
+import type { ApiClient, ApiKind } from '../store/kubernetes/api-client.ts'
 import { API_VERSION, refOf, type ObjectRef } from '../crds/resource.ts'
-import { StoreError } from '../crds/resource-store.ts'
+import { StoreError } from '../store/resource-store.ts'
 import { TOPIC_FINALIZER, type Topic } from '../crds/topic.ts'
 import { CommandFailure } from './errors.ts'
 

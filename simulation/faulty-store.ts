@@ -3,7 +3,7 @@
  * answer says nothing, up to minutes later; watches lag, each kind for itself, and may stop without a word for a while.
  */
 import { randomInt, type Random } from '../common/random.ts'
-import type { LocalStore } from '../crds/local-store/local-store.ts'
+import type { LocalStore } from '../store/local/local-store.ts'
 import { LOCAL_NAMESPACE, type ObjectRef } from '../crds/resource.ts'
 import {
   StoreError,
@@ -14,7 +14,7 @@ import {
   type ResourceStore,
   type Watch,
   type WatchEvent,
-} from '../crds/resource-store.ts'
+} from '../store/resource-store.ts'
 import type { SimProcess } from './sim-process.ts'
 import type { StoreServer } from './store-server.ts'
 import type { Trace } from './trace.ts'

@@ -2,7 +2,7 @@
 import { silentLogger } from '../common/logger.ts'
 import type { Random } from '../common/random.ts'
 import { MemoryDisk } from '../common/testing/memory-disk.ts'
-import { openLocalStore, type LocalStore } from '../crds/local-store/local-store.ts'
+import { openLocalStore, type LocalStore } from '../store/local/local-store.ts'
 import type { Scheduler } from './scheduler.ts'
 import { SimProcess } from './sim-process.ts'
 import type { Trace } from './trace.ts'

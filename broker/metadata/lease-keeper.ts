@@ -14,7 +14,7 @@ import type { TimerHandle, Timers } from '../../common/timers.ts'
 import { brokerObjectName } from '../../crds/broker.ts'
 import { leaseName, NO_HOLDER, UNHEALTHY_ANNOTATION, type LeaseSpec } from '../../crds/lease.ts'
 import type { ObjectRef } from '../../crds/resource.ts'
-import { StoreError, type PatchOperation, type ResourceStore } from '../../crds/resource-store.ts'
+import { StoreError, type PatchOperation, type ResourceStore } from '../../store/resource-store.ts'
 import type { HealthProbe } from './health-probe.ts'
 
 export interface LeaseKeeperOptions {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { silentLogger } from '../../common/logger.ts'
 import type { Broker } from '../../crds/broker.ts'
 import type { PartitionEntry, PartitionSlice } from '../../crds/partition-slice.ts'
-import type { Kind, ResourceStore, WatchEvent } from '../../crds/resource-store.ts'
+import type { Kind, ResourceStore, WatchEvent } from '../../store/resource-store.ts'
 import type { Topic } from '../../crds/topic.ts'
 import { MetadataCache, type MetadataDelta } from './metadata-cache.ts'
 

@@ -6,7 +6,7 @@
  */
 import type { Logger } from '../../common/logger.ts'
 import type { ObjectRef } from '../../crds/resource.ts'
-import { StoreError, type ResourceStore } from '../../crds/resource-store.ts'
+import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 
 const BLOCK_SIZE = 1000

@@ -1,4 +1,4 @@
-import type { WatchEvent } from '../../crds/resource-store.ts'
+import type { WatchEvent } from '../../store/resource-store.ts'
 import { topicNameOf, topicsByName, type Topic } from '../../crds/topic.ts'
 
 /** The Topics, as a watch shows them, by topic name: of several that name one topic, the one that has it. */

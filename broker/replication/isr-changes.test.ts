@@ -8,7 +8,7 @@ import {
   type PatchOperation,
   type ResourceStore,
   type StoreErrorReason,
-} from '../../crds/resource-store.ts'
+} from '../../store/resource-store.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { IsrChanges } from './isr-changes.ts'
 

@@ -6,7 +6,7 @@ import type { Logger } from '../../common/logger.ts'
 import type { Timers } from '../../common/timers.ts'
 import type { BrokerConfig } from '../../crds/config/resolve.ts'
 import type { PartitionEntry } from '../../crds/partition-slice.ts'
-import type { ResourceStore } from '../../crds/resource-store.ts'
+import type { ResourceStore } from '../../store/resource-store.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import {

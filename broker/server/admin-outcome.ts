@@ -1,7 +1,7 @@
 /** What became of one change that an admin client asked for: an error code and a message, never an exception. */
 import { ConfigError } from '../../crds/config/config-def.ts'
 import { MAX_TOPIC_NAME_LENGTH } from '../../crds/topic.ts'
-import { StoreError } from '../../crds/resource-store.ts'
+import { StoreError } from '../../store/resource-store.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 
 export interface AdminOutcome {

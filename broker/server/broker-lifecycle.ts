@@ -8,7 +8,7 @@ import type { Logger } from '../../common/logger.ts'
 import type { Timers } from '../../common/timers.ts'
 import { brokerObjectName, type BrokerStatus } from '../../crds/broker.ts'
 import { type ObjectRef } from '../../crds/resource.ts'
-import { StoreError, type PatchOperation, type ResourceStore } from '../../crds/resource-store.ts'
+import { StoreError, type PatchOperation, type ResourceStore } from '../../store/resource-store.ts'
 import type { LeaseKeeper } from '../metadata/lease-keeper.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 

@@ -4,9 +4,9 @@ import { SeededRandom } from '../../common/random.ts'
 import { ManualTime } from '../../common/testing/manual-time.ts'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
 import { brokerObjectName, type ReplicaLogEnd } from '../../crds/broker.ts'
-import { openLocalStore, type LocalStore } from '../../crds/local-store/local-store.ts'
+import { openLocalStore, type LocalStore } from '../../store/local/local-store.ts'
 import { LOCAL_NAMESPACE } from '../../crds/resource.ts'
-import { StoreError, type ResourceStore } from '../../crds/resource-store.ts'
+import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import { OfflineReporter } from './offline-reporter.ts'
 
 const ref = { namespace: LOCAL_NAMESPACE, name: brokerObjectName(1) }

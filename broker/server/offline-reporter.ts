@@ -5,7 +5,7 @@
 import type { Logger } from '../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import { brokerObjectName, type ReplicaLogEnd } from '../../crds/broker.ts'
-import { StoreError, type ResourceStore } from '../../crds/resource-store.ts'
+import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 
 export interface OfflineReporterOptions {
   readonly store: ResourceStore

@@ -1,4 +1,4 @@
-import type { ResourceStore } from '../../crds/resource-store.ts'
+import type { ResourceStore } from '../../store/resource-store.ts'
 import { topicNameOf, type Topic } from '../../crds/topic.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 

@@ -1,4 +1,4 @@
-import { StoreError, type Kind, type Kinds } from '../../crds/resource-store.ts'
+import { StoreError, type Kind, type Kinds } from '../../store/resource-store.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 
 /** Of those that change the same at once, one gets through each time. */

@@ -9,7 +9,7 @@ import type { Timers } from '../../common/timers.ts'
 import type { LiveConfig } from '../../crds/config/live-config.ts'
 import { partitionKey } from '../../crds/partition-slice.ts'
 import { refOf } from '../../crds/resource.ts'
-import type { PatchOperation, ResourceStore } from '../../crds/resource-store.ts'
+import type { PatchOperation, ResourceStore } from '../../store/resource-store.ts'
 import {
   INTERNAL_LABEL,
   isInternalTopic,

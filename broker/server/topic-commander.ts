@@ -6,7 +6,7 @@ import type { Timers } from '../../common/timers.ts'
 import { partitionKey } from '../../crds/partition-slice.ts'
 import { isReassigned, targetOf } from '../../crds/replica-moves.ts'
 import { refOf } from '../../crds/resource.ts'
-import type { ResourceStore } from '../../crds/resource-store.ts'
+import type { ResourceStore } from '../../store/resource-store.ts'
 import {
   ELECT_ANNOTATION,
   electCommandOf,

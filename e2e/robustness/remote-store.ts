@@ -14,7 +14,7 @@ import {
   type ResourceStore,
   type Watch,
   type WatchEvent,
-} from '../../crds/resource-store.ts'
+} from '../../store/resource-store.ts'
 import type { StoreAnswer, StoreRequest } from './store-server.ts'
 
 const REQUEST_TIMEOUT_MS = 2000

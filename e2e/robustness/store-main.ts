@@ -4,7 +4,7 @@ import { NodeDisk } from '../../common/disk-node.ts'
 import { createLogger } from '../../common/logger.ts'
 import { randomUuid, systemRandom } from '../../common/random.ts'
 import { clusterStateRef } from '../../crds/cluster-state.ts'
-import { openLocalStore } from '../../crds/local-store/local-store.ts'
+import { openLocalStore } from '../../store/local/local-store.ts'
 import { LOCAL_NAMESPACE } from '../../crds/resource.ts'
 import { serveStore } from './store-server.ts'
 

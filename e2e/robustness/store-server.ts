@@ -5,7 +5,7 @@
 import { createServer, type Server, type Socket } from 'node:net'
 import { createInterface } from 'node:readline'
 import { once } from 'node:events'
-import { StoreError, type Kind, type ResourceStore, type Watch, type WatchEvent } from '../../crds/resource-store.ts'
+import { StoreError, type Kind, type ResourceStore, type Watch, type WatchEvent } from '../../store/resource-store.ts'
 
 /** What a client sends. `watch` is answered by events that carry its id, until `unwatch` names it. */
 export type StoreRequest =

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict'
 import { brokerObjectName } from '../../crds/broker.ts'
 import { BrokerConfig } from '../../crds/config/resolve.ts'
 import { entryPointer, type PartitionEntry } from '../../crds/partition-slice.ts'
-import { StoreError } from '../../crds/resource-store.ts'
-import { until } from '../../crds/testing/store-contract.ts'
+import { StoreError } from '../../store/resource-store.ts'
+import { until } from '../../store/testing/store-contract.ts'
 import { readyReason, ref, untilAsync, World, wrapped } from './testing/world.ts'
 
 describe('the broker controller', () => {

@@ -11,7 +11,7 @@ import {
   type PartitionSlice,
 } from '../../crds/partition-slice.ts'
 import { refOf } from '../../crds/resource.ts'
-import type { PatchOperation, ResourceStore } from '../../crds/resource-store.ts'
+import type { PatchOperation, ResourceStore } from '../../store/resource-store.ts'
 import { topicsByName } from '../../crds/topic.ts'
 import { acknowledgeReplica, type Incarnation } from '../planner/acknowledgement.ts'
 import { BrokerFacts } from './broker-facts.ts'

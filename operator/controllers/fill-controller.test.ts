@@ -4,7 +4,7 @@ import { SeededRandom } from '../../common/random.ts'
 import { ManualTime } from '../../common/testing/manual-time.ts'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
 import { brokerObjectName, FILL_ANNOTATION } from '../../crds/broker.ts'
-import { openLocalStore, type LocalStore } from '../../crds/local-store/local-store.ts'
+import { openLocalStore, type LocalStore } from '../../store/local/local-store.ts'
 import { LOCAL_NAMESPACE } from '../../crds/resource.ts'
 import { FillController } from './fill-controller.ts'
 

@@ -6,10 +6,10 @@ import { MemoryDisk } from '../../common/testing/memory-disk.ts'
 import { LiveConfig } from '../../crds/config/live-config.ts'
 import { BrokerConfig } from '../../crds/config/resolve.ts'
 import { brokerObjectName } from '../../crds/broker.ts'
-import { openLocalStore, type LocalStore } from '../../crds/local-store/local-store.ts'
+import { openLocalStore, type LocalStore } from '../../store/local/local-store.ts'
 import type { PartitionEntry } from '../../crds/partition-slice.ts'
 import { LOCAL_NAMESPACE } from '../../crds/resource.ts'
-import { StoreError, type ResourceStore } from '../../crds/resource-store.ts'
+import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import { LeaderBalanceController } from './leader-balance-controller.ts'
 
 const ref = (name: string): { namespace: string; name: string } => ({ namespace: LOCAL_NAMESPACE, name })

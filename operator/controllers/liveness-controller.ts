@@ -11,7 +11,7 @@ import {
 } from '../../crds/broker.ts'
 import { leaseName, UNHEALTHY_ANNOTATION, type Lease } from '../../crds/lease.ts'
 import { refOf, type Condition } from '../../crds/resource.ts'
-import { StoreError, type ResourceStore } from '../../crds/resource-store.ts'
+import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import { LeaseJudge, type JudgedBroker, type Verdict } from '../planner/lease-judge.ts'
 import { withCondition } from './conditions.ts'
 

@@ -1,7 +1,7 @@
 import type { Logger } from '../../common/logger.ts'
 import type { Timers } from '../../common/timers.ts'
 import type { PartitionEntry, PartitionSlice } from '../../crds/partition-slice.ts'
-import type { ResourceStore } from '../../crds/resource-store.ts'
+import type { ResourceStore } from '../../store/resource-store.ts'
 import { complete } from '../planner/reassignment.ts'
 import { confirmed, recoverLeader, stopRegressed } from '../planner/recovery.ts'
 import { settleEntry } from '../planner/settlement.ts'

@@ -1,5 +1,5 @@
 import { parsePartitionKey, type PartitionEntry, type PartitionSlice } from '../../crds/partition-slice.ts'
-import type { WatchEvent } from '../../crds/resource-store.ts'
+import type { WatchEvent } from '../../store/resource-store.ts'
 
 /** An entry and where it stands. */
 export interface LocatedEntry {

@@ -2,14 +2,14 @@ import type { Clock } from '../../common/clock.ts'
 import type { Logger } from '../../common/logger.ts'
 import { randomUuid, type Random } from '../../common/random.ts'
 import type { Timers } from '../../common/timers.ts'
-import { annotationPointer } from '../../crds/annotations.ts'
+import { annotationPointer } from '../../store/annotations.ts'
 import { ConfigError } from '../../crds/config/config-def.ts'
 import type { LiveConfig } from '../../crds/config/live-config.ts'
 import { withInSyncReplicas } from '../../crds/in-sync-replicas.ts'
 import { FENCED_EPOCH, NO_LEADER, partitionKey, type PartitionEntry } from '../../crds/partition-slice.ts'
 import { targetOf } from '../../crds/replica-moves.ts'
 import { refOf, type ObjectRef } from '../../crds/resource.ts'
-import type { PatchOperation, ResourceStore } from '../../crds/resource-store.ts'
+import type { PatchOperation, ResourceStore } from '../../store/resource-store.ts'
 import {
   TOPIC_FINALIZER,
   topicNameOf,

@@ -1,5 +1,5 @@
 import type { ObjectRef } from '../../crds/resource.ts'
-import type { WatchEvent } from '../../crds/resource-store.ts'
+import type { WatchEvent } from '../../store/resource-store.ts'
 import type { Topic } from '../../crds/topic.ts'
 
 interface Learned {

@@ -1,8 +1,8 @@
 /** The kinds of the Kubernetes API that the operator reads, and the parts of them that it reads. */
 import type { Cluster } from '../../crds/cluster.ts'
 import type { ClusterState } from '../../crds/cluster-state.ts'
-import { apiPath, type ApiClient, type ApiKind } from '../../crds/kubernetes-store/api-client.ts'
-import { ApiError } from '../../crds/kubernetes-store/api-error.ts'
+import { apiPath, type ApiClient, type ApiKind } from '../../store/kubernetes/api-client.ts'
+import { ApiError } from '../../store/kubernetes/api-error.ts'
 import { API_VERSION, refOf, type ObjectMeta } from '../../crds/resource.ts'
 import type { KubernetesObject, OwnerReference } from '../resources/kubernetes-object.ts'
 

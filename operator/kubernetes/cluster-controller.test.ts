@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { clusterStateRef } from '../../crds/cluster-state.ts'
-import { ApiError } from '../../crds/kubernetes-store/api-error.ts'
+import { ApiError } from '../../store/kubernetes/api-error.ts'
 import type { KubernetesObject } from '../resources/kubernetes-object.ts'
 import { CONFIG_HASH_ANNOTATION, IN_SYNC_GATE } from '../resources/names.ts'
 import { EVENT, POD, podCondition, STATEFUL_SET } from './api.ts'

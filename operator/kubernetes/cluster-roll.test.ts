@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
-import type { ApiKind } from '../../crds/kubernetes-store/api-client.ts'
-import { ApiError } from '../../crds/kubernetes-store/api-error.ts'
+import type { ApiKind } from '../../store/kubernetes/api-client.ts'
+import { ApiError } from '../../store/kubernetes/api-error.ts'
 import type { ObjectRef } from '../../crds/resource.ts'
 import { POD } from './api.ts'
 import { MISSING_IMAGE, TestWorld } from './testing/test-world.ts'

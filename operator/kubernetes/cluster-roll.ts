@@ -1,4 +1,4 @@
-import type { ApiClient } from '../../crds/kubernetes-store/api-client.ts'
+import type { ApiClient } from '../../store/kubernetes/api-client.ts'
 import { refOf } from '../../crds/resource.ts'
 import { judgeStop, laggingPartitions } from '../planner/stop-gate.ts'
 import { nextRestart, type RollingPod, type RollStep } from '../planner/rolling.ts'

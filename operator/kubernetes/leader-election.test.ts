@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { silentLogger } from '../../common/logger.ts'
 import { ManualTime } from '../../common/testing/manual-time.ts'
-import { ApiError } from '../../crds/kubernetes-store/api-error.ts'
+import { ApiError } from '../../store/kubernetes/api-error.ts'
 import { LeaderElection } from './leader-election.ts'
 import { FakeApi } from './testing/fake-api.ts'
 

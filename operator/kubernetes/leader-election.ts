@@ -1,10 +1,10 @@
 import type { Clock } from '../../common/clock.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
-import type { ApiClient, ApiKind } from '../../crds/kubernetes-store/api-client.ts'
+import type { ApiClient, ApiKind } from '../../store/kubernetes/api-client.ts'
 import { NO_HOLDER, type LeaseSpec } from '../../crds/lease.ts'
 import type { ObjectRef } from '../../crds/resource.ts'
-import { StoreError, type PatchOperation } from '../../crds/resource-store.ts'
+import { StoreError, type PatchOperation } from '../../store/resource-store.ts'
 import type { LiveObject } from './api.ts'
 
 /**

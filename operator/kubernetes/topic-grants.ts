@@ -1,6 +1,6 @@
 import type { Cluster } from '../../crds/cluster.ts'
-import type { ApiClient, ApiKind } from '../../crds/kubernetes-store/api-client.ts'
-import { ApiError } from '../../crds/kubernetes-store/api-error.ts'
+import type { ApiClient, ApiKind } from '../../store/kubernetes/api-client.ts'
+import { ApiError } from '../../store/kubernetes/api-error.ts'
 import { topicNamespaceAccess } from '../resources/access.ts'
 import {
   CLUSTER_NAMESPACE_LABEL,

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { ApiError } from '../../crds/kubernetes-store/api-error.ts'
+import { ApiError } from '../../store/kubernetes/api-error.ts'
 import { POD, STATEFUL_SET, VOLUME_CLAIM } from './api.ts'
 import { TestWorld } from './testing/test-world.ts'
 

@@ -1,6 +1,6 @@
 import type { Cluster, ClusterStorage } from '../../crds/cluster.ts'
-import type { ApiClient } from '../../crds/kubernetes-store/api-client.ts'
-import { ApiError } from '../../crds/kubernetes-store/api-error.ts'
+import type { ApiClient } from '../../store/kubernetes/api-client.ts'
+import { ApiError } from '../../store/kubernetes/api-error.ts'
 import { refOf, type ObjectRef } from '../../crds/resource.ts'
 import type { ClusterProblem } from '../resources/cluster-problem.ts'
 import { claimRef } from '../resources/names.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { randomInt, SeededRandom } from '../../common/random.ts'
-import { entry } from '../../crds/testing/store-contract.ts'
+import { entry } from '../../store/testing/store-contract.ts'
 import type { PartitionEntry } from '../../crds/partition-slice.ts'
 import { acknowledgeReplica, type Incarnation } from './acknowledgement.ts'
 import { electLeader } from './election.ts'

@@ -1,7 +1,7 @@
 import { silentLogger } from '../../../common/logger.ts'
 import type { MemoryDisk } from '../../../common/testing/memory-disk.ts'
 import type { PartitionEntry, PartitionSlice } from '../../../crds/partition-slice.ts'
-import type { Kind, Kinds, ResourceStore } from '../../../crds/resource-store.ts'
+import type { Kind, Kinds, ResourceStore } from '../../../store/resource-store.ts'
 import type { Topic } from '../../../crds/topic.ts'
 import { MetadataCache } from '../../metadata/metadata-cache.ts'
 import { logConfig, ManualTime, openManager, TOPIC_ID } from '../../storage/testing/log-fixture.ts'

@@ -7,7 +7,7 @@ import {
   type QuotaEntityPart,
 } from '../../../crds/client-quota.ts'
 import type { ObjectRef } from '../../../crds/resource.ts'
-import type { ResourceStore } from '../../../crds/resource-store.ts'
+import type { ResourceStore } from '../../../store/resource-store.ts'
 import type { MetadataCache } from '../../metadata/metadata-cache.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import { outcomeOf, VISIBLE_TIMEOUT_MS, type AdminOutcome } from '../admin-outcome.ts'

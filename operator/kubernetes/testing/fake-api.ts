@@ -7,12 +7,12 @@ import {
   type DeleteOptions,
   type ObjectList,
   type Selection,
-} from '../../../crds/kubernetes-store/api-client.ts'
-import { ApiError } from '../../../crds/kubernetes-store/api-error.ts'
-import { applyPatch } from '../../../crds/local-store/json-patch.ts'
-import type { JsonObject } from '../../../crds/local-store/json-value.ts'
+} from '../../../store/kubernetes/api-client.ts'
+import { ApiError } from '../../../store/kubernetes/api-error.ts'
+import { applyPatch } from '../../../store/local/json-patch.ts'
+import type { JsonObject } from '../../../store/local/json-value.ts'
 import type { ObjectMeta, ObjectRef } from '../../../crds/resource.ts'
-import type { PatchOperation } from '../../../crds/resource-store.ts'
+import type { PatchOperation } from '../../../store/resource-store.ts'
 import { canonicalText } from '../../resources/hash.ts'
 import { POD } from '../api.ts'
 

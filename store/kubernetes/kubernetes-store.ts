@@ -1,7 +1,7 @@
 import type { Logger } from '../../common/logger.ts'
-import type { TopicNamespace } from '../cluster.ts'
-import { deepFreeze } from '../local-store/json-value.ts'
-import { API_VERSION, type ObjectMeta, type ObjectRef } from '../resource.ts'
+import type { TopicNamespace } from '../../crds/cluster.ts'
+import { deepFreeze } from '../local/json-value.ts'
+import { API_VERSION, type ObjectMeta, type ObjectRef } from '../../crds/resource.ts'
 import {
   StoreError,
   type Kind,
@@ -12,8 +12,8 @@ import {
   type Watch,
   type WatchEvent,
 } from '../resource-store.ts'
-import { RESOURCES } from '../schemas/definitions.ts'
-import { topicNameOf } from '../topic.ts'
+import { RESOURCES } from '../../crds/schemas/definitions.ts'
+import { topicNameOf } from '../../crds/topic.ts'
 import type { ApiClient, ApiKind, Selection } from './api-client.ts'
 import { ApiError } from './api-error.ts'
 import { TopicWatch } from './topic-watch.ts'

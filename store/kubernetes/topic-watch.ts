@@ -1,5 +1,5 @@
 import type { Watch, WatchEvent } from '../resource-store.ts'
-import type { Topic } from '../topic.ts'
+import type { Topic } from '../../crds/topic.ts'
 
 type TopicListener = (event: WatchEvent<'Topic'>) => void
 

@@ -1,6 +1,6 @@
 import http from 'node:http'
 import type { AddressInfo } from 'node:net'
-import type { Connection } from '../kubernetes-store/connection.ts'
+import type { Connection } from '../kubernetes/connection.ts'
 
 /** An HTTP server on loopback whose every answer the test gives. */
 export interface FakeApiServer {

@@ -1,6 +1,6 @@
-import { isJsonObject, jsonEqual, type JsonObject, type JsonValue } from '../local-store/json-value.ts'
+import { isJsonObject, jsonEqual, type JsonObject, type JsonValue } from './json-value.ts'
 import { StoreError } from '../resource-store.ts'
-import type { AnySchema, Rule } from './schema.ts'
+import type { AnySchema, Rule } from '../../crds/schemas/schema.ts'
 
 /**
  * Checks a value, and a change of it, as an API server does with the definition that is made from the schema. What a change

@@ -1,7 +1,7 @@
 import { StoreError, type Kind, type NewResource } from '../resource-store.ts'
-import { checkRules, checkValue } from '../schemas/check.ts'
-import { RESOURCES } from '../schemas/definitions.ts'
-import { list, map, object, optional, text } from '../schemas/schema.ts'
+import { checkRules, checkValue } from './check.ts'
+import { RESOURCES } from '../../crds/schemas/definitions.ts'
+import { list, map, object, optional, text } from '../../crds/schemas/schema.ts'
 import { isJsonObject, type JsonObject } from './json-value.ts'
 
 /**

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
-import { frozenCopy } from '../local-store/json-value.ts'
-import type { PartitionEntry } from '../partition-slice.ts'
+import { frozenCopy } from './json-value.ts'
+import type { PartitionEntry } from '../../crds/partition-slice.ts'
 import { StoreError } from '../resource-store.ts'
 import { entry } from '../testing/store-contract.ts'
-import { MAX_REPLICAS } from '../topic.ts'
+import { MAX_REPLICAS } from '../../crds/topic.ts'
 import { checkValue } from './check.ts'
-import { partitionSliceSchema } from './partition-slice.ts'
-import { topicSchema } from './topic.ts'
+import { partitionSliceSchema } from '../../crds/schemas/partition-slice.ts'
+import { topicSchema } from '../../crds/schemas/topic.ts'
 
 describe('checks by schema', () => {
   const check = (entries: Readonly<Record<string, unknown>>): void =>

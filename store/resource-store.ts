@@ -1,12 +1,12 @@
-import type { Broker } from './broker.ts'
-import type { ClientQuota } from './client-quota.ts'
-import type { TopicNamespace } from './cluster.ts'
-import type { ClusterState } from './cluster-state.ts'
-import type { GroupConfig } from './group-config.ts'
-import type { Lease } from './lease.ts'
-import type { PartitionSlice } from './partition-slice.ts'
-import type { ObjectRef } from './resource.ts'
-import type { Topic } from './topic.ts'
+import type { Broker } from '../crds/broker.ts'
+import type { ClientQuota } from '../crds/client-quota.ts'
+import type { TopicNamespace } from '../crds/cluster.ts'
+import type { ClusterState } from '../crds/cluster-state.ts'
+import type { GroupConfig } from '../crds/group-config.ts'
+import type { Lease } from '../crds/lease.ts'
+import type { PartitionSlice } from '../crds/partition-slice.ts'
+import type { ObjectRef } from '../crds/resource.ts'
+import type { Topic } from '../crds/topic.ts'
 
 /** The kinds that a store holds. */
 export interface Kinds {

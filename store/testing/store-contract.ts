@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
-import type { PartitionEntry, PartitionSlice } from '../partition-slice.ts'
-import { entryPointer } from '../partition-slice.ts'
-import type { Lease } from '../lease.ts'
-import { refOf, type ObjectRef } from '../resource.ts'
+import type { PartitionEntry, PartitionSlice } from '../../crds/partition-slice.ts'
+import { entryPointer } from '../../crds/partition-slice.ts'
+import type { Lease } from '../../crds/lease.ts'
+import { refOf, type ObjectRef } from '../../crds/resource.ts'
 import { StoreError, type Kind, type ResourceStore, type StoreErrorReason, type WatchEvent } from '../resource-store.ts'
-import { TOPIC_FINALIZER, type Topic } from '../topic.ts'
+import { TOPIC_FINALIZER, type Topic } from '../../crds/topic.ts'
 
 /**
  * What every {@link ResourceStore} must do, as mocha tests. `open` gives an empty store in `namespace`; each test gets its
