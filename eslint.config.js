@@ -3,7 +3,7 @@ import tseslint from 'typescript-eslint'
 export default tseslint.config(
   { ignores: ['dist/', 'node_modules/', 'data/', '**/.cache/', 'e2e/**/*.mjs'] },
   {
-    files: ['**/*.ts', 'broker/server/web/page/*.js'],
+    files: ['**/*.ts', 'broker/web/page/*.js'],
     extends: [...tseslint.configs.strictTypeChecked],
     languageOptions: { parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname } },
     rules: {
@@ -22,7 +22,7 @@ export default tseslint.config(
   },
   {
     // Their types are JSDoc, which the rule doesn't read; the compiler checks them (tsconfig.json there).
-    files: ['broker/server/web/page/*.js'],
+    files: ['broker/web/page/*.js'],
     rules: { '@typescript-eslint/explicit-module-boundary-types': 'off' },
   },
   {

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { silentLogger } from '../common/logger.ts'
-import type { Broker } from '../broker/server/broker.ts'
-import { BrokerControlError } from '../broker/server/web/broker-control.ts'
-import type { BrokersView } from '../broker/server/web/api/brokers.ts'
-import type { WebServer } from '../broker/server/web/web-server.ts'
+import type { Broker } from '../broker/broker.ts'
+import { BrokerControlError } from '../broker/web/broker-control.ts'
+import type { BrokersView } from '../broker/web/api/brokers.ts'
+import type { WebServer } from '../broker/web/web-server.ts'
 import { Standalone, type Ports, type StandaloneServer } from './standalone.ts'
 
 const HOST = '127.0.0.1'

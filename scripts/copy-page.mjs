@@ -2,7 +2,7 @@
 import { cpSync, readdirSync } from 'node:fs'
 import { extname, join } from 'node:path'
 
-const page = join('broker', 'server', 'web', 'page')
+const page = join('broker', 'web', 'page')
 const root = join(import.meta.dirname, '..')
 for (const name of readdirSync(join(root, page))) {
   if (!['.html', '.css', '.js', '.svg'].includes(extname(name))) continue

@@ -1,6 +1,6 @@
-/** A broker's end of a connection: requests are handled in order, and answered in order (as `broker/server/connection.ts`). */
+/** A broker's end of a connection: requests are handled in order, and answered in order (as `broker/network/connection.ts`). */
 import { releaseAll } from '../common/block-pool.ts'
-import type { ConnectionInfo, RequestProcessor } from '../broker/server/request-processor.ts'
+import type { ConnectionInfo, RequestProcessor } from '../broker/network/request-processor.ts'
 
 export interface ServerConnectionPeer {
   /** Takes a frame without its length. */

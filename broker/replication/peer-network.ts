@@ -1,5 +1,5 @@
 /**
- * The network between brokers, as a constructor parameter: a follower fetches over it from its leaders. `broker/server`
+ * The network between brokers, as a constructor parameter: a follower fetches over it from its leaders. `broker/network`
  * implements it with sockets, a simulation with messages that it may delay, lose or repeat.
  */
 import type { Endpoint } from '../../crds/broker.ts'

@@ -5,7 +5,7 @@ import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
 import { TimingWheel } from '../../../common/timing-wheel.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import { encodeBatch } from '../../protocol/records/encode-batch.ts'
-import { TestCluster } from '../../server/testing/test-cluster.ts'
+import { TestCluster } from '../../testing/test-cluster.ts'
 import { CoordinatorRuntime } from './coordinator-runtime.ts'
 import type { CoordinatorResult, CoordinatorShard, CoordinatorTimer, RecordSerde } from './coordinator-shard.ts'
 

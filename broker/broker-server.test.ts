@@ -1,0 +1,89 @@
+import assert from 'node:assert/strict'
+import { systemClock } from '../common/clock.ts'
+import { silentLogger } from '../common/logger.ts'
+import { SeededRandom } from '../common/random.ts'
+import { MemoryDisk } from '../common/testing/memory-disk.ts'
+import { TimingWheel } from '../common/timing-wheel.ts'
+import { BrokerConfig } from '../crds/config/resolve.ts'
+import { openLocalStore, type LocalStore } from '../store/local/local-store.ts'
+import { RawClient } from '../e2e/bad-input/raw-client.ts'
+import { waitFor } from '../e2e/lib/wait.ts'
+import { startControllers } from '../operator/controllers/controller-manager.ts'
+import { mainLoopProbe, type HealthProbe } from './metadata/health-probe.ts'
+import { ErrorCode } from './protocol/error-codes.ts'
+import { offsetFetchRequest, offsetFetchResponse } from './protocol/messages/09-offset-fetch.ts'
+import { findCoordinatorRequest, findCoordinatorResponse } from './protocol/messages/10-find-coordinator.ts'
+import { joinGroupRequest, joinGroupResponse } from './protocol/messages/11-join-group.ts'
+import { BrokerServer } from './broker-server.ts'
+import type { BrokerDependencies } from './broker.ts'
+
+const HOST = '127.0.0.1'
+const ANSWER_TIMEOUT_MS = 20_000
+
+describe('a broker with its ports', () => {
+  let timers: TimingWheel
+  let dependencies: Omit<BrokerDependencies, 'peers'> & { readonly store: LocalStore }
+  const makeServer = (config: BrokerConfig, probe: HealthProbe = mainLoopProbe): BrokerServer => {
+    const options = { brokerId: 0, clusterId: 'c', folder: '/data/broker-0', version: '0', config }
+    return new BrokerServer(
+      { ...options, host: HOST, advertisedHost: HOST, port: 0, httpPort: 0 },
+      { ...dependencies, probe },
+    )
+  }
+  beforeEach(async () => {
+    timers = new TimingWheel(systemClock)
+    const disk = new MemoryDisk()
+    const common = { disk, clock: systemClock, timers, random: new SeededRandom(1), logger: silentLogger }
+    dependencies = { ...common, store: await openLocalStore({ ...common, folder: '/data/metadata' }) }
+  })
+  afterEach(async () => {
+    await dependencies.store.close()
+    timers.close()
+  })
+
+  it('gives both ports back, also when the broker itself could not be closed in order', async () => {
+    const server = makeServer(new BrokerConfig(), {
+      ...mainLoopProbe,
+      close: () => {
+        throw new Error('the probe is stuck')
+      },
+    })
+    await server.listen()
+    const url = `http://${HOST}:${server.httpPort}/healthz`
+    await (await fetch(url)).text()
+    await assert.rejects(server.close(), /the probe is stuck/)
+    await assert.rejects(fetch(url), TypeError)
+  })
+
+  it('does not wait for groups when it stops: members that wait for others are told to ask elsewhere', async () => {
+    const server = makeServer(new BrokerConfig({ staticBroker: { 'group.initial.rebalance.delay.ms': '60000' } }))
+    const controllers = startControllers({ ...dependencies, config: new BrokerConfig() })
+    try {
+      await server.listen()
+      await server.join()
+      server.serve()
+      const client = await RawClient.connect(server.port)
+      await waitFor('the coordinator', ANSWER_TIMEOUT_MS, async () => {
+        const groups = [{ groupId: 'g', topics: [] }]
+        await client.call([findCoordinatorRequest, findCoordinatorResponse], 6, { keyType: 0, coordinatorKeys: ['g'] })
+        const answer = await client.call([offsetFetchRequest, offsetFetchResponse], 9, { groups })
+        return answer.groups[0]?.errorCode === ErrorCode.NONE || undefined
+      })
+      const joining = client.call([joinGroupRequest, joinGroupResponse], 3, {
+        groupId: 'g',
+        memberId: '',
+        sessionTimeoutMs: 10_000,
+        rebalanceTimeoutMs: 60_000,
+        protocolType: 'consumer',
+        protocols: [{ name: 'range', metadata: Buffer.alloc(0) }],
+      })
+      await waitFor('the member', ANSWER_TIMEOUT_MS, () => server.broker.groups.groupCount > 0 || undefined)
+      const closing = server.close()
+      assert.equal((await joining).errorCode, ErrorCode.NOT_COORDINATOR)
+      client.socket.destroy()
+      await closing
+    } finally {
+      await controllers.close()
+    }
+  })
+})

@@ -1,0 +1,201 @@
+/**
+ * One broker with its ports: the Kafka ports and the web port.
+ *
+ * Start: ports are taken first, so that a clash is told at once; clients that connect wait until the broker serves.
+ * Stop: others lead what this broker led (controlled shutdown), no more requests are taken, those under way are answered,
+ * then the broker is closed.
+ */
+import type { RequestListener } from 'node:http'
+import type { TimerHandle } from '../common/timers.ts'
+import { Broker, clientMemoryBytes, type BrokerDependencies, type BrokerOptions } from './broker.ts'
+import { MemoryBudget } from './network/memory-budget.ts'
+import { PeerClient } from './network/peer-client.ts'
+import { SocketServer, type Listener } from './network/socket-server.ts'
+import { StallDetector } from './lifecycle/stall-detector.ts'
+import type { BrokerControl } from './web/broker-control.ts'
+import { WEB_ENDPOINT } from './web/web-endpoint.ts'
+import { WebServer } from './web/web-server.ts'
+import type { WebSources } from './web/web-sources.ts'
+
+export interface BrokerServerOptions extends Omit<BrokerOptions, 'interBrokerListener'> {
+  readonly host: string
+  /** What clients are told to connect to. */
+  readonly advertisedHost: string
+  /**
+   * Where all other brokers listen, if they share this process: what clients are told may lead there from elsewhere alone. Absent: each
+   * is where it says.
+   */
+  readonly peerHost?: string
+  /** 0: any free port. */
+  readonly port: number
+  /** Where clients are told to connect, if that is another port. */
+  readonly advertisedPort?: number
+  /** For clients that come by another way. Their addresses are in `Broker.spec`: only the operator knows them. */
+  readonly externalListeners?: readonly Listener[]
+  readonly httpPort: number
+}
+
+/** What a broker is given that is not all of its process. */
+export interface SharedProcess {
+  /** Its web port, which it neither makes nor closes. */
+  readonly web: WebServer
+  /** Where there are several brokers: stops and starts each, from its page. */
+  readonly control?: BrokerControl
+}
+
+/** The listener that every broker has; other brokers come by it, too. */
+export const INTERNAL_LISTENER = 'PLAINTEXT'
+/** How long connections have to take their last responses when the broker stops. */
+const CLOSE_GRACE_MS = 5000
+/** Then what waits for others, such as members of a group that wait for the rest of it, is told to ask elsewhere. */
+const GROUP_GRACE_MS = 500
+/** A batch of any size that a leader took has to reach its followers. */
+const MAX_PEER_FRAME_BYTES = 0x7fffffff
+const QUANTILE_WINDOW_MS = 60_000
+/** A start that reads nothing for so long hangs. */
+const MAX_STALL_MS = 5 * 60_000
+
+export class BrokerServer {
+  readonly #options: BrokerServerOptions
+  readonly #dependencies: Omit<BrokerDependencies, 'peers'>
+  readonly #broker: Broker
+  readonly #server: SocketServer
+  readonly #web: WebServer
+  readonly #isWebOwn: boolean
+  readonly #stalls: StallDetector
+  #quantileTimer: TimerHandle | undefined
+  #state: 'starting' | 'ready' | 'stopping' = 'starting'
+  #port = 0
+  #httpPort = 0
+
+  constructor(options: BrokerServerOptions, dependencies: Omit<BrokerDependencies, 'peers'>, shared?: SharedProcess) {
+    const { config } = options
+    const { clock, timers } = dependencies
+    const logger = dependencies.logger.child({ broker: options.brokerId })
+    this.#options = options
+    this.#dependencies = dependencies
+    const peers = new PeerClient({
+      clientId: `broker-${options.brokerId}`,
+      maxFrameBytes: MAX_PEER_FRAME_BYTES,
+      timers,
+      host: options.peerHost,
+    })
+    const broker = new Broker(
+      { ...options, interBrokerListener: INTERNAL_LISTENER },
+      { ...dependencies, peers, logger },
+    )
+    this.#broker = broker
+    const limitBytes = clientMemoryBytes(config)
+    const memory = new MemoryBudget(limitBytes, Math.max(limitBytes, config.get('socket.request.max.bytes')))
+    this.#server = new SocketServer(broker.processor, memory, clock, timers, logger, {
+      host: options.host,
+      listeners: [{ name: INTERNAL_LISTENER, port: options.port }, ...(options.externalListeners ?? [])],
+      maxFrameBytes: config.get('socket.request.max.bytes'),
+      maxInFlightRequests: config.get('ottla.connection.max.requests'),
+      throttleConnectionMs: (address) => broker.quotas.chargeConnection(address),
+      limits: () => ({
+        maxConnections: broker.configs.current.get('max.connections'),
+        maxConnectionsPerAddress: broker.configs.current.get('max.connections.per.ip'),
+      }),
+      maxIdleMs: config.get('connections.max.idle.ms'),
+    })
+    const webSources: WebSources = {
+      brokerId: options.brokerId,
+      clusterId: options.clusterId,
+      version: options.version,
+      hosts: [options.host, options.advertisedHost],
+      broker,
+      groups: broker.groups,
+      server: this.#server,
+      memory,
+      clock,
+      logger,
+      isStarting: () => this.#state === 'starting',
+      notReadyReason: () => this.#notReadyReason(),
+      stuckReason: () => this.#stuckReason(),
+      ...(shared?.control !== undefined && { control: shared.control }),
+    }
+    this.#stalls = new StallDetector(clock, MAX_STALL_MS)
+    const startedMs = clock.monotonicMs()
+    const loadWeb = async (): Promise<RequestListener> => {
+      const { createWebApp } = await import('./web/web-app.ts')
+      return createWebApp(webSources, startedMs)
+    }
+    shared?.web.replace(loadWeb)
+    this.#web = shared?.web ?? new WebServer(logger, loadWeb)
+    this.#isWebOwn = shared === undefined
+  }
+
+  /** The broker itself, for what else runs in the process. */
+  get broker(): Broker {
+    return this.#broker
+  }
+
+  get port(): number {
+    return this.#port
+  }
+
+  get httpPort(): number {
+    return this.#httpPort
+  }
+
+  /** Takes the ports. Errors: Node's (`EADDRINUSE`, `EACCES`, ...). */
+  async listen(): Promise<void> {
+    this.#port = (await this.#server.listen())[0] ?? 0
+    this.#httpPort = await this.#web.listen(this.#options.host, this.#options.httpPort)
+  }
+
+  /** Loads the data dir and becomes part of the cluster. After {@link listen}. Errors: DataDirError, StoreError. */
+  async join(): Promise<void> {
+    const host = this.#options.advertisedHost
+    await this.#broker.join({
+      [INTERNAL_LISTENER]: { host, port: this.#options.advertisedPort ?? this.#port },
+      [WEB_ENDPOINT]: { host, port: this.#httpPort },
+    })
+  }
+
+  /** Begins to answer clients. After {@link join}. */
+  serve(): void {
+    this.#state = 'ready'
+    this.#server.serve()
+    this.#rotateQuantiles()
+  }
+
+  /** Stops in order; safe at any time after construction. */
+  async close(): Promise<void> {
+    this.#state = 'stopping'
+    this.#quantileTimer?.cancel()
+    try {
+      await this.#broker.controlledShutdown()
+      const groupTimer = this.#dependencies.timers.schedule(GROUP_GRACE_MS, () => this.#broker.groups.close())
+      await this.#server.close(CLOSE_GRACE_MS)
+      groupTimer.cancel()
+      await this.#broker.close()
+    } finally {
+      // A port that stays open keeps the process alive, although it has said that it stopped.
+      if (this.#isWebOwn) await this.#web.close()
+    }
+  }
+
+  #notReadyReason(): string | undefined {
+    const { loading } = this.#broker.logs
+    if (loading !== undefined) return `${this.#state}: ${loading.loaded} of ${loading.found} logs are loaded`
+    if (this.#state !== 'ready') return this.#state
+    if (this.#broker.logs.isOffline) return 'the log directory is offline'
+    return this.#dependencies.store.failure?.message
+  }
+
+  /** Nothing that depends on others: a restart would not help, and all brokers would restart at once. */
+  #stuckReason(): string | undefined {
+    const { loading } = this.#broker.logs
+    const progress = loading && `${loading.loaded} ${this.#dependencies.disk.readCount ?? 0}`
+    return this.#stalls.isStalled(progress) ? 'loading the logs makes no progress' : undefined
+  }
+
+  #rotateQuantiles(): void {
+    this.#quantileTimer = this.#dependencies.timers.schedule(QUANTILE_WINDOW_MS, () => {
+      this.#broker.requests.rotate()
+      this.#rotateQuantiles()
+    })
+  }
+}

@@ -1,0 +1,366 @@
+/**
+ * A broker without its ports: its data dir, its view of the metadata, its replicas, and what handles its requests.
+ *
+ * Start: logs are loaded and recovered, the incarnation is registered and acknowledged, and replicas are opened; only then
+ * requests may be handled. Stop: replicas give up, logs are flushed, and the clean-shutdown mark is the last thing written.
+ */
+import type { Clock } from '../common/clock.ts'
+import type { Disk } from '../common/disk.ts'
+import type { Logger } from '../common/logger.ts'
+import { randomUuid, type Random } from '../common/random.ts'
+import type { Timers } from '../common/timers.ts'
+import type { Endpoint, ReplicaLogEnd } from '../crds/broker.ts'
+import { LiveConfig } from '../crds/config/live-config.ts'
+import type { BrokerConfig } from '../crds/config/resolve.ts'
+import { clusterStateRef, configLayersOf } from '../crds/cluster-state.ts'
+import type { ResourceStore } from '../store/resource-store.ts'
+import { GroupCoordinator } from './coordinator/group/group-coordinator.ts'
+import { mainLoopProbe, type HealthProbe } from './metadata/health-probe.ts'
+import { LeaseKeeper } from './metadata/lease-keeper.ts'
+import { MetadataCache } from './metadata/metadata-cache.ts'
+import { ProducerIdAllocator } from './metadata/producer-id-allocator.ts'
+import type { PeerNetwork } from './replication/peer-network.ts'
+import { silenceMsOf } from './replication/replica-lag.ts'
+import { ReplicaManager } from './replication/replica-manager.ts'
+import { Replication } from './replication/replication.ts'
+import { logConfigFrom } from './storage/log-config.ts'
+import type { CleanerConfig } from './storage/log-cleaner/cleaner-config.ts'
+import type { KernelHost } from './storage/log-cleaner/kernel-host.ts'
+import { LogManager } from './storage/log-manager.ts'
+import type { ApiHandler } from './network/api-handler.ts'
+import { registerBroker } from './lifecycle/broker-lifecycle.ts'
+import type { BrokerContext } from './handlers/support/broker-context.ts'
+import { ConfigAdmin } from './admin/config-admin.ts'
+import { controlledShutdown } from './lifecycle/controlled-shutdown.ts'
+import { FetchSessionCache } from './handlers/support/fetch-session.ts'
+import { createHandlers } from './handlers/handlers.ts'
+import { OfflineReporter } from './lifecycle/offline-reporter.ts'
+import { PartitionEnds } from './replication/partition-ends.ts'
+import { ClientQuotas } from './quota/client-quotas.ts'
+import { QuotaAdmin } from './admin/quota-admin.ts'
+import { RequestMetrics } from './network/request-metrics.ts'
+import { RequestProcessor } from './network/request-processor.ts'
+import { TopicAdmin } from './admin/topic-admin.ts'
+import { TopicCommander } from './admin/topic-commander.ts'
+
+export interface BrokerOptions {
+  readonly brokerId: number
+  readonly clusterId: string
+  readonly folder: string
+  readonly version: string
+  /** Where it runs, on Kubernetes. */
+  readonly pod?: Pod | undefined
+  /** The listener at which brokers reach each other. */
+  readonly interBrokerListener: string
+  /** What is set at the start; the metadata store may hold more. */
+  readonly config: BrokerConfig
+}
+
+export interface Pod {
+  readonly podUid: string
+  /** When this process began, by the wall clock (RFC 3339, UTC). */
+  readonly startedAt: string
+}
+
+export interface BrokerDependencies {
+  readonly store: ResourceStore
+  readonly peers: PeerNetwork
+  readonly disk: Disk
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly random: Random
+  readonly logger: Logger
+  /** What a renewal of the broker's lease follows from; default: that the main loop runs. */
+  readonly probe?: HealthProbe
+  /** Where the heavy work of the log cleaner runs; default: a thread, which lives only while there is work. */
+  readonly cleanerKernel?: KernelHost
+  /** Ends the process: another one is this broker now. Default: an uncaught error. */
+  readonly onLeaseLost?: (reason: Error) => void
+}
+
+/** For topics whose Topic is gone, or can't be seen: it may have said that the data is to be kept. */
+const KEEP_ALL = { 'cleanup.policy': '' }
+
+export class Broker {
+  readonly configs: LiveConfig
+  readonly metadata: MetadataCache
+  readonly quotas: ClientQuotas
+  readonly logs: LogManager
+  readonly replicas: ReplicaManager
+  readonly replication: Replication
+  readonly groups: GroupCoordinator
+  /** What the lag of groups is told by. */
+  readonly ends: PartitionEnds
+  readonly fetchSessions: FetchSessionCache
+  readonly requests = new RequestMetrics()
+  readonly handlers: readonly ApiHandler[]
+  readonly processor: RequestProcessor
+  readonly #options: BrokerOptions
+  readonly #dependencies: BrokerDependencies
+  readonly #producerIds: ProducerIdAllocator
+  #lease: LeaseKeeper | undefined
+  #offlineReporter: OfflineReporter | undefined
+  #incarnation: string | undefined
+  #brokerEpoch = -1
+
+  constructor(options: BrokerOptions, dependencies: BrokerDependencies) {
+    const { config, brokerId, clusterId } = options
+    const { store, peers, clock, timers, random, disk, logger, cleanerKernel } = dependencies
+    this.#options = options
+    this.#dependencies = dependencies
+    const metadata = new MetadataCache(logger)
+    this.metadata = metadata
+    const configs = new LiveConfig(config, logger)
+    this.configs = configs
+    this.quotas = new ClientQuotas(metadata, clock, {
+      samples: config.get('quota.window.num'),
+      windowMs: config.get('quota.window.size.seconds') * 1000,
+    })
+    const logConfigOf = (topicName: string): ReturnType<typeof logConfigFrom> => {
+      const own = metadata.topicConfig(topicName)
+      const topic = configs.current.topic(metadata.isOwnerKnown(topicName) ? own : { ...own, ...KEEP_ALL })
+      return logConfigFrom((key) => topic.text(key))
+    }
+    const logs = new LogManager(
+      { disk, clock, timers, random, logger },
+      {
+        folder: options.folder,
+        clusterId,
+        nodeId: brokerId,
+        retentionCheckIntervalMs: config.get('log.retention.check.interval.ms'),
+        recoveryPointIntervalMs: config.get('log.flush.offset.checkpoint.interval.ms'),
+        logStartIntervalMs: config.get('log.flush.start.offset.checkpoint.interval.ms'),
+        producerIdExpirationMs: config.get('producer.id.expiration.ms'),
+        freeSpaceFloorBytes: config.get('ottla.disk.free.bytes.min'),
+        logConfigOf,
+        cleanerConfig: () => cleanerConfigFrom(configs.current),
+        ...(cleanerKernel === undefined ? {} : { cleanerKernel }),
+      },
+      {
+        onProgress: (log) => this.replicas.logProgressed(log),
+        onFailure: (log) => this.replicas.logFailed(log),
+      },
+    )
+    this.logs = logs
+    this.replication = new Replication({
+      brokerId,
+      clusterId,
+      listenerName: options.interBrokerListener,
+      peers,
+      store,
+      metadata,
+      config: () => configs.current,
+      clock,
+      timers,
+      logger,
+    })
+    this.replicas = new ReplicaManager({
+      brokerId,
+      metadata,
+      logs,
+      clock,
+      timers,
+      logger,
+      maxReadBytes: clientMemoryBytes(config),
+      logConfigOf,
+      readEntry: this.replication.readEntry,
+      askEpochEnd: this.replication.askEpochEnd,
+      proposeIsrChange: this.replication.proposeIsrChange,
+      silenceMs: () => silenceMsOf(configs.current),
+    })
+    this.groups = new GroupCoordinator({
+      metadata,
+      replicas: this.replicas,
+      config: () => configs.current,
+      clock,
+      timers,
+      random,
+      logger,
+    })
+    const { interBrokerListener: listenerName } = options
+    this.ends = new PartitionEnds({ brokerId, listenerName, peers, metadata, replicas: this.replicas })
+    this.fetchSessions = new FetchSessionCache(config.get('max.incremental.fetch.session.cache.slots'), clock, random)
+    const cluster = clusterStateRef(store.namespace)
+    this.#producerIds = new ProducerIdAllocator(store, cluster, () => this.#highestProducerId(), logger)
+    const topics = new TopicAdmin({ store, metadata, replicas: this.replicas, configs, timers, logger })
+    const context: BrokerContext = {
+      brokerId,
+      clusterId,
+      get config() {
+        return configs.current
+      },
+      configs,
+      metadata,
+      replicas: this.replicas,
+      leaderThrottle: this.replication.leaderThrottle,
+      groups: this.groups,
+      store,
+      topics,
+      commander: new TopicCommander({ store, metadata, timers }),
+      configAdmin: new ConfigAdmin({ brokerId, store, cluster, metadata, configs, topics, timers }),
+      quotaAdmin: new QuotaAdmin({ store, metadata, timers }),
+      quotas: this.quotas,
+      producerIds: this.#producerIds,
+      fetchSessions: this.fetchSessions,
+      logDir: {
+        path: options.folder,
+        isOffline: () => logs.isOffline,
+        space: () => disk.space(options.folder),
+      },
+      hasSpaceForProducers: () => !logs.isBelowFloor,
+      clock,
+      timers,
+      logger,
+    }
+    metadata.subscribe(({ clusterChanged, brokersChanged }) => {
+      if (clusterChanged || brokersChanged) this.#takeDynamicConfigs()
+    })
+    configs.subscribe(() => this.replicas.updateConfigs())
+    this.handlers = createHandlers(context)
+    this.processor = new RequestProcessor(this.handlers, this.requests, clock, logger, this.quotas)
+  }
+
+  /** Loads the data dir and becomes part of the cluster, reachable at `endpoints` (by listener). Errors: DataDirError, StoreError. */
+  async join(endpoints: Readonly<Record<string, Endpoint>>): Promise<void> {
+    const { store, random, timers, logger } = this.#dependencies
+    const { brokerId, config, version, pod } = this.#options
+    await this.logs.open()
+    await this.metadata.start(store)
+    const incarnation = randomUuid(random)
+    this.#lease = this.#leaseKeeper(incarnation)
+    this.#brokerEpoch = await registerBroker(
+      store,
+      this.metadata,
+      this.#lease,
+      {
+        brokerId,
+        incarnation,
+        directoryId: this.logs.directoryId,
+        cleanShutdownEpoch: this.logs.cleanShutdownEpoch,
+        endpoints,
+        rack: config.get('broker.rack') ?? undefined,
+        version,
+        pod,
+        highestProducerId: this.logs.highestProducerId,
+        lost: this.logs.losses,
+      },
+      timers,
+      logger,
+    )
+    await this.logs.lossesAreKnown()
+    this.groups.start()
+    this.replication.start(this.replicas, this.#brokerEpoch)
+    await this.replicas.start(this.#brokerEpoch)
+    this.#incarnation = incarnation
+    void this.#producerIds.prepare()
+    this.#offlineReporter = this.#reportOffline(incarnation)
+  }
+
+  /** Hands leaderships over while still serving; before {@link close}, which may come without. */
+  async controlledShutdown(): Promise<void> {
+    const { store, timers, logger } = this.#dependencies
+    const { brokerId, config } = this.#options
+    const incarnation = this.#incarnation
+    if (incarnation === undefined || !config.get('controlled.shutdown.enable')) return
+    await controlledShutdown({
+      ...{ store, metadata: this.metadata, timers, logger, brokerId, incarnation },
+      timeoutMs: config.get('ottla.controlled.shutdown.timeout.ms'),
+      isLeaderAnswering: (leaderId) => this.replication.isLeaderAnswering(leaderId),
+      isSilent: (key, followerId) => this.replicas.partitionOf(key)?.isSilent(followerId) === true,
+    })
+  }
+
+  /** Stops in order; safe at any time after construction. */
+  async close(): Promise<void> {
+    await this.#offlineReporter?.close()
+    this.groups.close()
+    this.ends.close()
+    this.replication.close()
+    this.replicas.close()
+    this.metadata.close()
+    try {
+      await this.logs.close({ brokerEpoch: this.#brokerEpoch === -1 ? undefined : this.#brokerEpoch })
+      await this.#lease?.release()
+    } finally {
+      this.#lease?.close()
+      this.#dependencies.probe?.close()
+    }
+  }
+
+  /** With its data dir offline a broker serves nothing, though the volume may be well again: others are to lead it all. */
+  async #checkHealth(): Promise<void> {
+    if (this.logs.isOffline) throw new Error('the data dir is offline')
+    await (this.#dependencies.probe ?? mainLoopProbe).check()
+  }
+
+  #leaseKeeper(incarnation: string): LeaseKeeper {
+    const { store, clock, timers, logger, onLeaseLost } = this.#dependencies
+    const { brokerId, config } = this.#options
+    return new LeaseKeeper({
+      store,
+      namespace: store.namespace,
+      brokerId,
+      incarnation,
+      clock,
+      timers,
+      logger,
+      probe: { check: () => this.#checkHealth() },
+      heartbeatIntervalMs: config.get('broker.heartbeat.interval.ms'),
+      sessionTimeoutMs: config.get('broker.session.timeout.ms'),
+      onLost: onLeaseLost ?? throwUncaught,
+    })
+  }
+
+  #reportOffline(incarnation: string): OfflineReporter {
+    const { store, timers, logger } = this.#dependencies
+    const offlineKeys = (): readonly string[] => this.replicas.offlineKeys()
+    const logEnds = (maxCount: number): Record<string, ReplicaLogEnd> => this.replicas.logEnds(maxCount)
+    const own = { brokerId: this.#options.brokerId, brokerEpoch: this.#brokerEpoch, incarnation }
+    const reporter = new OfflineReporter({ ...own, store, timers, logger, offlineKeys, logEnds })
+    reporter.start()
+    this.replicas.subscribe(({ isOnline, logEnd }) => {
+      if (!isOnline || logEnd !== undefined) reporter.check()
+    })
+    return reporter
+  }
+
+  #takeDynamicConfigs(): void {
+    const { metadata, configs } = this
+    configs.update({
+      dynamicBroker: metadata.brokerResource(this.#options.brokerId)?.spec.config ?? {},
+      ...configLayersOf(metadata.cluster),
+    })
+  }
+
+  #highestProducerId(): number {
+    let highest = this.logs.highestProducerId
+    for (const { brokerId } of this.metadata.brokers()) {
+      highest = Math.max(highest, this.metadata.brokerResource(brokerId)?.status?.highestProducerId ?? -1)
+    }
+    return highest
+  }
+}
+
+/** Nothing else may run in this process: whatever handles uncaught errors ends it. */
+function throwUncaught(error: Error): void {
+  setImmediate(() => {
+    throw error
+  })
+}
+
+function cleanerConfigFrom(config: BrokerConfig): CleanerConfig {
+  return {
+    isEnabled: config.get('log.cleaner.enable'),
+    dedupeBufferBytes: config.get('log.cleaner.dedupe.buffer.size'),
+    maxLoad: config.get('log.cleaner.io.buffer.load.factor'),
+    ioBufferBytes: config.get('log.cleaner.io.buffer.size'),
+    maxBytesPerSecond: config.get('log.cleaner.io.max.bytes.per.second'),
+    backoffMs: config.get('log.cleaner.backoff.ms'),
+  }
+}
+
+/** What clients' requests, and what is read for them, may hold of the memory; each of the two. */
+export function clientMemoryBytes(config: BrokerConfig): number {
+  const limitBytes = config.get('queued.max.request.bytes')
+  return limitBytes < 0 ? Infinity : limitBytes
+}

@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { setFlagsFromString } from 'node:v8'
+import { runInNewContext } from 'node:vm'
+import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
+import { createBrokerMetrics } from './broker-metrics.ts'
+import type { Broker } from '../broker.ts'
+import { MemoryBudget } from '../network/memory-budget.ts'
+import type { SocketServer } from '../network/socket-server.ts'
+
+describe('the metrics of a broker', () => {
+  it('keep nothing of it once it is stopped, while others of its process go on', async () => {
+    setFlagsFromString('--expose-gc')
+    const collectGarbage = runInNewContext('gc') as () => void
+    const make = (): WeakRef<MemoryBudget> => {
+      const memory = new MemoryBudget(1, 1)
+      const broker = Object.create({ groups: Object.create(null) as GroupCoordinator }) as Broker
+      const registry = createBrokerMetrics({ broker, server: Object.create(null) as SocketServer, memory })
+      assert.ok(registry.getSingleMetric('nodejs_gc_duration_seconds'))
+      return new WeakRef(memory)
+    }
+    const memory = make()
+    await nextTurn()
+    collectGarbage()
+    assert.equal(memory.deref(), undefined)
+  })
+})

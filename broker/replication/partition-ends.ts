@@ -1,0 +1,137 @@
+/**
+ * Where partitions end for their readers (the high watermark): those that this broker leads as they are at the moment, others
+ * as their leaders last said. Leaders are asked by who wants to tell the lag of groups, before he does.
+ */
+import type { Endpoint } from '../../crds/broker.ts'
+import type { MetadataCache } from '../metadata/metadata-cache.ts'
+import { ErrorCode } from '../protocol/error-codes.ts'
+import { listOffsetsRequest, listOffsetsResponse } from '../protocol/messages/02-list-offsets.ts'
+import type { PeerConnection, PeerNetwork, PeerOutcome } from './peer-network.ts'
+import type { ReplicaManager } from './replica-manager.ts'
+
+/** High watermarks by topic and partition. */
+export type Ends = ReadonlyMap<string, readonly (number | undefined)[]>
+
+export interface PartitionEndsOptions {
+  readonly brokerId: number
+  /** The listener at which brokers reach each other. */
+  readonly listenerName: string
+  readonly peers: PeerNetwork
+  readonly metadata: Pick<MetadataCache, 'topic' | 'partition' | 'aliveBrokers'>
+  readonly replicas: Pick<ReplicaManager, 'partition' | 'partitions'>
+}
+
+interface Leader {
+  readonly address: string
+  readonly connection: PeerConnection
+}
+
+type Partitions = Map<string, number[]>
+
+const LIST_OFFSETS = { apiVersion: 7, request: listOffsetsRequest, response: listOffsetsResponse } as const
+const LATEST = -1
+/** Who asks for metrics does not wait for a leader that is gone. */
+const TIMEOUT_MS = 1000
+
+export class PartitionEnds {
+  readonly #options: PartitionEndsOptions
+  readonly #leaders = new Map<number, Leader>()
+  /** By topic and partition. */
+  readonly #told = new Map<string, Map<number, number>>()
+
+  constructor(options: PartitionEndsOptions) {
+    this.#options = options
+  }
+
+  /** Undefined where another broker leads, and did not answer. */
+  highWatermark(topicName: string, partition: number): number | undefined {
+    const replica = this.#options.replicas.partition(topicName, partition)
+    return replica?.isLeader === true ? replica.highWatermark : this.#told.get(topicName)?.get(partition)
+  }
+
+  /** All that are known, as of now. */
+  all(): Ends {
+    const ends = new Map<string, (number | undefined)[]>()
+    const put = (topicName: string, partition: number, end: number): void => {
+      let ofTopic = ends.get(topicName)
+      if (ofTopic === undefined) ends.set(topicName, (ofTopic = []))
+      ofTopic[partition] = end
+    }
+    for (const [topicName, told] of this.#told) for (const [partition, end] of told) put(topicName, partition, end)
+    for (const { topicName, partition, isLeader, highWatermark } of this.#options.replicas.partitions())
+      if (isLeader) put(topicName, partition, highWatermark)
+    return ends
+  }
+
+  /**
+   * How many offsets lie between a committed one and the end; at least 0, since the end may have been told before the commit.
+   * Undefined where the end is not known.
+   */
+  lag(topicName: string, partition: number, committedOffset: number): number | undefined | 'no-partition' {
+    const end = this.highWatermark(topicName, partition)
+    if (end !== undefined) return Math.max(0, end - committedOffset)
+    return this.#options.metadata.partition(topicName, partition) === undefined ? 'no-partition' : undefined
+  }
+
+  /** Asks the leaders of the partitions of these topics, unless that is this broker. Resolves when all have answered or are late. */
+  async refresh(topicNames: ReadonlySet<string>): Promise<void> {
+    const { brokerId, metadata } = this.#options
+    for (const name of this.#told.keys()) if (metadata.topic(name) === undefined) this.#told.delete(name)
+    const byLeader = new Map<number, Partitions>()
+    for (const name of topicNames) {
+      for (const [partition, { leader }] of metadata.topic(name)?.partitions ?? []) {
+        if (leader === brokerId) continue
+        const partitions: Partitions = byLeader.get(leader) ?? new Map<string, number[]>()
+        byLeader.set(leader, partitions)
+        const indexes = partitions.get(name)
+        if (indexes === undefined) partitions.set(name, [partition])
+        else indexes.push(partition)
+      }
+    }
+    await Promise.all([...byLeader].map(([leader, partitions]) => this.#ask(leader, partitions)))
+  }
+
+  close(): void {
+    for (const { connection } of this.#leaders.values()) connection.close()
+    this.#leaders.clear()
+  }
+
+  async #ask(leader: number, partitions: Partitions): Promise<void> {
+    const connection = this.#connectionTo(leader)
+    const topics = [...partitions].map(([name, indexes]) => ({
+      name,
+      partitions: indexes.map((partitionIndex) => ({ partitionIndex, timestamp: LATEST })),
+    }))
+    const outcome = await new Promise<PeerOutcome<typeof listOffsetsResponse> | undefined>((resolve) => {
+      if (connection === undefined) resolve(undefined)
+      else connection.send(LIST_OFFSETS, { replicaId: -1, topics }, TIMEOUT_MS, resolve)
+    })
+    for (const [name, indexes] of partitions) for (const partition of indexes) this.#told.get(name)?.delete(partition)
+    if (outcome?.ok !== true) return
+    for (const { name, partitions: answered } of outcome.response.topics) {
+      const ends = this.#told.get(name) ?? new Map<number, number>()
+      this.#told.set(name, ends)
+      for (const { partitionIndex, errorCode, offset } of answered)
+        if (errorCode === ErrorCode.NONE) ends.set(partitionIndex, offset)
+    }
+  }
+
+  /** Undefined for a leader that is not alive. */
+  #connectionTo(leader: number): PeerConnection | undefined {
+    const { metadata, listenerName, peers } = this.#options
+    const alive = metadata.aliveBrokers(listenerName).find(({ brokerId }) => brokerId === leader)
+    const known = this.#leaders.get(leader)
+    const address = alive === undefined ? undefined : addressOf(alive.endpoint)
+    if (known !== undefined && known.address === address) return known.connection
+    known?.connection.close()
+    this.#leaders.delete(leader)
+    if (alive === undefined || address === undefined) return undefined
+    const connection = peers.connect(alive.endpoint)
+    this.#leaders.set(leader, { address, connection })
+    return connection
+  }
+}
+
+function addressOf({ host, port }: Endpoint): string {
+  return `${host}:${port}`
+}

@@ -1,0 +1,33 @@
+import type { ConnectionInfo } from '../network/request-processor.ts'
+
+/** What a client's connection is to the request processor. */
+export class TestConnection implements ConnectionInfo {
+  readonly remoteAddress = '127.0.0.1'
+  readonly #listeners = new Set<() => void>()
+  isClosed = false
+  failure: string | undefined
+  /** Of all throttlings together. */
+  throttledMs = 0
+
+  onClose(listener: () => void): void {
+    this.#listeners.add(listener)
+  }
+
+  offClose(listener: () => void): void {
+    this.#listeners.delete(listener)
+  }
+
+  throttle(timeMs: number): void {
+    this.throttledMs += timeMs
+  }
+
+  fail(reason: string): void {
+    this.failure = reason
+    this.close()
+  }
+
+  close(): void {
+    this.isClosed = true
+    for (const listener of this.#listeners) listener()
+  }
+}

@@ -1,0 +1,41 @@
+/**
+ * /metrics: everything a scrape gets, in chunks. Numbers are taken in one turn of the event loop; the text is
+ * made while it is sent, a little at a time, so that a scrape of 10,000 partitions delays no client.
+ */
+import type { Registry } from 'prom-client'
+import { topicsOf } from '../coordinator/group/group-view.ts'
+import { createBrokerMetrics } from '../metrics/broker-metrics.ts'
+import { groupMetrics } from '../metrics/group-metrics.ts'
+import { partitionMetrics } from '../metrics/partition-metrics.ts'
+import { quotaMetrics } from '../metrics/quota-metrics.ts'
+import type { WebSources } from './web-sources.ts'
+
+export class MetricsText {
+  readonly #registry: Registry
+  readonly #sources: WebSources
+
+  constructor(sources: WebSources) {
+    this.#sources = sources
+    this.#registry = createBrokerMetrics(sources)
+  }
+
+  get contentType(): string {
+    return this.#registry.contentType
+  }
+
+  async chunks(): Promise<Iterable<string>> {
+    const { broker, brokerId, groups } = this.#sources
+    const { metadata, replicas, configs } = broker
+    const maxSeries = configs.current.get('ottla.metrics.group.series.max')
+    await broker.ends.refresh(topicsOf(groups))
+    const byPartition = partitionMetrics({ brokerId, metadata, replicas })
+    const byGroup = groupMetrics({ groups, metadata, ends: broker.ends.all(), maxSeries })
+    const ofBroker = `${await this.#registry.metrics()}\n`
+    return concat(ofBroker, byPartition, byGroup, quotaMetrics(broker.quotas))
+  }
+}
+
+function* concat(first: string, ...others: readonly Iterable<string>[]): Generator<string, void> {
+  yield first
+  for (const other of others) yield* other
+}
