@@ -41,7 +41,7 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'what an idempotent producer sends again is not recognized',
-    file: 'broker/storage/producer-state-manager.ts',
+    file: 'broker/storage/producer/producer-state-manager.ts',
     find: 'if (duplicate !== undefined) return { ...nothingToUpdate, duplicate }',
     replace: '',
     brokers: 1,
@@ -113,7 +113,7 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'a follower refuses a batch whose first records were deleted',
-    file: 'broker/storage/log-validator.ts',
+    file: 'broker/storage/log/log-validator.ts',
     find: 'return isFirst && recordBatch.nextOffset(buffer, position) > endOffset',
     replace: 'return false',
     brokers: 3,

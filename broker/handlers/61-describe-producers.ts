@@ -2,7 +2,7 @@
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import { describeProducersRequest, describeProducersResponse } from '../protocol/messages/61-describe-producers.ts'
-import type { UnifiedLog } from '../storage/unified-log.ts'
+import type { UnifiedLog } from '../storage/log/unified-log.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 

@@ -6,9 +6,9 @@
  * may come back and go again before its folder is gone.
  */
 import type { Disk } from '../../common/disk.ts'
-import { datasync, writeFully } from './disk-calls.ts'
-import { formatPartitionMetadata, PARTITION_METADATA } from './log-loader.ts'
-import { segmentFileName } from './log-segment.ts'
+import { datasync, writeFully } from './segment/disk-calls.ts'
+import { formatPartitionMetadata, PARTITION_METADATA } from './recovery/log-loader.ts'
+import { segmentFileName } from './segment/log-segment.ts'
 
 export type FolderSuffix = '-new' | '-delete' | '-stray'
 

@@ -4,10 +4,10 @@ import type { Disk } from '../../common/disk.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { Random } from '../../common/random.ts'
 import type { Timers } from '../../common/timers.ts'
-import type { LogConfig } from './log-config.ts'
+import type { LogConfig } from './log/log-config.ts'
 import type { CleanerConfig } from './log-cleaner/cleaner-config.ts'
 import type { KernelHost } from './log-cleaner/kernel-host.ts'
-import type { LogListener } from './unified-log.ts'
+import type { LogListener } from './log/unified-log.ts'
 
 export interface LogManagerDependencies {
   readonly disk: Disk

@@ -15,12 +15,12 @@ import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
 import { invariant } from '../../common/invariant.ts'
 import { randomUuid } from '../../common/random.ts'
 import { Coalesced } from './coalesced.ts'
-import { FilePool } from './file-pool.ts'
-import { IndexCache } from './index-cache.ts'
-import type { LogConfig } from './log-config.ts'
+import { FilePool } from './segment/file-pool.ts'
+import { IndexCache } from './segment/index-cache.ts'
+import type { LogConfig } from './log/log-config.ts'
 import { checkpointFiles, LogDir, parseLogFolderName, type OffsetCheckpoint } from './log-dir.ts'
 import { folderSuffixOf, makeLogFolder, passingFolderName, type FolderSuffix } from './log-folders.ts'
-import { loadLog, newLog, NoLogError } from './log-loader.ts'
+import { loadLog, newLog, NoLogError } from './recovery/log-loader.ts'
 import {
   defaultCleanerConfig,
   settingsOf,
@@ -29,14 +29,14 @@ import {
   type LogManagerOptions,
   type LogManagerSettings,
 } from './log-manager-options.ts'
-import type { UnifiedLogDependencies } from './unified-log.ts'
+import type { UnifiedLogDependencies } from './log/unified-log.ts'
 import { LogCleaner, type CleanerStats } from './log-cleaner/log-cleaner.ts'
 import { WorkerKernel } from './log-cleaner/worker-kernel.ts'
 import { LogTasks } from './log-tasks.ts'
-import { LostLogs, type Losses } from './lost-logs.ts'
-import { RecordArena } from './record-arena.ts'
-import { TailCache } from './tail-cache.ts'
-import type { UnifiedLog } from './unified-log.ts'
+import { LostLogs, type Losses } from './recovery/lost-logs.ts'
+import { RecordArena } from './log/record-arena.ts'
+import { TailCache } from './log/tail-cache.ts'
+import type { UnifiedLog } from './log/unified-log.ts'
 
 const MAX_FREE_BLOCKS = 8
 /** Folders that are loaded at the same time. */

@@ -6,7 +6,7 @@ import type { Clock } from '../../common/clock.ts'
 import { isNoSpace } from '../../common/disk.ts'
 import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
-import type { UnifiedLog } from './unified-log.ts'
+import type { UnifiedLog } from './log/unified-log.ts'
 
 /** The keeper of the logs, as far as the tasks need it. */
 export interface TaskHost {

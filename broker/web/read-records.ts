@@ -15,7 +15,7 @@ import { compressionTypeOf, type CompressionType } from '../protocol/compression
 import * as recordBatch from '../protocol/records/record-batch.ts'
 import { decompressedRecords, RecordCursor } from '../protocol/records/record.ts'
 import { RecordsError } from '../protocol/records/records-error.ts'
-import type { ReadResult } from '../storage/log-types.ts'
+import type { ReadResult } from '../storage/log/log-types.ts'
 import { bytesView, cutText, type BytesView } from './bytes-view.ts'
 
 export interface RecordView {

@@ -4,8 +4,8 @@ import type { Clock } from '../../../common/clock.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { RecordCursor } from '../../protocol/records/record.ts'
-import type { ReadResult } from '../../storage/log-types.ts'
-import type { UnifiedLog } from '../../storage/unified-log.ts'
+import type { ReadResult } from '../../storage/log/log-types.ts'
+import type { UnifiedLog } from '../../storage/log/unified-log.ts'
 
 const READ_BYTES = 1024 * 1024
 /** How long one load keeps the event loop from everything else. The slices of loads that run together add up. */

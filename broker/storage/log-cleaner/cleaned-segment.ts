@@ -1,8 +1,8 @@
 /** A segment that a cleaner writes: `.cleaned` files beside the log, until they are swapped in or discarded. */
 import type { DiskFile } from '../../../common/disk.ts'
-import { datasync, writeFully } from '../disk-calls.ts'
-import type { FilePool } from '../file-pool.ts'
-import { LogSegment, segmentFileName } from '../log-segment.ts'
+import { datasync, writeFully } from '../segment/disk-calls.ts'
+import type { FilePool } from '../segment/file-pool.ts'
+import { LogSegment, segmentFileName } from '../segment/log-segment.ts'
 import { encodeTransactionIndex, type AbortedTxn } from './cleaned-transactions.ts'
 import { CLEANED_SUFFIX, discardCleaned } from './segment-swap.ts'
 

@@ -4,11 +4,11 @@ import { MemoryDisk, type DiskFault } from '../../../common/testing/memory-disk.
 import { encodeBatch, type RecordToEncode } from '../../protocol/records/encode-batch.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { decodeRecords } from '../../protocol/records/record.ts'
-import type { LogConfig } from '../log-config.ts'
+import type { LogConfig } from '../log/log-config.ts'
 import { defaultCleanerConfig } from '../log-manager-options.ts'
 import type { LogManager } from '../log-manager.ts'
 import { append, ManualTime, newManager, openLog, readAll } from '../testing/log-fixture.ts'
-import type { UnifiedLog } from '../unified-log.ts'
+import type { UnifiedLog } from '../log/unified-log.ts'
 import { InlineKernel } from './kernel-host.ts'
 
 const config: Partial<LogConfig> = {

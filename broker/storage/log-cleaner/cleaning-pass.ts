@@ -15,9 +15,9 @@
  * It runs beside appends, reads, retention and truncation. On the event loop it only moves chunks between disk and kernel.
  */
 import type { Random } from '../../../common/random.ts'
-import { readAt } from '../disk-calls.ts'
-import { DroppedFileError, type FilePool } from '../file-pool.ts'
-import type { LogSegment } from '../log-segment.ts'
+import { readAt } from '../segment/disk-calls.ts'
+import { DroppedFileError, type FilePool } from '../segment/file-pool.ts'
+import type { LogSegment } from '../segment/log-segment.ts'
 import type { ByteBudget } from './byte-budget.ts'
 import { groupSegments, type LogToClean } from './cleanable.ts'
 import { CleanedSegment } from './cleaned-segment.ts'

@@ -3,7 +3,7 @@ import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
 import { encodeBatch, type RecordToEncode } from '../../protocol/records/encode-batch.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { decodeRecords } from '../../protocol/records/record.ts'
-import type { LogConfig } from '../log-config.ts'
+import type { LogConfig } from '../log/log-config.ts'
 import { defaultCleanerConfig } from '../log-manager-options.ts'
 import type { LogManager } from '../log-manager.ts'
 import {
@@ -16,7 +16,7 @@ import {
   read,
   readAll,
 } from '../testing/log-fixture.ts'
-import type { UnifiedLog } from '../unified-log.ts'
+import type { UnifiedLog } from '../log/unified-log.ts'
 import type { CleanerConfig } from './cleaner-config.ts'
 import { InlineKernel } from './kernel-host.ts'
 
