@@ -25,23 +25,23 @@ async function runCommand(args: readonly string[]): Promise<number> {
   const [command, ...rest] = args
   switch (command) {
     case 'start': {
-      const { start } = await import('./start.ts')
+      const { start } = await import('./start/start.ts')
       return start(rest)
     }
     case 'brokers': {
-      const { brokersCommand } = await import('./brokers-command.ts')
+      const { brokersCommand } = await import('./brokers/brokers-command.ts')
       return brokersCommand(rest)
     }
     case 'broker': {
-      const { brokerCommand } = await import('./broker-command.ts')
+      const { brokerCommand } = await import('./broker/broker-command.ts')
       return brokerCommand(rest)
     }
     case 'operator': {
-      const { operatorCommand } = await import('./operator-command.ts')
+      const { operatorCommand } = await import('./operator/operator-command.ts')
       return operatorCommand(rest)
     }
     case 'hook': {
-      const { hookCommand } = await import('./hook-command.ts')
+      const { hookCommand } = await import('./hook/hook-command.ts')
       return hookCommand(rest)
     }
     case '--version':

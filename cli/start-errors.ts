@@ -3,7 +3,7 @@ import { isNoSpace } from '../common/disk.ts'
 import { JournalCorruptError } from '../store/local/journal.ts'
 import { DataDirError } from '../broker/storage/log-dir.ts'
 import { UsageError } from './errors.ts'
-import type { StartOptions } from './start-options.ts'
+import type { StartOptions } from './start/start-options.ts'
 
 /** Errors that the user can mend, as one sentence. */
 export function asUsageError(error: unknown, { host, dataDir }: Pick<StartOptions, 'host' | 'dataDir'>): unknown {

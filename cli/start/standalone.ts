@@ -9,11 +9,11 @@
  * - Closing reaches every broker, whatever becomes of the others; only then it says what failed.
  */
 import type { RequestListener } from 'node:http'
-import type { Logger } from '../common/logger.ts'
-import type { Broker } from '../broker/broker.ts'
-import type { SharedProcess } from '../broker/broker-server.ts'
-import { BrokerControlError, type BrokerControl, type ControlledBroker } from '../broker/web/broker-control.ts'
-import { WebServer } from '../broker/web/web-server.ts'
+import type { Logger } from '../../common/logger.ts'
+import type { Broker } from '../../broker/broker.ts'
+import type { SharedProcess } from '../../broker/broker-server.ts'
+import { BrokerControlError, type BrokerControl, type ControlledBroker } from '../../broker/web/broker-control.ts'
+import { WebServer } from '../../broker/web/web-server.ts'
 
 export interface Ports {
   /** 0: any free one. */
@@ -216,7 +216,7 @@ export class Standalone implements BrokerControl {
   }
 
   async #loadStoppedApp(brokerId: number): Promise<RequestListener> {
-    const { createStoppedApp } = await import('../broker/web/stopped-app.ts')
+    const { createStoppedApp } = await import('../../broker/web/stopped-app.ts')
     const { host, advertisedHost, webHosts, logger } = this.#options
     return createStoppedApp({ brokerId, control: this, hosts: [host, advertisedHost, ...webHosts], logger })
   }

@@ -1,13 +1,13 @@
 /** What `ottla broker` is told: flags, the pod in the environment, and `broker.yaml`. */
 import { parseArgs } from 'node:util'
-import type { LogLevel } from '../common/logger.ts'
-import type { TopicNamespace } from '../crds/cluster.ts'
-import { INTERNAL_LISTENER } from '../broker/broker-server.ts'
-import type { Listener } from '../broker/network/socket-server.ts'
-import { WEB_ENDPOINT } from '../broker/web/web-endpoint.ts'
-import { UsageError } from './errors.ts'
-import { checkBrokerConfig, parseLogLevel } from './start-options.ts'
-import { isMap, parseYamlMap, scalar, scalarMap } from './yaml-file.ts'
+import type { LogLevel } from '../../common/logger.ts'
+import type { TopicNamespace } from '../../crds/cluster.ts'
+import { INTERNAL_LISTENER } from '../../broker/broker-server.ts'
+import type { Listener } from '../../broker/network/socket-server.ts'
+import { WEB_ENDPOINT } from '../../broker/web/web-endpoint.ts'
+import { UsageError } from '../errors.ts'
+import { checkBrokerConfig, parseLogLevel } from '../start/start-options.ts'
+import { isMap, parseYamlMap, scalar, scalarMap } from '../yaml-file.ts'
 
 export const BROKER_USAGE = `Usage: ottla broker --config FILE --data-dir FOLDER [options]
 

@@ -3,8 +3,8 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { networkInterfaces, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { freePort } from '../e2e/lib/net.ts'
-import { LongProcess } from '../e2e/lib/process.ts'
+import { freePort } from '../../e2e/lib/net.ts'
+import { LongProcess } from '../../e2e/lib/process.ts'
 import { parseOperatorOptions } from './operator-command.ts'
 
 /** Of an API server that nobody can reach. */
@@ -29,7 +29,7 @@ describe('ottla operator', () => {
     const folder = await mkdtemp(join(tmpdir(), 'ottla-operator-'))
     await writeFile(join(folder, 'config'), KUBECONFIG)
     const port = await freePort()
-    const main = join(import.meta.dirname, 'main.ts')
+    const main = join(import.meta.dirname, '..', 'main.ts')
     const env = { KUBECONFIG: join(folder, 'config'), OTTLA_IMAGE: 'ottla:1' }
     const operator = new LongProcess(process.execPath, [main, 'operator', '--port', String(port)], { env })
     try {

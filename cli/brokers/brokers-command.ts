@@ -1,8 +1,8 @@
 /** `ottla brokers [stop|start ID]`: asks a web port what its brokers do, and stops and starts them. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import type { BrokersView, BrokerSummary } from '../broker/web/api/brokers.ts'
-import { CommandFailure, UsageError } from './errors.ts'
+import type { BrokersView, BrokerSummary } from '../../broker/web/api/brokers.ts'
+import { CommandFailure, UsageError } from '../errors.ts'
 
 export const BROKERS_USAGE = `Usage: ottla brokers [stop|start ID] [options]
 

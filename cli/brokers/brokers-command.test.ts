@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import type { BrokerState } from '../broker/web/broker-control.ts'
-import type { BrokerSummary } from '../broker/web/api/brokers.ts'
+import type { BrokerState } from '../../broker/web/broker-control.ts'
+import type { BrokerSummary } from '../../broker/web/api/brokers.ts'
 import { brokersCommand, brokerTable } from './brokers-command.ts'
-import { CommandFailure, UsageError } from './errors.ts'
-import { exitCodeOf } from './program.ts'
+import { CommandFailure, UsageError } from '../errors.ts'
+import { exitCodeOf } from '../program.ts'
 
 const summary = (brokerId: number, state: BrokerState, more: Partial<BrokerSummary> = {}): BrokerSummary => ({
   brokerId,

@@ -1,8 +1,8 @@
 /** The operator's ways to the Kubernetes API, each with a budget of its own, so that what is urgent never waits for what is much. */
-import type { Logger } from '../common/logger.ts'
-import { createApiClient, type ApiClient } from '../store/kubernetes/api-client.ts'
-import type { Connection } from '../store/kubernetes/connection.ts'
-import { FIELD_MANAGER } from '../operator/resources/names.ts'
+import type { Logger } from '../../common/logger.ts'
+import { createApiClient, type ApiClient } from '../../store/kubernetes/api-client.ts'
+import type { Connection } from '../../store/kubernetes/connection.ts'
+import { FIELD_MANAGER } from '../../operator/resources/names.ts'
 
 export interface OperatorClients {
   /** For the objects of Clusters: some dozens of requests a second for each Cluster whose brokers restart. */

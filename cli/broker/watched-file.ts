@@ -1,5 +1,5 @@
 import { readFile, stat } from 'node:fs/promises'
-import type { Timers } from '../common/timers.ts'
+import type { Timers } from '../../common/timers.ts'
 
 const LOOK_INTERVAL_MS = 500
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
-import { silentLogger } from '../common/logger.ts'
-import type { ApiKind } from '../store/kubernetes/api-client.ts'
-import type { Connection } from '../store/kubernetes/connection.ts'
+import { silentLogger } from '../../common/logger.ts'
+import type { ApiKind } from '../../store/kubernetes/api-client.ts'
+import type { Connection } from '../../store/kubernetes/connection.ts'
 import { createOperatorClients } from './operator-clients.ts'
 
 const POD: ApiKind<unknown> = { apiVersion: 'v1', kind: 'Pod', plural: 'pods' }

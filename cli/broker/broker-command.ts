@@ -1,16 +1,16 @@
 /**
  * `ottla broker`: one broker in its pod. Its metadata store is the Kubernetes API; the controllers run in the operator.
  */
-import { createLogger } from '../common/logger.ts'
-import { createApiClient } from '../store/kubernetes/api-client.ts'
-import { findConnection } from '../store/kubernetes/connection.ts'
-import { createKubernetesStore } from '../store/kubernetes/kubernetes-store.ts'
-import { anyAddress } from './any-address.ts'
+import { createLogger } from '../../common/logger.ts'
+import { createApiClient } from '../../store/kubernetes/api-client.ts'
+import { findConnection } from '../../store/kubernetes/connection.ts'
+import { createKubernetesStore } from '../../store/kubernetes/kubernetes-store.ts'
+import { anyAddress } from '../any-address.ts'
 import { BROKER_USAGE, parseBrokerOptions } from './broker-options.ts'
 import { runBroker, type OpenBrokerStore } from './run-broker.ts'
-import { runService } from './service.ts'
-import { asUsageError } from './start-errors.ts'
-import { releaseTopicsAtTheEnd } from './topic-release.ts'
+import { runService } from '../service.ts'
+import { asUsageError } from '../start-errors.ts'
+import { releaseTopicsAtTheEnd } from '../topic-release.ts'
 
 const KAFKA_PORT = 9092
 const HTTP_PORT = 8080

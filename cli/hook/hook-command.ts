@@ -13,12 +13,12 @@ import {
   type ApiClient,
   type ApiInput,
   type ApiKind,
-} from '../store/kubernetes/api-client.ts'
-import { findConnection } from '../store/kubernetes/connection.ts'
-import type { ObjectRef } from '../crds/resource.ts'
-import { StoreError } from '../store/resource-store.ts'
-import { CommandFailure, UsageError } from './errors.ts'
-import { releaseTopics } from './topic-release.ts'
+} from '../../store/kubernetes/api-client.ts'
+import { findConnection } from '../../store/kubernetes/connection.ts'
+import type { ObjectRef } from '../../crds/resource.ts'
+import { StoreError } from '../../store/resource-store.ts'
+import { CommandFailure, UsageError } from '../errors.ts'
+import { releaseTopics } from '../topic-release.ts'
 
 export const HOOK_USAGE = `Usage: ottla hook pre-upgrade FOLDER
        ottla hook pre-delete NAMESPACE/DEPLOYMENT SELECTOR [NAMESPACE,...]

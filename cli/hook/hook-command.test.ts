@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { ApiClient, ApiInput, ApiRequest } from '../store/kubernetes/api-client.ts'
+import type { ApiClient, ApiInput, ApiRequest } from '../../store/kubernetes/api-client.ts'
 import { applyCrds, stopOperator } from './hook-command.ts'
 
 describe('ottla hook', () => {

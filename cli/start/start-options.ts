@@ -1,10 +1,10 @@
 /** What `ottla start` is told: flags, an optional YAML file, and the broker configs from both. Pure but for reading the file. */
 import { parseArgs } from 'node:util'
-import { validateBrokerConfig } from '../crds/config/broker-configs.ts'
-import { ConfigError } from '../crds/config/config-def.ts'
-import type { LogLevel } from '../common/logger.ts'
-import { UsageError } from './errors.ts'
-import { readYamlFile, scalar, scalarMap } from './yaml-file.ts'
+import { validateBrokerConfig } from '../../crds/config/broker-configs.ts'
+import { ConfigError } from '../../crds/config/config-def.ts'
+import type { LogLevel } from '../../common/logger.ts'
+import { UsageError } from '../errors.ts'
+import { readYamlFile, scalar, scalarMap } from '../yaml-file.ts'
 
 export interface StartOptions {
   readonly host: string
