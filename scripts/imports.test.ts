@@ -2,43 +2,44 @@ import assert from 'node:assert/strict'
 import { globSync, readFileSync } from 'node:fs'
 import { dirname, join, relative } from 'node:path'
 
-/**
- * Rooms in the order in which they may import: each only from itself and from rooms before it in its list. A broken
- * arrow here is a design error, not a matter of style (see docs/architecture.md).
- */
+const BASE = ['common', 'crds', 'store']
+
+/** Each layer may import from `below` and from the layers before it. */
+function layers(below: readonly string[], names: readonly string[]): Record<string, readonly string[]> {
+  return Object.fromEntries(names.map((name, index) => [name, [...below, ...names.slice(0, index)]]))
+}
+
+/** What each room may import besides itself. A broken arrow is a design error (see docs/architecture.md). */
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
-  common: [],
-  crds: ['common'],
+  ...layers([], BASE),
   'broker/protocol': ['common'],
   'broker/storage': ['common', 'crds', 'broker/protocol'],
-  'broker/metadata': ['common', 'crds', 'broker/protocol'],
-  'broker/replication': ['common', 'crds', 'broker/protocol', 'broker/storage', 'broker/metadata'],
-  'broker/coordinator': [
-    'common',
-    'crds',
-    'broker/protocol',
-    'broker/storage',
-    'broker/metadata',
-    'broker/replication',
-  ],
-  'broker/server': [
-    'common',
-    'crds',
-    'broker/protocol',
-    'broker/storage',
-    'broker/metadata',
-    'broker/replication',
-    'broker/coordinator',
-  ],
-  'operator/planner': ['common', 'crds'],
-  'operator/resources': ['common', 'crds', 'operator/planner'],
-  'operator/controllers': ['common', 'crds', 'operator/planner', 'operator/resources'],
-  'operator/kubernetes': ['common', 'crds', 'operator/planner', 'operator/resources', 'operator/controllers'],
+  'broker/metadata': [...BASE, 'broker/protocol'],
+  ...layers(
+    [...BASE, 'broker/protocol', 'broker/storage', 'broker/metadata'],
+    [
+      'broker/replication',
+      'broker/coordinator',
+      'broker/quota',
+      'broker/network',
+      'broker/admin',
+      'broker/lifecycle',
+      'broker/handlers',
+      'broker/broker.ts',
+      'broker/metrics',
+      'broker/web',
+      'broker/broker-server.ts',
+    ],
+  ),
+  ...layers(BASE, ['operator/planner', 'operator/resources', 'operator/controllers', 'operator/kubernetes']),
   cli: [
-    'common',
-    'crds',
-    'broker/server',
+    ...BASE,
     'broker/storage',
+    'broker/network',
+    'broker/lifecycle',
+    'broker/broker.ts',
+    'broker/web',
+    'broker/broker-server.ts',
     'operator/controllers',
     'operator/resources',
     'operator/kubernetes',
@@ -56,7 +57,7 @@ function roomOf(path: string): string {
 }
 
 function sources(): string[] {
-  return globSync('{common,crds,broker,operator,cli}/**/*.ts', { cwd: root }).filter(
+  return globSync('{common,crds,store,broker,operator,cli}/**/*.ts', { cwd: root }).filter(
     (path) => !/\.(test|conformance)\.ts$/.test(path) && !path.includes('/testing/'),
   )
 }

@@ -1,24 +1,8 @@
-import type { Broker } from '../crds/broker.ts'
-import type { ClientQuota } from '../crds/client-quota.ts'
 import type { TopicNamespace } from '../crds/cluster.ts'
-import type { ClusterState } from '../crds/cluster-state.ts'
-import type { GroupConfig } from '../crds/group-config.ts'
-import type { Lease } from '../crds/lease.ts'
-import type { PartitionSlice } from '../crds/partition-slice.ts'
+import type { Kind, Kinds } from '../crds/kinds.ts'
 import type { ObjectRef } from '../crds/resource.ts'
-import type { Topic } from '../crds/topic.ts'
 
-/** The kinds that a store holds. */
-export interface Kinds {
-  ClusterState: ClusterState
-  Topic: Topic
-  PartitionSlice: PartitionSlice
-  Broker: Broker
-  ClientQuota: ClientQuota
-  GroupConfig: GroupConfig
-  Lease: Lease
-}
-export type Kind = keyof Kinds
+export type { Kind, Kinds }
 
 /** RFC 6902, with the API server's semantics: `add` on an existing member replaces it, `replace` needs a `test` of the same value before it. */
 export type PatchOperation =

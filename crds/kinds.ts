@@ -1,0 +1,19 @@
+import type { Broker } from './broker.ts'
+import type { ClientQuota } from './client-quota.ts'
+import type { ClusterState } from './cluster-state.ts'
+import type { GroupConfig } from './group-config.ts'
+import type { Lease } from './lease.ts'
+import type { PartitionSlice } from './partition-slice.ts'
+import type { Topic } from './topic.ts'
+
+/** The kinds that a store holds. */
+export interface Kinds {
+  ClusterState: ClusterState
+  Topic: Topic
+  PartitionSlice: PartitionSlice
+  Broker: Broker
+  ClientQuota: ClientQuota
+  GroupConfig: GroupConfig
+  Lease: Lease
+}
+export type Kind = keyof Kinds
