@@ -15,7 +15,8 @@ export async function generatedFiles(): Promise<Map<string, string>> {
   for (const manifest of customResourceDefinitions()) {
     const text = NOTE + stringify(manifest, { lineWidth: 0, aliasDuplicateObjects: false })
     const name = manifest.metadata.name.split('.')[0] ?? ''
-    files.set(`charts/ottla/crds/${name}.yaml`, text)
+    // Helm packages only what lies inside the chart, so the chart has a copy.
+    for (const folder of ['crds', 'charts/ottla/crds']) files.set(`${folder}/${name}.yaml`, text)
   }
   files.set('docs/resources.md', fieldReference())
   const clusterSpec = openApi(RESOURCES.Cluster.spec) as JsonSchema

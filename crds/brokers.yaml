@@ -1,0 +1,293 @@
+# Generated from crds/schemas by `npm run generate`.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: brokers.ottla.dev
+  annotations:
+    helm.sh/resource-policy: keep
+    ottla.dev/definition: cc5ba8a65b088d92
+spec:
+  group: ottla.dev
+  scope: Namespaced
+  names:
+    kind: Broker
+    listKind: BrokerList
+    plural: brokers
+    singular: broker
+    shortNames:
+      - olb
+    categories:
+      - ottla
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          description: One broker of the cluster. Made by the broker itself; cordon and drain it here.
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              description: What you and the operator say of the broker.
+              type: object
+              required:
+                - brokerId
+              properties:
+                brokerId:
+                  description: The ordinal of its pod. Immutable.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 2147483647
+                cordoned:
+                  description: Set it to keep new partitions away; those that are there stay.
+                  type: boolean
+                drain:
+                  description: Set it to have all partitions moved to other brokers; the condition Drained tells when that is done.
+                  type: boolean
+                config:
+                  description: Kafka's broker configs for this broker alone, set while it runs; most often by Kafka's tools.
+                  type: object
+                  maxProperties: 200
+                  additionalProperties:
+                    type: string
+                    maxLength: 10000
+                  x-kubernetes-validations:
+                    - rule: self.all(name, name in ['auto.create.topics.enable', 'auto.leader.rebalance.enable', 'broker.heartbeat.interval.ms', 'broker.rack', 'broker.session.timeout.ms', 'compression.gzip.level', 'compression.lz4.level', 'compression.type', 'compression.zstd.level', 'connections.max.idle.ms', 'controlled.shutdown.enable', 'default.replication.factor', 'delete.topic.enable', 'fetch.max.bytes', 'follower.replication.throttled.rate', 'group.consumer.assignors', 'group.consumer.heartbeat.interval.ms', 'group.consumer.max.heartbeat.interval.ms', 'group.consumer.max.session.timeout.ms', 'group.consumer.max.size', 'group.consumer.migration.policy', 'group.consumer.min.heartbeat.interval.ms', 'group.consumer.min.session.timeout.ms', 'group.consumer.regex.refresh.interval.ms', 'group.consumer.session.timeout.ms', 'group.initial.rebalance.delay.ms', 'group.max.session.timeout.ms', 'group.max.size', 'group.min.session.timeout.ms', 'leader.imbalance.check.interval.seconds', 'leader.replication.throttled.rate', 'log.cleaner.backoff.ms', 'log.cleaner.dedupe.buffer.size', 'log.cleaner.delete.retention.ms', 'log.cleaner.enable', 'log.cleaner.io.buffer.load.factor', 'log.cleaner.io.buffer.size', 'log.cleaner.io.max.bytes.per.second', 'log.cleaner.max.compaction.lag.ms', 'log.cleaner.min.cleanable.ratio', 'log.cleaner.min.compaction.lag.ms', 'log.cleanup.policy', 'log.flush.interval.messages', 'log.flush.interval.ms', 'log.flush.offset.checkpoint.interval.ms', 'log.flush.scheduler.interval.ms', 'log.flush.start.offset.checkpoint.interval.ms', 'log.index.interval.bytes', 'log.index.size.max.bytes', 'log.local.retention.bytes', 'log.local.retention.ms', 'log.message.timestamp.after.max.ms', 'log.message.timestamp.before.max.ms', 'log.message.timestamp.type', 'log.preallocate', 'log.retention.bytes', 'log.retention.check.interval.ms', 'log.retention.hours', 'log.retention.minutes', 'log.retention.ms', 'log.roll.hours', 'log.roll.jitter.hours', 'log.roll.jitter.ms', 'log.roll.ms', 'log.segment.bytes', 'log.segment.delete.delay.ms', 'max.connections', 'max.connections.per.ip', 'max.incremental.fetch.session.cache.slots', 'max.request.partition.size.limit', 'message.max.bytes', 'min.insync.replicas', 'num.partitions', 'offset.metadata.max.bytes', 'offsets.commit.timeout.ms', 'offsets.retention.check.interval.ms', 'offsets.retention.minutes', 'offsets.topic.num.partitions', 'offsets.topic.replication.factor', 'offsets.topic.segment.bytes', 'ottla.connection.max.requests', 'ottla.controlled.shutdown.timeout.ms', 'ottla.disk.free.bytes.min', 'ottla.metrics.group.series.max', 'ottla.web.hosts', 'ottla.web.records.enable', 'producer.id.expiration.ms', 'queued.max.request.bytes', 'quota.window.num', 'quota.window.size.seconds', 'replica.alter.log.dirs.io.max.bytes.per.second', 'replica.fetch.backoff.ms', 'replica.fetch.max.bytes', 'replica.fetch.min.bytes', 'replica.fetch.response.max.bytes', 'replica.fetch.wait.max.ms', 'replica.lag.time.max.ms', 'replica.selector.class', 'replica.socket.timeout.ms', 'socket.request.max.bytes', 'unclean.leader.election.enable'])
+                      message: no such config
+                      messageExpression: "self.filter(name, !(name in ['auto.create.topics.enable', 'auto.leader.rebalance.enable', 'broker.heartbeat.interval.ms', 'broker.rack', 'broker.session.timeout.ms', 'compression.gzip.level', 'compression.lz4.level', 'compression.type', 'compression.zstd.level', 'connections.max.idle.ms', 'controlled.shutdown.enable', 'default.replication.factor', 'delete.topic.enable', 'fetch.max.bytes', 'follower.replication.throttled.rate', 'group.consumer.assignors', 'group.consumer.heartbeat.interval.ms', 'group.consumer.max.heartbeat.interval.ms', 'group.consumer.max.session.timeout.ms', 'group.consumer.max.size', 'group.consumer.migration.policy', 'group.consumer.min.heartbeat.interval.ms', 'group.consumer.min.session.timeout.ms', 'group.consumer.regex.refresh.interval.ms', 'group.consumer.session.timeout.ms', 'group.initial.rebalance.delay.ms', 'group.max.session.timeout.ms', 'group.max.size', 'group.min.session.timeout.ms', 'leader.imbalance.check.interval.seconds', 'leader.replication.throttled.rate', 'log.cleaner.backoff.ms', 'log.cleaner.dedupe.buffer.size', 'log.cleaner.delete.retention.ms', 'log.cleaner.enable', 'log.cleaner.io.buffer.load.factor', 'log.cleaner.io.buffer.size', 'log.cleaner.io.max.bytes.per.second', 'log.cleaner.max.compaction.lag.ms', 'log.cleaner.min.cleanable.ratio', 'log.cleaner.min.compaction.lag.ms', 'log.cleanup.policy', 'log.flush.interval.messages', 'log.flush.interval.ms', 'log.flush.offset.checkpoint.interval.ms', 'log.flush.scheduler.interval.ms', 'log.flush.start.offset.checkpoint.interval.ms', 'log.index.interval.bytes', 'log.index.size.max.bytes', 'log.local.retention.bytes', 'log.local.retention.ms', 'log.message.timestamp.after.max.ms', 'log.message.timestamp.before.max.ms', 'log.message.timestamp.type', 'log.preallocate', 'log.retention.bytes', 'log.retention.check.interval.ms', 'log.retention.hours', 'log.retention.minutes', 'log.retention.ms', 'log.roll.hours', 'log.roll.jitter.hours', 'log.roll.jitter.ms', 'log.roll.ms', 'log.segment.bytes', 'log.segment.delete.delay.ms', 'max.connections', 'max.connections.per.ip', 'max.incremental.fetch.session.cache.slots', 'max.request.partition.size.limit', 'message.max.bytes', 'min.insync.replicas', 'num.partitions', 'offset.metadata.max.bytes', 'offsets.commit.timeout.ms', 'offsets.retention.check.interval.ms', 'offsets.retention.minutes', 'offsets.topic.num.partitions', 'offsets.topic.replication.factor', 'offsets.topic.segment.bytes', 'ottla.connection.max.requests', 'ottla.controlled.shutdown.timeout.ms', 'ottla.disk.free.bytes.min', 'ottla.metrics.group.series.max', 'ottla.web.hosts', 'ottla.web.records.enable', 'producer.id.expiration.ms', 'queued.max.request.bytes', 'quota.window.num', 'quota.window.size.seconds', 'replica.alter.log.dirs.io.max.bytes.per.second', 'replica.fetch.backoff.ms', 'replica.fetch.max.bytes', 'replica.fetch.min.bytes', 'replica.fetch.response.max.bytes', 'replica.fetch.wait.max.ms', 'replica.lag.time.max.ms', 'replica.selector.class', 'replica.socket.timeout.ms', 'socket.request.max.bytes', 'unclean.leader.election.enable']))[0] + ': no such config'"
+                    - rule: self.all(name, !(name in ['broker.heartbeat.interval.ms', 'broker.session.timeout.ms', 'compression.gzip.level', 'compression.lz4.level', 'compression.zstd.level', 'connections.max.idle.ms', 'default.replication.factor', 'fetch.max.bytes', 'follower.replication.throttled.rate', 'group.consumer.heartbeat.interval.ms', 'group.consumer.max.heartbeat.interval.ms', 'group.consumer.max.session.timeout.ms', 'group.consumer.max.size', 'group.consumer.min.heartbeat.interval.ms', 'group.consumer.min.session.timeout.ms', 'group.consumer.regex.refresh.interval.ms', 'group.consumer.session.timeout.ms', 'group.initial.rebalance.delay.ms', 'group.max.session.timeout.ms', 'group.max.size', 'group.min.session.timeout.ms', 'leader.imbalance.check.interval.seconds', 'leader.replication.throttled.rate', 'log.cleaner.backoff.ms', 'log.cleaner.dedupe.buffer.size', 'log.cleaner.delete.retention.ms', 'log.cleaner.io.buffer.load.factor', 'log.cleaner.io.buffer.size', 'log.cleaner.io.max.bytes.per.second', 'log.cleaner.max.compaction.lag.ms', 'log.cleaner.min.cleanable.ratio', 'log.cleaner.min.compaction.lag.ms', 'log.flush.interval.messages', 'log.flush.interval.ms', 'log.flush.offset.checkpoint.interval.ms', 'log.flush.scheduler.interval.ms', 'log.flush.start.offset.checkpoint.interval.ms', 'log.index.interval.bytes', 'log.index.size.max.bytes', 'log.local.retention.bytes', 'log.local.retention.ms', 'log.message.timestamp.after.max.ms', 'log.message.timestamp.before.max.ms', 'log.retention.bytes', 'log.retention.check.interval.ms', 'log.retention.hours', 'log.retention.minutes', 'log.retention.ms', 'log.roll.hours', 'log.roll.jitter.hours', 'log.roll.jitter.ms', 'log.roll.ms', 'log.segment.bytes', 'log.segment.delete.delay.ms', 'max.connections', 'max.connections.per.ip', 'max.incremental.fetch.session.cache.slots', 'max.request.partition.size.limit', 'message.max.bytes', 'min.insync.replicas', 'num.partitions', 'offset.metadata.max.bytes', 'offsets.commit.timeout.ms', 'offsets.retention.check.interval.ms', 'offsets.retention.minutes', 'offsets.topic.num.partitions', 'offsets.topic.replication.factor', 'offsets.topic.segment.bytes', 'ottla.connection.max.requests', 'ottla.controlled.shutdown.timeout.ms', 'ottla.disk.free.bytes.min', 'ottla.metrics.group.series.max', 'producer.id.expiration.ms', 'queued.max.request.bytes', 'quota.window.num', 'quota.window.size.seconds', 'replica.alter.log.dirs.io.max.bytes.per.second', 'replica.fetch.backoff.ms', 'replica.fetch.max.bytes', 'replica.fetch.min.bytes', 'replica.fetch.response.max.bytes', 'replica.fetch.wait.max.ms', 'replica.lag.time.max.ms', 'replica.socket.timeout.ms', 'socket.request.max.bytes']) || self[name].matches('^\\s*[+-]?[0-9.]+([eE][+-]?[0-9]+)?\\s*$'))
+                      message: must be a number
+                      messageExpression: "self.filter(name, !(!(name in ['broker.heartbeat.interval.ms', 'broker.session.timeout.ms', 'compression.gzip.level', 'compression.lz4.level', 'compression.zstd.level', 'connections.max.idle.ms', 'default.replication.factor', 'fetch.max.bytes', 'follower.replication.throttled.rate', 'group.consumer.heartbeat.interval.ms', 'group.consumer.max.heartbeat.interval.ms', 'group.consumer.max.session.timeout.ms', 'group.consumer.max.size', 'group.consumer.min.heartbeat.interval.ms', 'group.consumer.min.session.timeout.ms', 'group.consumer.regex.refresh.interval.ms', 'group.consumer.session.timeout.ms', 'group.initial.rebalance.delay.ms', 'group.max.session.timeout.ms', 'group.max.size', 'group.min.session.timeout.ms', 'leader.imbalance.check.interval.seconds', 'leader.replication.throttled.rate', 'log.cleaner.backoff.ms', 'log.cleaner.dedupe.buffer.size', 'log.cleaner.delete.retention.ms', 'log.cleaner.io.buffer.load.factor', 'log.cleaner.io.buffer.size', 'log.cleaner.io.max.bytes.per.second', 'log.cleaner.max.compaction.lag.ms', 'log.cleaner.min.cleanable.ratio', 'log.cleaner.min.compaction.lag.ms', 'log.flush.interval.messages', 'log.flush.interval.ms', 'log.flush.offset.checkpoint.interval.ms', 'log.flush.scheduler.interval.ms', 'log.flush.start.offset.checkpoint.interval.ms', 'log.index.interval.bytes', 'log.index.size.max.bytes', 'log.local.retention.bytes', 'log.local.retention.ms', 'log.message.timestamp.after.max.ms', 'log.message.timestamp.before.max.ms', 'log.retention.bytes', 'log.retention.check.interval.ms', 'log.retention.hours', 'log.retention.minutes', 'log.retention.ms', 'log.roll.hours', 'log.roll.jitter.hours', 'log.roll.jitter.ms', 'log.roll.ms', 'log.segment.bytes', 'log.segment.delete.delay.ms', 'max.connections', 'max.connections.per.ip', 'max.incremental.fetch.session.cache.slots', 'max.request.partition.size.limit', 'message.max.bytes', 'min.insync.replicas', 'num.partitions', 'offset.metadata.max.bytes', 'offsets.commit.timeout.ms', 'offsets.retention.check.interval.ms', 'offsets.retention.minutes', 'offsets.topic.num.partitions', 'offsets.topic.replication.factor', 'offsets.topic.segment.bytes', 'ottla.connection.max.requests', 'ottla.controlled.shutdown.timeout.ms', 'ottla.disk.free.bytes.min', 'ottla.metrics.group.series.max', 'producer.id.expiration.ms', 'queued.max.request.bytes', 'quota.window.num', 'quota.window.size.seconds', 'replica.alter.log.dirs.io.max.bytes.per.second', 'replica.fetch.backoff.ms', 'replica.fetch.max.bytes', 'replica.fetch.min.bytes', 'replica.fetch.response.max.bytes', 'replica.fetch.wait.max.ms', 'replica.lag.time.max.ms', 'replica.socket.timeout.ms', 'socket.request.max.bytes']) || self[name].matches('^\\\\s*[+-]?[0-9.]+([eE][+-]?[0-9]+)?\\\\s*$')))[0] + ': must be a number'"
+                    - rule: self.all(name, !(name in ['auto.create.topics.enable', 'auto.leader.rebalance.enable', 'controlled.shutdown.enable', 'delete.topic.enable', 'log.cleaner.enable', 'log.preallocate', 'ottla.web.records.enable', 'unclean.leader.election.enable']) || self[name].matches('^\\s*([tT][rR][uU][eE]|[fF][aA][lL][sS][eE])\\s*$'))
+                      message: must be true or false
+                      messageExpression: "self.filter(name, !(!(name in ['auto.create.topics.enable', 'auto.leader.rebalance.enable', 'controlled.shutdown.enable', 'delete.topic.enable', 'log.cleaner.enable', 'log.preallocate', 'ottla.web.records.enable', 'unclean.leader.election.enable']) || self[name].matches('^\\\\s*([tT][rR][uU][eE]|[fF][aA][lL][sS][eE])\\\\s*$')))[0] + ': must be true or false'"
+                directoryId:
+                  description: "Written by the operator: the id of the broker's volume."
+                  type: string
+                  maxLength: 253
+                rack:
+                  description: 'Written by the operator: the zone of the node.'
+                  type: string
+                  maxLength: 253
+                endpoints:
+                  description: 'Written by the operator: where clients outside of Kubernetes find the broker, by listener.'
+                  type: object
+                  maxProperties: 64
+                  additionalProperties:
+                    type: object
+                    required:
+                      - host
+                      - port
+                    properties:
+                      host:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                      port:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 65535
+              x-kubernetes-validations:
+                - rule: has(self.brokerId) == has(oldSelf.brokerId) && (!has(self.brokerId) || self.brokerId == oldSelf.brokerId)
+                  message: brokerId is immutable
+            status:
+              description: What the broker says of itself, and the operator of it.
+              type: object
+              properties:
+                incarnation:
+                  description: Another one with each start.
+                  type: string
+                podUid:
+                  description: The pod that it runs in.
+                  type: string
+                startedAt:
+                  description: When the process started.
+                  type: string
+                directoryId:
+                  description: The id that it found on its volume.
+                  type: string
+                cleanShutdownEpoch:
+                  description: The epoch in which it last stopped in order.
+                  type: integer
+                  format: int64
+                endpoints:
+                  description: Where it listens, by listener.
+                  type: object
+                  maxProperties: 64
+                  additionalProperties:
+                    type: object
+                    required:
+                      - host
+                      - port
+                    properties:
+                      host:
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                      port:
+                        type: integer
+                        format: int64
+                        minimum: 0
+                        maximum: 65535
+                rack:
+                  description: Where it stands, by its own config.
+                  type: string
+                version:
+                  description: Of Ottla.
+                  type: string
+                shuttingDown:
+                  description: The incarnation that wants to stop.
+                  type: string
+                offline:
+                  description: Partitions that it can't serve.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  items:
+                    type: string
+                logEnds:
+                  description: Where logs end that elections may have to compare.
+                  type: object
+                  required:
+                    - brokerEpoch
+                    - partitions
+                  properties:
+                    brokerEpoch:
+                      type: integer
+                      format: int64
+                    partitions:
+                      description: By topic and partition.
+                      type: object
+                      x-kubernetes-map-type: atomic
+                      additionalProperties:
+                        type: object
+                        required:
+                          - topicId
+                          - leaderEpoch
+                          - lastEpoch
+                          - endOffset
+                          - highWatermark
+                        properties:
+                          topicId:
+                            type: string
+                          leaderEpoch:
+                            type: integer
+                            format: int64
+                          lastEpoch:
+                            type: integer
+                            format: int64
+                          endOffset:
+                            type: integer
+                            format: int64
+                          highWatermark:
+                            type: integer
+                            format: int64
+                          isRegressed:
+                            description: Its leader lacks what was acknowledged.
+                            type: boolean
+                lost:
+                  description: Partitions whose durable data is gone from its volume.
+                  type: object
+                  required:
+                    - tails
+                    - logs
+                  properties:
+                    tails:
+                      description: The end of it.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                    logs:
+                      description: All of it.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                highestProducerId:
+                  description: In its logs.
+                  type: integer
+                  format: int64
+                acknowledged:
+                  description: The incarnation that the operator lets work.
+                  type: object
+                  required:
+                    - incarnation
+                    - brokerEpoch
+                  properties:
+                    incarnation:
+                      type: string
+                    brokerEpoch:
+                      type: integer
+                      format: int64
+                conditions:
+                  description: What is so at present.
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                  items:
+                    type: object
+                    required:
+                      - type
+                      - status
+                      - reason
+                      - message
+                      - lastTransitionTime
+                    properties:
+                      type:
+                        description: What the condition is about.
+                        type: string
+                      status:
+                        description: Whether it is so.
+                        type: string
+                        enum:
+                          - 'True'
+                          - 'False'
+                          - Unknown
+                      reason:
+                        description: Why, in one word, for programs.
+                        type: string
+                      message:
+                        description: Why, and what to do.
+                        type: string
+                      observedGeneration:
+                        description: The metadata.generation that this is about.
+                        type: integer
+                        format: int64
+                      lastTransitionTime:
+                        description: When `status` last changed.
+                        type: string
+          x-kubernetes-validations:
+            - rule: self.metadata.name.matches('^broker-(0|[1-9][0-9]*)$') && int(self.metadata.name.substring(7)) == self.spec.brokerId
+              message: metadata.name must be broker- and the brokerId
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Fenced
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Fenced")].status
+        - name: Cordoned
+          type: boolean
+          jsonPath: .spec.cordoned
+        - name: Drained
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Drained")].status
+        - name: Rack
+          type: string
+          jsonPath: .status.rack
+        - name: Version
+          type: string
+          jsonPath: .status.version
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp

@@ -1,0 +1,90 @@
+# Generated from crds/schemas by `npm run generate`.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: clusterstates.ottla.dev
+  annotations:
+    helm.sh/resource-policy: keep
+    ottla.dev/definition: ff72146fa2a5c230
+spec:
+  group: ottla.dev
+  scope: Namespaced
+  names:
+    kind: ClusterState
+    listKind: ClusterStateList
+    plural: clusterstates
+    singular: clusterstate
+    categories:
+      - ottla
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          description: What the brokers of a cluster share. Never delete or change it by hand.
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              description: Written by brokers and operator.
+              type: object
+              required:
+                - clusterId
+                - brokers
+                - config
+                - nextProducerId
+              properties:
+                clusterId:
+                  description: Kafka's id of the cluster. Immutable.
+                  type: string
+                  minLength: 1
+                  maxLength: 253
+                brokers:
+                  description: How many brokers there are to be now.
+                  type: integer
+                  format: int64
+                  minimum: 1
+                  maximum: 2147483647
+                config:
+                  description: Kafka's broker configs for all brokers, as set by Kafka's tools while they run.
+                  type: object
+                  maxProperties: 200
+                  additionalProperties:
+                    type: string
+                    maxLength: 10000
+                  x-kubernetes-validations:
+                    - rule: self.all(name, name in ['auto.create.topics.enable', 'auto.leader.rebalance.enable', 'broker.heartbeat.interval.ms', 'broker.rack', 'broker.session.timeout.ms', 'compression.gzip.level', 'compression.lz4.level', 'compression.type', 'compression.zstd.level', 'connections.max.idle.ms', 'controlled.shutdown.enable', 'default.replication.factor', 'delete.topic.enable', 'fetch.max.bytes', 'follower.replication.throttled.rate', 'group.consumer.assignors', 'group.consumer.heartbeat.interval.ms', 'group.consumer.max.heartbeat.interval.ms', 'group.consumer.max.session.timeout.ms', 'group.consumer.max.size', 'group.consumer.migration.policy', 'group.consumer.min.heartbeat.interval.ms', 'group.consumer.min.session.timeout.ms', 'group.consumer.regex.refresh.interval.ms', 'group.consumer.session.timeout.ms', 'group.initial.rebalance.delay.ms', 'group.max.session.timeout.ms', 'group.max.size', 'group.min.session.timeout.ms', 'leader.imbalance.check.interval.seconds', 'leader.replication.throttled.rate', 'log.cleaner.backoff.ms', 'log.cleaner.dedupe.buffer.size', 'log.cleaner.delete.retention.ms', 'log.cleaner.enable', 'log.cleaner.io.buffer.load.factor', 'log.cleaner.io.buffer.size', 'log.cleaner.io.max.bytes.per.second', 'log.cleaner.max.compaction.lag.ms', 'log.cleaner.min.cleanable.ratio', 'log.cleaner.min.compaction.lag.ms', 'log.cleanup.policy', 'log.flush.interval.messages', 'log.flush.interval.ms', 'log.flush.offset.checkpoint.interval.ms', 'log.flush.scheduler.interval.ms', 'log.flush.start.offset.checkpoint.interval.ms', 'log.index.interval.bytes', 'log.index.size.max.bytes', 'log.local.retention.bytes', 'log.local.retention.ms', 'log.message.timestamp.after.max.ms', 'log.message.timestamp.before.max.ms', 'log.message.timestamp.type', 'log.preallocate', 'log.retention.bytes', 'log.retention.check.interval.ms', 'log.retention.hours', 'log.retention.minutes', 'log.retention.ms', 'log.roll.hours', 'log.roll.jitter.hours', 'log.roll.jitter.ms', 'log.roll.ms', 'log.segment.bytes', 'log.segment.delete.delay.ms', 'max.connections', 'max.connections.per.ip', 'max.incremental.fetch.session.cache.slots', 'max.request.partition.size.limit', 'message.max.bytes', 'min.insync.replicas', 'num.partitions', 'offset.metadata.max.bytes', 'offsets.commit.timeout.ms', 'offsets.retention.check.interval.ms', 'offsets.retention.minutes', 'offsets.topic.num.partitions', 'offsets.topic.replication.factor', 'offsets.topic.segment.bytes', 'ottla.connection.max.requests', 'ottla.controlled.shutdown.timeout.ms', 'ottla.disk.free.bytes.min', 'ottla.metrics.group.series.max', 'ottla.web.hosts', 'ottla.web.records.enable', 'producer.id.expiration.ms', 'queued.max.request.bytes', 'quota.window.num', 'quota.window.size.seconds', 'replica.alter.log.dirs.io.max.bytes.per.second', 'replica.fetch.backoff.ms', 'replica.fetch.max.bytes', 'replica.fetch.min.bytes', 'replica.fetch.response.max.bytes', 'replica.fetch.wait.max.ms', 'replica.lag.time.max.ms', 'replica.selector.class', 'replica.socket.timeout.ms', 'socket.request.max.bytes', 'unclean.leader.election.enable'])
+                      message: no such config
+                      messageExpression: "self.filter(name, !(name in ['auto.create.topics.enable', 'auto.leader.rebalance.enable', 'broker.heartbeat.interval.ms', 'broker.rack', 'broker.session.timeout.ms', 'compression.gzip.level', 'compression.lz4.level', 'compression.type', 'compression.zstd.level', 'connections.max.idle.ms', 'controlled.shutdown.enable', 'default.replication.factor', 'delete.topic.enable', 'fetch.max.bytes', 'follower.replication.throttled.rate', 'group.consumer.assignors', 'group.consumer.heartbeat.interval.ms', 'group.consumer.max.heartbeat.interval.ms', 'group.consumer.max.session.timeout.ms', 'group.consumer.max.size', 'group.consumer.migration.policy', 'group.consumer.min.heartbeat.interval.ms', 'group.consumer.min.session.timeout.ms', 'group.consumer.regex.refresh.interval.ms', 'group.consumer.session.timeout.ms', 'group.initial.rebalance.delay.ms', 'group.max.session.timeout.ms', 'group.max.size', 'group.min.session.timeout.ms', 'leader.imbalance.check.interval.seconds', 'leader.replication.throttled.rate', 'log.cleaner.backoff.ms', 'log.cleaner.dedupe.buffer.size', 'log.cleaner.delete.retention.ms', 'log.cleaner.enable', 'log.cleaner.io.buffer.load.factor', 'log.cleaner.io.buffer.size', 'log.cleaner.io.max.bytes.per.second', 'log.cleaner.max.compaction.lag.ms', 'log.cleaner.min.cleanable.ratio', 'log.cleaner.min.compaction.lag.ms', 'log.cleanup.policy', 'log.flush.interval.messages', 'log.flush.interval.ms', 'log.flush.offset.checkpoint.interval.ms', 'log.flush.scheduler.interval.ms', 'log.flush.start.offset.checkpoint.interval.ms', 'log.index.interval.bytes', 'log.index.size.max.bytes', 'log.local.retention.bytes', 'log.local.retention.ms', 'log.message.timestamp.after.max.ms', 'log.message.timestamp.before.max.ms', 'log.message.timestamp.type', 'log.preallocate', 'log.retention.bytes', 'log.retention.check.interval.ms', 'log.retention.hours', 'log.retention.minutes', 'log.retention.ms', 'log.roll.hours', 'log.roll.jitter.hours', 'log.roll.jitter.ms', 'log.roll.ms', 'log.segment.bytes', 'log.segment.delete.delay.ms', 'max.connections', 'max.connections.per.ip', 'max.incremental.fetch.session.cache.slots', 'max.request.partition.size.limit', 'message.max.bytes', 'min.insync.replicas', 'num.partitions', 'offset.metadata.max.bytes', 'offsets.commit.timeout.ms', 'offsets.retention.check.interval.ms', 'offsets.retention.minutes', 'offsets.topic.num.partitions', 'offsets.topic.replication.factor', 'offsets.topic.segment.bytes', 'ottla.connection.max.requests', 'ottla.controlled.shutdown.timeout.ms', 'ottla.disk.free.bytes.min', 'ottla.metrics.group.series.max', 'ottla.web.hosts', 'ottla.web.records.enable', 'producer.id.expiration.ms', 'queued.max.request.bytes', 'quota.window.num', 'quota.window.size.seconds', 'replica.alter.log.dirs.io.max.bytes.per.second', 'replica.fetch.backoff.ms', 'replica.fetch.max.bytes', 'replica.fetch.min.bytes', 'replica.fetch.response.max.bytes', 'replica.fetch.wait.max.ms', 'replica.lag.time.max.ms', 'replica.selector.class', 'replica.socket.timeout.ms', 'socket.request.max.bytes', 'unclean.leader.election.enable']))[0] + ': no such config'"
+                    - rule: self.all(name, !(name in ['broker.heartbeat.interval.ms', 'broker.session.timeout.ms', 'compression.gzip.level', 'compression.lz4.level', 'compression.zstd.level', 'connections.max.idle.ms', 'default.replication.factor', 'fetch.max.bytes', 'follower.replication.throttled.rate', 'group.consumer.heartbeat.interval.ms', 'group.consumer.max.heartbeat.interval.ms', 'group.consumer.max.session.timeout.ms', 'group.consumer.max.size', 'group.consumer.min.heartbeat.interval.ms', 'group.consumer.min.session.timeout.ms', 'group.consumer.regex.refresh.interval.ms', 'group.consumer.session.timeout.ms', 'group.initial.rebalance.delay.ms', 'group.max.session.timeout.ms', 'group.max.size', 'group.min.session.timeout.ms', 'leader.imbalance.check.interval.seconds', 'leader.replication.throttled.rate', 'log.cleaner.backoff.ms', 'log.cleaner.dedupe.buffer.size', 'log.cleaner.delete.retention.ms', 'log.cleaner.io.buffer.load.factor', 'log.cleaner.io.buffer.size', 'log.cleaner.io.max.bytes.per.second', 'log.cleaner.max.compaction.lag.ms', 'log.cleaner.min.cleanable.ratio', 'log.cleaner.min.compaction.lag.ms', 'log.flush.interval.messages', 'log.flush.interval.ms', 'log.flush.offset.checkpoint.interval.ms', 'log.flush.scheduler.interval.ms', 'log.flush.start.offset.checkpoint.interval.ms', 'log.index.interval.bytes', 'log.index.size.max.bytes', 'log.local.retention.bytes', 'log.local.retention.ms', 'log.message.timestamp.after.max.ms', 'log.message.timestamp.before.max.ms', 'log.retention.bytes', 'log.retention.check.interval.ms', 'log.retention.hours', 'log.retention.minutes', 'log.retention.ms', 'log.roll.hours', 'log.roll.jitter.hours', 'log.roll.jitter.ms', 'log.roll.ms', 'log.segment.bytes', 'log.segment.delete.delay.ms', 'max.connections', 'max.connections.per.ip', 'max.incremental.fetch.session.cache.slots', 'max.request.partition.size.limit', 'message.max.bytes', 'min.insync.replicas', 'num.partitions', 'offset.metadata.max.bytes', 'offsets.commit.timeout.ms', 'offsets.retention.check.interval.ms', 'offsets.retention.minutes', 'offsets.topic.num.partitions', 'offsets.topic.replication.factor', 'offsets.topic.segment.bytes', 'ottla.connection.max.requests', 'ottla.controlled.shutdown.timeout.ms', 'ottla.disk.free.bytes.min', 'ottla.metrics.group.series.max', 'producer.id.expiration.ms', 'queued.max.request.bytes', 'quota.window.num', 'quota.window.size.seconds', 'replica.alter.log.dirs.io.max.bytes.per.second', 'replica.fetch.backoff.ms', 'replica.fetch.max.bytes', 'replica.fetch.min.bytes', 'replica.fetch.response.max.bytes', 'replica.fetch.wait.max.ms', 'replica.lag.time.max.ms', 'replica.socket.timeout.ms', 'socket.request.max.bytes']) || self[name].matches('^\\s*[+-]?[0-9.]+([eE][+-]?[0-9]+)?\\s*$'))
+                      message: must be a number
+                      messageExpression: "self.filter(name, !(!(name in ['broker.heartbeat.interval.ms', 'broker.session.timeout.ms', 'compression.gzip.level', 'compression.lz4.level', 'compression.zstd.level', 'connections.max.idle.ms', 'default.replication.factor', 'fetch.max.bytes', 'follower.replication.throttled.rate', 'group.consumer.heartbeat.interval.ms', 'group.consumer.max.heartbeat.interval.ms', 'group.consumer.max.session.timeout.ms', 'group.consumer.max.size', 'group.consumer.min.heartbeat.interval.ms', 'group.consumer.min.session.timeout.ms', 'group.consumer.regex.refresh.interval.ms', 'group.consumer.session.timeout.ms', 'group.initial.rebalance.delay.ms', 'group.max.session.timeout.ms', 'group.max.size', 'group.min.session.timeout.ms', 'leader.imbalance.check.interval.seconds', 'leader.replication.throttled.rate', 'log.cleaner.backoff.ms', 'log.cleaner.dedupe.buffer.size', 'log.cleaner.delete.retention.ms', 'log.cleaner.io.buffer.load.factor', 'log.cleaner.io.buffer.size', 'log.cleaner.io.max.bytes.per.second', 'log.cleaner.max.compaction.lag.ms', 'log.cleaner.min.cleanable.ratio', 'log.cleaner.min.compaction.lag.ms', 'log.flush.interval.messages', 'log.flush.interval.ms', 'log.flush.offset.checkpoint.interval.ms', 'log.flush.scheduler.interval.ms', 'log.flush.start.offset.checkpoint.interval.ms', 'log.index.interval.bytes', 'log.index.size.max.bytes', 'log.local.retention.bytes', 'log.local.retention.ms', 'log.message.timestamp.after.max.ms', 'log.message.timestamp.before.max.ms', 'log.retention.bytes', 'log.retention.check.interval.ms', 'log.retention.hours', 'log.retention.minutes', 'log.retention.ms', 'log.roll.hours', 'log.roll.jitter.hours', 'log.roll.jitter.ms', 'log.roll.ms', 'log.segment.bytes', 'log.segment.delete.delay.ms', 'max.connections', 'max.connections.per.ip', 'max.incremental.fetch.session.cache.slots', 'max.request.partition.size.limit', 'message.max.bytes', 'min.insync.replicas', 'num.partitions', 'offset.metadata.max.bytes', 'offsets.commit.timeout.ms', 'offsets.retention.check.interval.ms', 'offsets.retention.minutes', 'offsets.topic.num.partitions', 'offsets.topic.replication.factor', 'offsets.topic.segment.bytes', 'ottla.connection.max.requests', 'ottla.controlled.shutdown.timeout.ms', 'ottla.disk.free.bytes.min', 'ottla.metrics.group.series.max', 'producer.id.expiration.ms', 'queued.max.request.bytes', 'quota.window.num', 'quota.window.size.seconds', 'replica.alter.log.dirs.io.max.bytes.per.second', 'replica.fetch.backoff.ms', 'replica.fetch.max.bytes', 'replica.fetch.min.bytes', 'replica.fetch.response.max.bytes', 'replica.fetch.wait.max.ms', 'replica.lag.time.max.ms', 'replica.socket.timeout.ms', 'socket.request.max.bytes']) || self[name].matches('^\\\\s*[+-]?[0-9.]+([eE][+-]?[0-9]+)?\\\\s*$')))[0] + ': must be a number'"
+                    - rule: self.all(name, !(name in ['auto.create.topics.enable', 'auto.leader.rebalance.enable', 'controlled.shutdown.enable', 'delete.topic.enable', 'log.cleaner.enable', 'log.preallocate', 'ottla.web.records.enable', 'unclean.leader.election.enable']) || self[name].matches('^\\s*([tT][rR][uU][eE]|[fF][aA][lL][sS][eE])\\s*$'))
+                      message: must be true or false
+                      messageExpression: "self.filter(name, !(!(name in ['auto.create.topics.enable', 'auto.leader.rebalance.enable', 'controlled.shutdown.enable', 'delete.topic.enable', 'log.cleaner.enable', 'log.preallocate', 'ottla.web.records.enable', 'unclean.leader.election.enable']) || self[name].matches('^\\\\s*([tT][rR][uU][eE]|[fF][aA][lL][sS][eE])\\\\s*$')))[0] + ': must be true or false'"
+                nextProducerId:
+                  description: The first that no broker has taken yet.
+                  type: integer
+                  format: int64
+                  minimum: 0
+                  maximum: 9007199254740991
+              x-kubernetes-validations:
+                - rule: has(self.clusterId) == has(oldSelf.clusterId) && (!has(self.clusterId) || self.clusterId == oldSelf.clusterId)
+                  message: clusterId is immutable
+                - rule: self.nextProducerId >= oldSelf.nextProducerId
+                  message: nextProducerId can only grow
+      additionalPrinterColumns:
+        - name: Cluster ID
+          type: string
+          jsonPath: .spec.clusterId
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp

@@ -1,0 +1,74 @@
+# Generated from crds/schemas by `npm run generate`.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: groupconfigs.ottla.dev
+  annotations:
+    helm.sh/resource-policy: keep
+    ottla.dev/definition: 9a69bce4608a86c9
+spec:
+  group: ottla.dev
+  scope: Namespaced
+  names:
+    kind: GroupConfig
+    listKind: GroupConfigList
+    plural: groupconfigs
+    singular: groupconfig
+    categories:
+      - ottla
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          description: The configs of one consumer group.
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              description: Set by Kafka's tools.
+              type: object
+              required:
+                - groupId
+                - config
+              properties:
+                groupId:
+                  description: The name of the consumer group. Immutable.
+                  type: string
+                  minLength: 1
+                  maxLength: 1000
+                config:
+                  description: Kafka's group configs by their names.
+                  type: object
+                  maxProperties: 200
+                  additionalProperties:
+                    type: string
+                    maxLength: 10000
+                  x-kubernetes-validations:
+                    - rule: self.all(name, name in ['consumer.heartbeat.interval.ms', 'consumer.session.timeout.ms'])
+                      message: no such config
+                      messageExpression: "self.filter(name, !(name in ['consumer.heartbeat.interval.ms', 'consumer.session.timeout.ms']))[0] + ': no such config'"
+                    - rule: self.all(name, !(name in ['consumer.heartbeat.interval.ms', 'consumer.session.timeout.ms']) || self[name].matches('^\\s*[+-]?[0-9.]+([eE][+-]?[0-9]+)?\\s*$'))
+                      message: must be a number
+                      messageExpression: "self.filter(name, !(!(name in ['consumer.heartbeat.interval.ms', 'consumer.session.timeout.ms']) || self[name].matches('^\\\\s*[+-]?[0-9.]+([eE][+-]?[0-9]+)?\\\\s*$')))[0] + ': must be a number'"
+              x-kubernetes-validations:
+                - rule: has(self.groupId) == has(oldSelf.groupId) && (!has(self.groupId) || self.groupId == oldSelf.groupId)
+                  message: groupId is immutable
+          x-kubernetes-validations:
+            - rule: self.metadata.name.matches('^group-[0-9a-f]{32}$')
+              message: "metadata.name must follow from the groupId: set configs of groups with Kafka's tools"
+      additionalPrinterColumns:
+        - name: Group
+          type: string
+          jsonPath: .spec.groupId
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp

@@ -1,0 +1,266 @@
+# Generated from crds/schemas by `npm run generate`.
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  name: topics.ottla.dev
+  annotations:
+    helm.sh/resource-policy: keep
+    ottla.dev/definition: 66974f87f1ff3c1a
+spec:
+  group: ottla.dev
+  scope: Namespaced
+  names:
+    kind: Topic
+    listKind: TopicList
+    plural: topics
+    singular: topic
+    shortNames:
+      - olt
+    categories:
+      - ottla
+  versions:
+    - name: v1alpha1
+      served: true
+      storage: true
+      schema:
+        openAPIV3Schema:
+          description: "A topic of Kafka's. Made here or by Kafka's tools: it is the same object."
+          type: object
+          required:
+            - spec
+          properties:
+            apiVersion:
+              type: string
+            kind:
+              type: string
+            metadata:
+              type: object
+            spec:
+              description: What you want of the topic.
+              type: object
+              properties:
+                topicName:
+                  description: 'The name of the topic in Kafka, where it is no valid name of a Kubernetes object; metadata.name then has to be one that is made from it, which a wrong one is told in the condition Ready. Default: metadata.name. Immutable.'
+                  type: string
+                  pattern: ^[a-zA-Z0-9._-]+$
+                  minLength: 1
+                  maxLength: 249
+                  x-kubernetes-validations:
+                    - rule: self != '.' && self != '..'
+                      message: "'.' and '..' are no names of topics"
+                clusterNamespace:
+                  description: "The namespace of the Cluster that the topic belongs to. Default: the Topic's own. The Cluster has to grant it, by its `topicNamespaces`."
+                  type: string
+                  minLength: 1
+                  maxLength: 63
+                partitions:
+                  description: How many partitions the topic has. It can only grow, and then keys go to other partitions than before.
+                  type: integer
+                  format: int64
+                  default: 1
+                  minimum: 1
+                  maximum: 10000
+                replicas:
+                  description: How many brokers have a copy of each partition.
+                  type: integer
+                  format: int64
+                  default: 3
+                  minimum: 1
+                  maximum: 32
+                config:
+                  description: "Kafka's topic configs by their names; values are texts: `retention.ms: '604800000'`. What is not here has the default of the cluster."
+                  type: object
+                  default: {}
+                  maxProperties: 200
+                  additionalProperties:
+                    type: string
+                    maxLength: 10000
+                  x-kubernetes-validations:
+                    - rule: self.all(name, name in ['cleanup.policy', 'compression.gzip.level', 'compression.lz4.level', 'compression.type', 'compression.zstd.level', 'delete.retention.ms', 'file.delete.delay.ms', 'flush.messages', 'flush.ms', 'follower.replication.throttled.replicas', 'index.interval.bytes', 'leader.replication.throttled.replicas', 'local.retention.bytes', 'local.retention.ms', 'max.compaction.lag.ms', 'max.message.bytes', 'message.timestamp.after.max.ms', 'message.timestamp.before.max.ms', 'message.timestamp.type', 'min.cleanable.dirty.ratio', 'min.compaction.lag.ms', 'min.insync.replicas', 'preallocate', 'remote.log.copy.disable', 'remote.log.delete.on.disable', 'remote.storage.enable', 'retention.bytes', 'retention.ms', 'segment.bytes', 'segment.index.bytes', 'segment.jitter.ms', 'segment.ms', 'unclean.leader.election.enable'])
+                      message: no such config
+                      messageExpression: "self.filter(name, !(name in ['cleanup.policy', 'compression.gzip.level', 'compression.lz4.level', 'compression.type', 'compression.zstd.level', 'delete.retention.ms', 'file.delete.delay.ms', 'flush.messages', 'flush.ms', 'follower.replication.throttled.replicas', 'index.interval.bytes', 'leader.replication.throttled.replicas', 'local.retention.bytes', 'local.retention.ms', 'max.compaction.lag.ms', 'max.message.bytes', 'message.timestamp.after.max.ms', 'message.timestamp.before.max.ms', 'message.timestamp.type', 'min.cleanable.dirty.ratio', 'min.compaction.lag.ms', 'min.insync.replicas', 'preallocate', 'remote.log.copy.disable', 'remote.log.delete.on.disable', 'remote.storage.enable', 'retention.bytes', 'retention.ms', 'segment.bytes', 'segment.index.bytes', 'segment.jitter.ms', 'segment.ms', 'unclean.leader.election.enable']))[0] + ': no such config'"
+                    - rule: self.all(name, !(name in ['compression.gzip.level', 'compression.lz4.level', 'compression.zstd.level', 'delete.retention.ms', 'file.delete.delay.ms', 'flush.messages', 'flush.ms', 'index.interval.bytes', 'local.retention.bytes', 'local.retention.ms', 'max.compaction.lag.ms', 'max.message.bytes', 'message.timestamp.after.max.ms', 'message.timestamp.before.max.ms', 'min.cleanable.dirty.ratio', 'min.compaction.lag.ms', 'min.insync.replicas', 'retention.bytes', 'retention.ms', 'segment.bytes', 'segment.index.bytes', 'segment.jitter.ms', 'segment.ms']) || self[name].matches('^\\s*[+-]?[0-9.]+([eE][+-]?[0-9]+)?\\s*$'))
+                      message: must be a number
+                      messageExpression: "self.filter(name, !(!(name in ['compression.gzip.level', 'compression.lz4.level', 'compression.zstd.level', 'delete.retention.ms', 'file.delete.delay.ms', 'flush.messages', 'flush.ms', 'index.interval.bytes', 'local.retention.bytes', 'local.retention.ms', 'max.compaction.lag.ms', 'max.message.bytes', 'message.timestamp.after.max.ms', 'message.timestamp.before.max.ms', 'min.cleanable.dirty.ratio', 'min.compaction.lag.ms', 'min.insync.replicas', 'retention.bytes', 'retention.ms', 'segment.bytes', 'segment.index.bytes', 'segment.jitter.ms', 'segment.ms']) || self[name].matches('^\\\\s*[+-]?[0-9.]+([eE][+-]?[0-9]+)?\\\\s*$')))[0] + ': must be a number'"
+                    - rule: self.all(name, !(name in ['preallocate', 'remote.log.copy.disable', 'remote.log.delete.on.disable', 'remote.storage.enable', 'unclean.leader.election.enable']) || self[name].matches('^\\s*([tT][rR][uU][eE]|[fF][aA][lL][sS][eE])\\s*$'))
+                      message: must be true or false
+                      messageExpression: "self.filter(name, !(!(name in ['preallocate', 'remote.log.copy.disable', 'remote.log.delete.on.disable', 'remote.storage.enable', 'unclean.leader.election.enable']) || self[name].matches('^\\\\s*([tT][rR][uU][eE]|[fF][aA][lL][sS][eE])\\\\s*$')))[0] + ': must be true or false'"
+                deletionPolicy:
+                  description: 'What becomes of the data when the Topic is deleted. Default: Delete.'
+                  type: string
+                  enum:
+                    - Delete
+                    - Retain
+                assignments:
+                  description: The brokers of each partition, the preferred leader first. Partitions that are not here are placed by the operator.
+                  type: array
+                  maxItems: 10000
+                  items:
+                    description: 'Of one partition; empty: placed by the operator.'
+                    type: array
+                    x-kubernetes-list-type: set
+                    minItems: 0
+                    maxItems: 32
+                    items:
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 2147483647
+              x-kubernetes-validations:
+                - rule: has(self.topicName) == has(oldSelf.topicName) && (!has(self.topicName) || self.topicName == oldSelf.topicName)
+                  message: topicName is immutable
+                - rule: self.partitions >= oldSelf.partitions
+                  message: partitions can only grow
+                - rule: "!has(self.topicName) || !(self.topicName in ['__consumer_offsets', '__transaction_state']) || self.partitions == oldSelf.partitions"
+                  message: 'the partitions of an internal topic never change: its keys would go to others'
+            status:
+              description: What the operator has made of it.
+              type: object
+              properties:
+                topicId:
+                  description: Kafka's id of the topic.
+                  type: string
+                observedGeneration:
+                  description: The metadata.generation that this is about.
+                  type: integer
+                  format: int64
+                conditions:
+                  description: What is so at present.
+                  type: array
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - type
+                  items:
+                    type: object
+                    required:
+                      - type
+                      - status
+                      - reason
+                      - message
+                      - lastTransitionTime
+                    properties:
+                      type:
+                        description: What the condition is about.
+                        type: string
+                      status:
+                        description: Whether it is so.
+                        type: string
+                        enum:
+                          - 'True'
+                          - 'False'
+                          - Unknown
+                      reason:
+                        description: Why, in one word, for programs.
+                        type: string
+                      message:
+                        description: Why, and what to do.
+                        type: string
+                      observedGeneration:
+                        description: The metadata.generation that this is about.
+                        type: integer
+                        format: int64
+                      lastTransitionTime:
+                        description: When `status` last changed.
+                        type: string
+                slices:
+                  description: The PartitionSlices that hold the partitions.
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  additionalProperties:
+                    description: Partitions.
+                    type: array
+                    items:
+                      type: integer
+                      format: int64
+                replicationFactor:
+                  description: The number of replicas that the partitions were last given; 0 while that changes.
+                  type: integer
+                  format: int64
+                summary:
+                  description: The state of the partitions, counted.
+                  type: object
+                  required:
+                    - partitions
+                    - offline
+                    - underReplicated
+                  properties:
+                    partitions:
+                      description: All that exist.
+                      type: integer
+                      format: int64
+                    offline:
+                      description: 'Those without a leader: they take and give nothing.'
+                      type: integer
+                      format: int64
+                    underReplicated:
+                      description: Those with a replica that lags or is gone.
+                      type: integer
+                      format: int64
+                partitions:
+                  description: Where the partitions are, for topics with at most 100.
+                  type: array
+                  maxItems: 100
+                  items:
+                    description: A partition.
+                    type: object
+                    required:
+                      - partition
+                      - leader
+                      - replicas
+                      - isr
+                    properties:
+                      partition:
+                        description: Its number.
+                        type: integer
+                        format: int64
+                      leader:
+                        description: 'The broker that leads it; -1: none.'
+                        type: integer
+                        format: int64
+                      replicas:
+                        description: The brokers that have a copy, the preferred leader first.
+                        type: array
+                        x-kubernetes-list-type: set
+                        minItems: 0
+                        maxItems: 64
+                        items:
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 2147483647
+                      isr:
+                        description: Those of them that are in sync.
+                        type: array
+                        x-kubernetes-list-type: set
+                        minItems: 0
+                        maxItems: 64
+                        items:
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 2147483647
+          x-kubernetes-validations:
+            - rule: has(self.spec.topicName) || size(self.metadata.name) <= 249
+              message: the name of a topic has at most 249 characters
+      subresources:
+        status: {}
+      additionalPrinterColumns:
+        - name: Partitions
+          type: integer
+          jsonPath: .spec.partitions
+        - name: Replicas
+          type: integer
+          jsonPath: .spec.replicas
+        - name: Under-Replicated
+          type: integer
+          jsonPath: .status.summary.underReplicated
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Topic
+          type: string
+          jsonPath: .spec.topicName
+          priority: 1
+        - name: Age
+          type: date
+          jsonPath: .metadata.creationTimestamp
