@@ -92,7 +92,8 @@ export async function installClients(): Promise<void> {
     env: {
       // Links with the system's libraries; the static build would download their sources.
       CKJS_LINKING: 'dynamic',
-      JOBS: 'max',
+      // The package's makefile lacks a dependency on its configure step, so a parallel build can fail.
+      JOBS: '1',
       PATH: `${dirname(native.node)}${delimiter}${process.env['PATH'] ?? ''}`,
       ...(native.prefix === undefined ? {} : { npm_config_nodedir: native.prefix }),
     },
