@@ -49,7 +49,7 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'acks=all is answered when the leader has written',
-    file: 'broker/replication/replica-manager.ts',
+    file: 'broker/replication/append-partitions.ts',
     find: 'if (acks === -1) partition.whenCommitted(endOffset, waiter)',
     replace: 'if (acks === -2) partition.whenCommitted(endOffset, waiter)',
     brokers: 3,

@@ -13,7 +13,7 @@ import {
 } from '../protocol/messages/00-produce.ts'
 import * as recordBatch from '../protocol/records/record-batch.ts'
 import { failedAppend, type PartitionAppendResult } from '../replication/delayed-produce.ts'
-import type { PartitionRecords } from '../replication/replica-manager.ts'
+import type { PartitionRecords } from '../replication/append-partitions.ts'
 import { defineApi, type ApiHandler, type RequestContext } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { currentLeader, nodeEndpoints } from './support/leader-hints.ts'

@@ -3,63 +3,40 @@
  *
  * Place: between the request handlers and the logs; follows the metadata cache. Changes of one partition are applied one
  * at a time and level-based: each takes the newest entry, so nothing is missed and nothing is applied twice.
- *
- * What no entry names any more is stopped at once. Its folder is deleted only when the topic's deletion was seen;
- * absence alone sets it aside, and a person decides (replication review 1.6). A replica that was moved to other brokers is
- * deleted once a consistent read says that they hold all without it; and, unless it was seen on its way, once their leader says so
- * too, since the metadata may be older than the replica.
  */
 import { type Releasable, releaseAll } from '../../common/block-pool.ts'
 import { invariant } from '../../common/invariant.ts'
 import type { Clock } from '../../common/clock.ts'
-import type { Logger } from '../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { ReplicaLogEnd } from '../../crds/broker.ts'
-import { effectiveMinIsr } from '../../crds/in-sync-replicas.ts'
 import { parsePartitionKey, partitionKey, type PartitionEntry } from '../../crds/partition-slice.ts'
-import { StoreError } from '../../store/resource-store.ts'
-import { ELECT_ANNOTATION } from '../../crds/topic-commands.ts'
-import { isInternalTopic } from '../../crds/topic.ts'
-import type { MetadataCache, MetadataDelta } from '../metadata/metadata-cache.ts'
+import type { MetadataDelta } from '../metadata/metadata-cache.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import type { LogConfig } from '../storage/log/log-config.ts'
-import type { LogManager } from '../storage/log-manager.ts'
 import type { UnifiedLog } from '../storage/log/unified-log.ts'
+import { appendToPartitions, type PartitionRecords } from './append-partitions.ts'
 import type { ClientSignal } from './client-signal.ts'
 import { DelayedFetch } from './delayed-fetch.ts'
-import { DelayedProduce, failedAppend, type PartitionAppendResult } from './delayed-produce.ts'
+import type { PartitionAppendResult } from './delayed-produce.ts'
 import type { FetchSource } from './fetch-source.ts'
 import type { FetchParams, FetchPartition, FetchPartitionResult } from './fetch-types.ts'
 import type { IsrChange } from './isr-changes.ts'
+import { logEnds } from './log-ends.ts'
 import { Partition, sumOfStats, type PartitionStats } from './partition.ts'
 import { ReadBudget } from './read-budget.ts'
 import { readPartitions, withoutRecords, type ReadPass } from './read-partitions.ts'
+import { UnassignedLogs, type UnassignedLogsDependencies } from './unassigned-logs.ts'
 
-export interface ReplicaManagerDependencies {
-  readonly brokerId: number
-  readonly metadata: MetadataCache
-  readonly logs: LogManager
+export interface ReplicaManagerDependencies extends UnassignedLogsDependencies {
   readonly clock: Clock
-  readonly timers: Timers
-  readonly logger: Logger
   /** Bytes of records that fetches may hold together, from reading to sending. */
   readonly maxReadBytes: number
   /** The effective log configuration of a topic. */
   readonly logConfigOf: (topicName: string) => LogConfig
-  /** An entry as the store has it now: a consistent read. Errors: StoreError. */
-  readonly readEntry: (key: string) => Promise<PartitionEntry | undefined>
-  /** Where an epoch ends in the log of a partition's leader, -1 where that knows no such epoch; undefined without an answer. */
-  readonly askEpochEnd: (topicName: string, partition: number, leaderEpoch: number) => Promise<number | undefined>
   /** Has a change of an ISR made that a leader here wants. */
   readonly proposeIsrChange: (change: IsrChange) => void
   /** After so long without a fetch a follower counts as silent. */
   readonly silenceMs: () => number
-}
-
-export interface PartitionRecords {
-  readonly topicName: string
-  readonly partition: number
-  readonly records: Buffer
 }
 
 interface SettleWaiter {
@@ -67,8 +44,6 @@ interface SettleWaiter {
   readonly resolve: () => void
 }
 
-/** When a replica that may not be deleted yet is looked at again. */
-const REMOVAL_RETRY_MS = 5000
 /** When replicas that could not be opened, or deleted, are tried again: a full disk may have room by then. */
 const FAILURE_RETRY_MS = 5000
 /** Partitions whose folders are made at the same time. */
@@ -85,10 +60,7 @@ export class ReplicaManager {
   /** Those of them that need the disk, and wait for their turn. */
   readonly #waiting = new Set<string>()
   readonly #changing = new Set<string>()
-  /** Keys of logs whose entry is gone while nothing says that the topic was deleted. */
-  readonly #undecided = new Set<string>()
-  /** Keys of replicas that were on their way from here, or to here, when an entry came that does not name this broker any more. */
-  readonly #movedAway = new Set<string>()
+  readonly #unassigned: UnassignedLogs
   /** Why the newest entry of a key could not be applied. */
   readonly #failures = new Map<string, string>()
   #retryTimer: TimerHandle | undefined
@@ -108,6 +80,14 @@ export class ReplicaManager {
   constructor(dependencies: ReplicaManagerDependencies) {
     this.#dependencies = dependencies
     this.#readBudget = new ReadBudget(dependencies.maxReadBytes)
+    this.#unassigned = new UnassignedLogs(dependencies, {
+      isStarted: () => this.#isStarted,
+      isClosed: () => this.#isClosed,
+      reapply: (key) => {
+        this.#dirty.add(key)
+        this.#applyDirty()
+      },
+    })
   }
 
   /** Follows the metadata from now on, as the incarnation that was acknowledged with `brokerEpoch`. */
@@ -118,7 +98,7 @@ export class ReplicaManager {
     for (const key of metadata.keys()) this.#dirty.add(key)
     this.#applyDirty()
     await this.whenSettled([...metadata.keys()])
-    if (!this.#isClosed) await this.#setAsideUnknownLogs()
+    if (!this.#isClosed) await this.#unassigned.setAsideUnknownLogs()
     this.#isStarted = true
   }
 
@@ -196,27 +176,9 @@ export class ReplicaManager {
     return count
   }
 
-  /**
-   * Where logs end that elections may have to compare, by key; at most `maxCount`. Those first that are to be compared now: others
-   * wait for their in-sync replicas, maybe for ever.
-   */
+  /** See {@link logEnds}. */
   logEnds(maxCount: number): Record<string, ReplicaLogEnd> {
-    const now: [string, ReplicaLogEnd][] = []
-    const maybe: [string, ReplicaLogEnd][] = []
-    for (const partition of this.#partitions.values()) {
-      const { key, logEnd } = partition
-      if (logEnd !== undefined) (this.#isCompared(partition) ? now : maybe).push([key, logEnd])
-    }
-    return Object.fromEntries([...now, ...maybe].slice(0, maxCount))
-  }
-
-  /** Whether the ends of logs decide who leads a partition: the metadata went back, or the topic, or a person, allows it. */
-  #isCompared({ entry, isRegressed, log, topicName }: Partition): boolean {
-    // Without `recovery`, those that had all have lost their disks, and a person is waited for.
-    if (isRegressed || (entry.recovery !== undefined && entry.isr.length === 0 && entry.elr.length === 0)) return true
-    if (log.config.uncleanLeaderElectionEnable) return true
-    const { annotations } = this.#dependencies.metadata.topicResource(topicName)?.metadata ?? {}
-    return annotations?.[ELECT_ANNOTATION] !== undefined
+    return logEnds(this.#partitions.values(), this.#dependencies.metadata, maxCount)
   }
 
   /** The replica, or the error for a request that needs it. */
@@ -237,10 +199,7 @@ export class ReplicaManager {
     return error === ErrorCode.NONE ? found : error
   }
 
-  /**
-   * Appends what clients produce to each partition, in order and before it returns, and answers when they are
-   * acknowledged: acks 0 at once, 1 when written, -1 when committed. `done` is called once, maybe before this returns.
-   */
+  /** See {@link appendToPartitions}. */
   append(
     wanted: readonly PartitionRecords[],
     acks: number,
@@ -248,72 +207,7 @@ export class ReplicaManager {
     produceVersion: number,
     done: (results: readonly PartitionAppendResult[]) => void,
   ): void {
-    const results: PartitionAppendResult[] = []
-    const waits: { result: PartitionAppendResult; partition: Partition; endOffset: number; success: number }[] = []
-    for (const { topicName, partition, records } of wanted) {
-      if (isInternalTopic(topicName)) {
-        const message = `Cannot append to internal topic ${topicName}`
-        results.push(failedAppend(topicName, partition, ErrorCode.INVALID_TOPIC_EXCEPTION, message))
-        continue
-      }
-      const found = this.find(topicName, partition)
-      if (typeof found === 'number') {
-        results.push(failedAppend(topicName, partition, found, null))
-        continue
-      }
-      const outcome = found.appendAsLeader(records, acks, { origin: 'client', produceVersion })
-      found.stats.produceRequests++
-      if (!outcome.ok) {
-        found.stats.failedProduceRequests++
-        results.push({
-          ...failedAppend(topicName, partition, outcome.errorCode, outcome.message === '' ? null : outcome.message),
-          logStartOffset: found.log.logStartOffset,
-          recordErrors: outcome.recordErrors,
-        })
-        continue
-      }
-      const { info } = outcome
-      if (!outcome.isDuplicate) {
-        found.stats.recordsIn += info.recordCount
-        found.stats.bytesIn += info.sizeBytes
-      }
-      const result: PartitionAppendResult = {
-        topicName,
-        partition,
-        errorCode: ErrorCode.NONE,
-        errorMessage: null,
-        recordErrors: [],
-        baseOffset: info.firstOffset,
-        logAppendTimeMs: info.logAppendTimeMs,
-        logStartOffset: found.log.logStartOffset,
-      }
-      results.push(result)
-      // It was taken before, and its offset is forgotten: what producers take for a success without one.
-      const isForgotten = outcome.isDuplicate && info.firstOffset < 0
-      const success = isForgotten ? ErrorCode.DUPLICATE_SEQUENCE_NUMBER : ErrorCode.NONE
-      if (acks !== 0) waits.push({ result, partition: found, endOffset: info.lastOffset + 1, success })
-    }
-    if (waits.length === 0) {
-      done(results)
-      return
-    }
-    const delayed = new DelayedProduce(results, this.#dependencies.timers, timeoutMs, done)
-    // All waiters first: one that is served at once must not complete a request whose others are not yet known.
-    const waiters = waits.map(({ result, partition, success }) =>
-      acks === -1
-        ? delayed.waiterFor(
-            result,
-            () => partition.commitError() || success,
-            () => partition.isDeserted,
-          )
-        : delayed.waiterFor(result, () => success),
-    )
-    for (const [i, { partition, endOffset }] of waits.entries()) {
-      const waiter = waiters[i]
-      if (waiter === undefined) continue
-      if (acks === -1) partition.whenCommitted(endOffset, waiter)
-      else partition.whenWritten(endOffset, waiter)
-    }
+    appendToPartitions(this, this.#dependencies.timers, wanted, acks, timeoutMs, produceVersion, done)
   }
 
   /**
@@ -378,10 +272,7 @@ export class ReplicaManager {
 
   #onMetadata(delta: MetadataDelta): void {
     for (const key of delta.partitions) this.#dirty.add(key)
-    if (delta.topics.size > 0) {
-      for (const key of this.#undecided) this.#dirty.add(key)
-      this.#undecided.clear()
-    }
+    if (delta.topics.size > 0) for (const key of this.#unassigned.takeUndecided()) this.#dirty.add(key)
     this.#applyDirty()
     for (const topicName of delta.topics) {
       this.#updateConfig(topicName)
@@ -455,14 +346,6 @@ export class ReplicaManager {
     return entry !== undefined && own >= 0
   }
 
-  /**
-   * Whether a move takes, or brings, the replica here. Metadata that went back to before a move has ended it without that; its
-   * epochs may have grown above those that are known here.
-   */
-  #isMoving({ addingReplicas = [], removingReplicas = [] }: PartitionEntry): boolean {
-    return [...addingReplicas, ...removingReplicas].includes(this.#dependencies.brokerId)
-  }
-
   /** What needs no disk; returns whether that was all. */
   #applyAtOnce(key: string): boolean {
     const entry = this.#dependencies.metadata.entry(key)
@@ -474,7 +357,7 @@ export class ReplicaManager {
       }
       this.#partitions.delete(key)
       this.#keepStats(existing)
-      if (entry?.topicId === existing.topicId && this.#isMoving(existing.entry)) this.#movedAway.add(key)
+      this.#unassigned.replicaStopped(key, existing.entry, entry)
       const isGone = entry === undefined
       this.#stop(existing, isGone ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.NOT_LEADER_OR_FOLLOWER)
       return false
@@ -497,21 +380,12 @@ export class ReplicaManager {
   }
 
   async #apply(key: string): Promise<void> {
-    const { logs, metadata, logger, logConfigOf } = this.#dependencies
+    const { logs, metadata, logConfigOf } = this.#dependencies
     const { topicName, partition } = splitKey(key)
     const before = metadata.entry(key)
     const log = logs.getLog(topicName, partition)
     if (log !== undefined && (!this.#isAssigned(before) || before.topicId !== log.topicId)) {
-      if (metadata.wasDeleted(log.topicId)) await logs.deleteLog(topicName, partition)
-      else if (before?.topicId === log.topicId) await this.#deleteMoved(key, log)
-      else if (before !== undefined) {
-        logger.warn({ partition: key, topicId: log.topicId }, 'setting a log aside: its partition entry names another')
-        await logs.setAside(topicName, partition)
-      } else {
-        // The deletion may be on its way through another watch; until it is seen, the log stays where it is, unserved.
-        logger.info({ partition: key, topicId: log.topicId }, 'no entry names this log any more')
-        this.#undecided.add(key)
-      }
+      await this.#unassigned.dispose(key, log)
     }
     // What is opened is decided by the newest entry, which may have changed while the disk was at work.
     const entry = metadata.entry(key)
@@ -529,62 +403,11 @@ export class ReplicaManager {
     else this.#dirty.add(key)
   }
 
-  /**
-   * Deletes a replica that was moved to other brokers, once a consistent read says that they hold all without it. Throws where they
-   * don't, by what their leader says.
-   */
-  async #deleteMoved(key: string, log: UnifiedLog): Promise<void> {
-    const { logs, logger, timers, readEntry, askEpochEnd, brokerId } = this.#dependencies
-    const lookAgain = (): void => {
-      timers.schedule(REMOVAL_RETRY_MS, () => {
-        if (this.#isClosed) return
-        this.#dirty.add(key)
-        this.#applyDirty()
-      })
-    }
-    const mustAsk = !this.#movedAway.has(key) && log.highWatermark > log.logStartOffset
-    if (mustAsk && !this.#isStarted) {
-      // Nobody waits for the others with its start.
-      lookAgain()
-      return
-    }
-    let entry: PartitionEntry | undefined
-    try {
-      entry = await readEntry(key)
-    } catch (error) {
-      if (!(error instanceof StoreError)) throw error
-      lookAgain()
-      return
-    }
-    // What the store says now may be newer than what is known here, and name this broker again.
-    if (entry?.topicId !== log.topicId || entry.replicas.includes(brokerId)) return
-    if (this.#isAssigned(this.#dependencies.metadata.entry(key))) return
-    const isHeld = entry.isr.length >= effectiveMinIsr(entry)
-    const heldTo =
-      isHeld && mustAsk && !this.#isClosed
-        ? await askEpochEnd(log.topicName, log.partitionIndex, log.lastEpoch)
-        : undefined
-    if (!isHeld || (mustAsk && heldTo === undefined)) {
-      lookAgain()
-      return
-    }
-    if (heldTo !== undefined && heldTo < log.highWatermark) {
-      throw new Error(
-        `the metadata names other brokers, whose leader lacks records: it went back to before this replica had them, or an unclean election gave them up; reassign the partition to broker ${brokerId} to have them again, and cancel that to have them deleted`,
-      )
-    }
-    // The answers took their time.
-    if (this.#isAssigned(this.#dependencies.metadata.entry(key))) return
-    logger.info({ partition: key, replicas: entry.replicas }, 'deleting a replica that was moved to other brokers')
-    await logs.deleteLog(log.topicName, log.partitionIndex)
-    this.#movedAway.delete(key)
-  }
-
   #open(key: string, topicName: string, index: number, log: UnifiedLog, entry: PartitionEntry): void {
     const partition = new Partition(this.#dependencies, key, topicName, index, log, entry)
     log.updateConfig(this.#dependencies.logConfigOf(topicName))
     this.#failures.delete(key)
-    this.#movedAway.delete(key)
+    this.#unassigned.replicaOpened(key)
     this.#partitions.set(key, partition)
     this.#update(partition, entry)
   }
@@ -609,18 +432,6 @@ export class ReplicaManager {
   #stop(partition: Partition, errorCode: number): void {
     partition.stop(errorCode)
     for (const listener of this.#listeners) listener(partition)
-  }
-
-  async #setAsideUnknownLogs(): Promise<void> {
-    const { logs, metadata, logger } = this.#dependencies
-    for (const log of logs.logs()) {
-      const key = partitionKey(log.topicName, log.partitionIndex)
-      const entry = metadata.entry(key)
-      // One that was moved to others is looked at again later.
-      if (entry?.topicId === log.topicId) continue
-      logger.warn({ partition: key, topicId: log.topicId }, 'setting a log aside: no partition entry names it')
-      await logs.setAside(log.topicName, log.partitionIndex)
-    }
   }
 }
 

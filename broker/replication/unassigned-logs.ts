@@ -1,0 +1,159 @@
+/**
+ * Decides what happens to a log that is not assigned to this broker.
+ *
+ * What no entry names any more is stopped at once. Its folder is deleted only when the topic's deletion was seen;
+ * absence alone sets it aside, and a person decides (replication review 1.6). A replica that was moved to other brokers is
+ * deleted once a consistent read says that they hold all without it; and, unless it was seen on its way, once their leader says so
+ * too, since the metadata may be older than the replica.
+ */
+import type { Logger } from '../../common/logger.ts'
+import type { Timers } from '../../common/timers.ts'
+import { effectiveMinIsr } from '../../crds/in-sync-replicas.ts'
+import { partitionKey, type PartitionEntry } from '../../crds/partition-slice.ts'
+import { StoreError } from '../../store/resource-store.ts'
+import type { MetadataCache } from '../metadata/metadata-cache.ts'
+import type { LogManager } from '../storage/log-manager.ts'
+import type { UnifiedLog } from '../storage/log/unified-log.ts'
+
+export interface UnassignedLogsDependencies {
+  readonly brokerId: number
+  readonly metadata: MetadataCache
+  readonly logs: LogManager
+  readonly timers: Timers
+  readonly logger: Logger
+  /** An entry as the store has it now: a consistent read. Errors: StoreError. */
+  readonly readEntry: (key: string) => Promise<PartitionEntry | undefined>
+  /** Where an epoch ends in the log of a partition's leader, -1 where that knows no such epoch; undefined without an answer. */
+  readonly askEpochEnd: (topicName: string, partition: number, leaderEpoch: number) => Promise<number | undefined>
+}
+
+/** What {@link UnassignedLogs} needs from the replica manager. */
+interface ReplicaHost {
+  isStarted(): boolean
+  isClosed(): boolean
+  /** Applies the newest entry of a key again. */
+  reapply(key: string): void
+}
+
+/** When a replica that may not be deleted yet is looked at again. */
+const REMOVAL_RETRY_MS = 5000
+
+export class UnassignedLogs {
+  readonly #dependencies: UnassignedLogsDependencies
+  readonly #host: ReplicaHost
+  /** Keys of logs whose entry is gone while nothing says that the topic was deleted. */
+  readonly #undecided = new Set<string>()
+  /** Keys of replicas that were on their way from here, or to here, when an entry came that does not name this broker any more. */
+  readonly #movedAway = new Set<string>()
+
+  constructor(dependencies: UnassignedLogsDependencies, host: ReplicaHost) {
+    this.#dependencies = dependencies
+    this.#host = host
+  }
+
+  /** A replica was stopped because its entry changed from `before` to `after`. */
+  replicaStopped(key: string, before: PartitionEntry, after: PartitionEntry | undefined): void {
+    if (after?.topicId === before.topicId && this.#isMoving(before)) this.#movedAway.add(key)
+  }
+
+  replicaOpened(key: string): void {
+    this.#movedAway.delete(key)
+  }
+
+  /** Returns and forgets the keys that have to be decided again after a Topic has changed. */
+  takeUndecided(): string[] {
+    const keys = [...this.#undecided]
+    this.#undecided.clear()
+    return keys
+  }
+
+  /** Deletes, sets aside or keeps a log that its entry does not assign to this broker. */
+  async dispose(key: string, log: UnifiedLog): Promise<void> {
+    const { logs, metadata, logger } = this.#dependencies
+    const { topicName, partitionIndex: partition } = log
+    const before = metadata.entry(key)
+    if (metadata.wasDeleted(log.topicId)) await logs.deleteLog(topicName, partition)
+    else if (before?.topicId === log.topicId) await this.#deleteMoved(key, log)
+    else if (before !== undefined) {
+      logger.warn({ partition: key, topicId: log.topicId }, 'setting a log aside: its partition entry names another')
+      await logs.setAside(topicName, partition)
+    } else {
+      // The deletion may be on its way through another watch; until it is seen, the log stays where it is, unserved.
+      logger.info({ partition: key, topicId: log.topicId }, 'no entry names this log any more')
+      this.#undecided.add(key)
+    }
+  }
+
+  async setAsideUnknownLogs(): Promise<void> {
+    const { logs, metadata, logger } = this.#dependencies
+    for (const log of logs.logs()) {
+      const key = partitionKey(log.topicName, log.partitionIndex)
+      const entry = metadata.entry(key)
+      // One that was moved to others is looked at again later.
+      if (entry?.topicId === log.topicId) continue
+      logger.warn({ partition: key, topicId: log.topicId }, 'setting a log aside: no partition entry names it')
+      await logs.setAside(log.topicName, log.partitionIndex)
+    }
+  }
+
+  #isAssigned(entry: PartitionEntry | undefined): boolean {
+    return entry?.replicas.includes(this.#dependencies.brokerId) ?? false
+  }
+
+  /**
+   * Whether a move takes, or brings, the replica here. Metadata that went back to before a move has ended it without that; its
+   * epochs may have grown above those that are known here.
+   */
+  #isMoving({ addingReplicas = [], removingReplicas = [] }: PartitionEntry): boolean {
+    return [...addingReplicas, ...removingReplicas].includes(this.#dependencies.brokerId)
+  }
+
+  /**
+   * Deletes a replica that was moved to other brokers, once a consistent read says that they hold all without it. Throws where they
+   * don't, by what their leader says.
+   */
+  async #deleteMoved(key: string, log: UnifiedLog): Promise<void> {
+    const { logs, logger, timers, readEntry, askEpochEnd, brokerId } = this.#dependencies
+    const lookAgain = (): void => {
+      timers.schedule(REMOVAL_RETRY_MS, () => {
+        if (!this.#host.isClosed()) this.#host.reapply(key)
+      })
+    }
+    const mustAsk = !this.#movedAway.has(key) && log.highWatermark > log.logStartOffset
+    if (mustAsk && !this.#host.isStarted()) {
+      // Nobody waits for the others with its start.
+      lookAgain()
+      return
+    }
+    let entry: PartitionEntry | undefined
+    try {
+      entry = await readEntry(key)
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error
+      lookAgain()
+      return
+    }
+    // What the store says now may be newer than what is known here, and name this broker again.
+    if (entry?.topicId !== log.topicId || entry.replicas.includes(brokerId)) return
+    if (this.#isAssigned(this.#dependencies.metadata.entry(key))) return
+    const isHeld = entry.isr.length >= effectiveMinIsr(entry)
+    const heldTo =
+      isHeld && mustAsk && !this.#host.isClosed()
+        ? await askEpochEnd(log.topicName, log.partitionIndex, log.lastEpoch)
+        : undefined
+    if (!isHeld || (mustAsk && heldTo === undefined)) {
+      lookAgain()
+      return
+    }
+    if (heldTo !== undefined && heldTo < log.highWatermark) {
+      throw new Error(
+        `the metadata names other brokers, whose leader lacks records: it went back to before this replica had them, or an unclean election gave them up; reassign the partition to broker ${brokerId} to have them again, and cancel that to have them deleted`,
+      )
+    }
+    // The answers took their time.
+    if (this.#isAssigned(this.#dependencies.metadata.entry(key))) return
+    logger.info({ partition: key, replicas: entry.replicas }, 'deleting a replica that was moved to other brokers')
+    await logs.deleteLog(log.topicName, log.partitionIndex)
+    this.#movedAway.delete(key)
+  }
+}
