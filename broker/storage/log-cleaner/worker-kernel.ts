@@ -5,6 +5,7 @@
  * If the thread dies, the request in flight fails, and the next `begin` starts a new one.
  */
 import { Worker } from 'node:worker_threads'
+import { asError } from '../../../common/as-error.ts'
 import { invariant } from '../../../common/invariant.ts'
 import type { BeginFilter, BeginPass, FilterChunk, FilteredChunk, IndexChunk, IndexedChunk } from './cleaner-kernel.ts'
 import type { KernelHost } from './kernel-host.ts'
@@ -103,8 +104,4 @@ export class WorkerKernel implements KernelHost {
 function sentOf(chunk: Buffer): SentChunk {
   invariant(chunk.byteOffset === 0, 'chunks lie in memory that the host gave out')
   return { memory: chunk.buffer as ArrayBuffer, length: chunk.length }
-}
-
-function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error))
 }

@@ -6,6 +6,7 @@
  * what was written whole when it began. A truncation meanwhile makes its bytes doubtful: the caller compares truncation
  * counts. A deletion doesn't, since the file stays open until the read is done.
  */
+import { asError } from '../../../common/as-error.ts'
 import type { Block, BlockPool } from '../../../common/block-pool.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { RecordsError } from '../../protocol/records/records-error.ts'
@@ -279,8 +280,4 @@ function readInto(
       done(readError, bytesRead)
     })
   })
-}
-
-function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error))
 }

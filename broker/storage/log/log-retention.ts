@@ -1,11 +1,61 @@
 /** What retention does with the segments of a log; which of them go is decided in `retention.ts`. */
+import { isNoSpace } from '../../../common/disk.ts'
+import { roll } from './log-append.ts'
+import type { LogCore } from './log-core.ts'
+import { deletableSegments } from './retention.ts'
 import type { FilePool } from '../segment/file-pool.ts'
 import type { LogConfig } from './log-config.ts'
 import type { LogParts } from './log-parts.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 
+/** Runs as a maintenance task of the log. Returns how many segments were removed. */
+export async function deleteOldSegments(log: LogCore): Promise<number> {
+  if (log.state === 'closed') return 0
+  const { segments, producers } = log.parts
+  const nowMs = log.dependencies.clock.wallMs()
+  producers.removeExpiredProducers()
+  await loadTimestampsForRetention(segments.all(), log.config, nowMs, (segment) => log.reads.noteIndexUse(segment))
+  if (log.rolls.isOldEnough(segments.active, nowMs)) roll(log)
+  const retention = {
+    nowMs,
+    config: log.config,
+    logStartOffset: log.logStartOffset,
+    highWatermark: log.highWatermark,
+    nextOffset: log.nextOffset,
+  }
+  const count = deletableSegments(segments.all(), retention)
+  if (count === 0) return 0
+  // The active segment goes only after a new one, whose name keeps the log end offset, is there durably.
+  if (count === segments.count) roll(log)
+  await log.writer.flushTo(log.nextOffset)
+  await log.writer.whenCreated(segments.active)
+  await log.dependencies.pool.disk.syncFolder(log.parts.folder)
+  await removeFirstSegments(log, count)
+  return count
+}
+
+async function removeFirstSegments(log: LogCore, count: number): Promise<void> {
+  const { segments } = log.parts
+  const removed = segments.removeFirst(count)
+  log.logStartOffset = Math.max(log.logStartOffset, segments.first.baseOffset)
+  log.sizeBytes = segments.sizeBytes
+  const { host, pool } = log.dependencies
+  try {
+    await host.persistLogStartOffsets()
+  } catch (error) {
+    if (!isNoSpace(error)) throw error
+    // These files are what makes room. The oldest goes first, durably: what a crash leaves shows where the log starts.
+    for (const segment of removed) {
+      await segment.remove()
+      await pool.disk.syncFolder(log.parts.folder)
+    }
+    await host.persistLogStartOffsets()
+  }
+  await deleteSegmentFiles(log.parts, removed, log.logStartOffset, pool)
+}
+
 /** Retention by time needs the largest timestamp of the oldest segments: as far as a look at them goes. */
-export async function loadTimestampsForRetention(
+async function loadTimestampsForRetention(
   segments: readonly LogSegment[],
   config: LogConfig,
   nowMs: number,
@@ -26,7 +76,7 @@ export async function loadTimestampsForRetention(
  * Deletes the files of segments that were taken out of the log. The log start offset that says so is durable already:
  * whatever a crash leaves of them is known to be a leftover.
  */
-export async function deleteSegmentFiles(
+async function deleteSegmentFiles(
   { folder, segments, producers, epochs }: LogParts,
   removed: readonly LogSegment[],
   logStartOffset: number,

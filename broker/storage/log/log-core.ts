@@ -1,0 +1,31 @@
+import type { LogCheckpointer } from './log-checkpointer.ts'
+import type { LogConfig } from './log-config.ts'
+import type { LogDependencies, LogHost, LogParts } from './log-parts.ts'
+import type { LogReadPath } from './log-read-path.ts'
+import type { LogWriter } from './log-writer.ts'
+import type { RollPolicy } from './roll-policy.ts'
+
+/**
+ * The private state of one `UnifiedLog`, whose header defines the offsets. It is passed only to the modules that implement the
+ * log's operations: append, rollback, retention and segment replacement.
+ */
+export interface LogCore {
+  readonly topicPartition: string
+  readonly dependencies: LogDependencies & { readonly host: LogHost }
+  readonly parts: LogParts
+  readonly writer: LogWriter
+  readonly reads: LogReadPath
+  readonly rolls: RollPolicy
+  readonly checkpointer: LogCheckpointer
+  /** Queues a checkpoint, unless one is queued already. */
+  readonly requestCheckpoint: () => void
+  config: LogConfig
+  state: 'open' | 'truncating' | 'closed'
+  logStartOffset: number
+  nextOffset: number
+  highWatermark: number
+  cleanerCheckpoint: number | undefined
+  sizeBytes: number
+  cutCount: number
+  unflushedSinceMs: number
+}
