@@ -1,10 +1,19 @@
 /** The kinds of the Kubernetes API that the operator reads, and the parts of them that it reads. */
+import type {
+  V1ContainerStatus,
+  V1Node,
+  V1PersistentVolumeClaim,
+  V1Pod,
+  V1PodCondition,
+  V1Service,
+  V1StatefulSet,
+} from '@kubernetes/client-node'
 import type { Cluster } from '../../crds/cluster.ts'
 import type { ClusterState } from '../../crds/cluster-state.ts'
 import { apiPath, type ApiClient, type ApiKind } from '../../store/kubernetes/api-client.ts'
 import { ApiError } from '../../store/kubernetes/api-error.ts'
 import { API_VERSION, refOf, type ObjectMeta } from '../../crds/resource.ts'
-import type { KubernetesObject, OwnerReference } from '../resources/kubernetes-object.ts'
+import type { Json, KubernetesObject, OwnerReference } from '../resources/kubernetes-object.ts'
 
 /** An object as it was read. */
 export interface LiveObject {
@@ -89,71 +98,17 @@ async function isEnding(api: ApiClient, name: string): Promise<boolean> {
   }
 }
 
-export interface PodCondition {
-  readonly type: string
-  readonly status: string
-  readonly reason?: string
-  readonly message?: string
-  readonly lastTransitionTime?: string | null
-}
+/** A built-in object as the API server returns it: always with its metadata and spec. */
+type Live<Model extends { spec?: unknown; status?: unknown }> = LiveObject &
+  Json<Required<Pick<Model, 'spec'>> & Pick<Model, 'status'>>
 
-export interface ContainerStatus {
-  readonly name: string
-  readonly ready?: boolean
-  readonly restartCount?: number
-  readonly state?: ContainerState
-  readonly lastState?: ContainerState
-}
-
-interface ContainerState {
-  readonly waiting?: { readonly reason?: string; readonly message?: string }
-  readonly running?: { readonly startedAt?: string }
-  readonly terminated?: { readonly reason?: string; readonly exitCode?: number; readonly finishedAt?: string }
-}
-
-export interface Pod extends LiveObject {
-  readonly spec: {
-    readonly nodeName?: string
-    readonly serviceAccountName?: string
-    readonly containers: readonly { name: string; image?: string }[]
-  }
-  readonly status?: {
-    readonly phase?: string
-    readonly podIP?: string
-    readonly hostIP?: string
-    readonly conditions?: readonly PodCondition[]
-    readonly containerStatuses?: readonly ContainerStatus[]
-  }
-}
-
-export interface Node extends LiveObject {
-  readonly status?: { readonly addresses?: readonly { readonly type: string; readonly address: string }[] }
-}
-
-export interface Service extends LiveObject {
-  readonly spec: { readonly ports?: readonly { readonly port: number; readonly nodePort?: number }[] }
-  readonly status?: {
-    readonly loadBalancer?: { readonly ingress?: readonly { readonly ip?: string; readonly hostname?: string }[] }
-  }
-}
-
-export interface VolumeClaim extends LiveObject {
-  readonly spec: {
-    readonly storageClassName?: string
-    readonly resources?: { readonly requests?: { readonly storage?: string } }
-  }
-  readonly status?: { readonly capacity?: { readonly storage?: string } }
-}
-
-export interface StatefulSet extends LiveObject {
-  readonly spec: {
-    readonly replicas?: number
-    readonly template: { readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> } }
-    readonly volumeClaimTemplates?: readonly { readonly spec: VolumeClaim['spec'] }[]
-    readonly persistentVolumeClaimRetentionPolicy?: { readonly whenDeleted?: string }
-  }
-  readonly status?: { readonly observedGeneration?: number; readonly replicas?: number }
-}
+export type Pod = Live<V1Pod>
+export type PodCondition = Json<V1PodCondition>
+export type ContainerStatus = Json<V1ContainerStatus>
+export type Node = Live<V1Node>
+export type Service = Live<V1Service>
+export type VolumeClaim = Live<V1PersistentVolumeClaim>
+export type StatefulSet = Live<V1StatefulSet>
 
 export function podCondition({ status }: Pod, type: string): PodCondition | undefined {
   return status?.conditions?.find((condition) => condition.type === type)

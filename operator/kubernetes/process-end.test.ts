@@ -17,7 +17,7 @@ const metadata = {
 const status: BrokerStatus = { podUid: 'pod', startedAt: '2026-01-01T00:00:10.500Z', incarnation: 'i' }
 
 function podWith(container: object): Pod {
-  const containerStatuses = [{ name: 'broker', ...container }]
+  const containerStatuses = [{ name: 'broker', image: '', imageID: '', ready: false, restartCount: 0, ...container }]
   return { apiVersion: 'v1', kind: 'Pod', metadata, spec: { containers: [] }, status: { containerStatuses } }
 }
 

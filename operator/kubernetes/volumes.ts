@@ -31,8 +31,8 @@ export async function growVolumes(
   return problems.find((problem) => problem !== undefined)
 }
 
-function requestOf(claim: Pick<VolumeClaim, 'spec'> | undefined): string | undefined {
-  return claim?.spec.resources?.requests?.storage
+function requestOf(claim: Partial<Pick<VolumeClaim, 'spec'>> | undefined): string | undefined {
+  return claim?.spec?.resources?.requests?.['storage']
 }
 
 /** False where either says nothing. */
@@ -93,7 +93,7 @@ export async function makeWay(
   const { size, storageClassName } = cluster.spec.storage
   const claim = spec.volumeClaimTemplates?.[0]?.spec
   const isSame =
-    quantityValue(claim?.resources?.requests?.storage ?? '') === quantityValue(size) &&
+    quantityValue(claim?.resources?.requests?.['storage'] ?? '') === quantityValue(size) &&
     (storageClassName === undefined || storageClassName === claim?.storageClassName)
   if (isSame) return false
   const { replicas = 0 } = spec
@@ -112,7 +112,7 @@ export async function makeWay(
 
 function storageOf(claim: VolumeClaim['spec'] | undefined, size: string): ClusterStorage {
   const { storageClassName, resources } = claim ?? {}
-  return { size: resources?.requests?.storage ?? size, ...(storageClassName !== undefined && { storageClassName }) }
+  return { size: resources?.requests?.['storage'] ?? size, ...(storageClassName !== undefined && { storageClassName }) }
 }
 
 /** Whether it was made for a Cluster that is gone, so that the garbage collector will delete it. */

@@ -1,13 +1,10 @@
+import type { V1PolicyRule, V1Role, V1RoleBinding, V1ServiceAccount } from '@kubernetes/client-node'
 import type { Cluster } from '../../crds/cluster.ts'
 import { API_GROUP } from '../../crds/resource.ts'
-import type { KubernetesObject, OwnerReference } from './kubernetes-object.ts'
+import type { Json, KubernetesObject, OwnerReference } from './kubernetes-object.ts'
 import { brokerAccountName, CLUSTER_NAMESPACE_LABEL, labelsOf, ownerOf } from './names.ts'
 
-export interface PolicyRule {
-  readonly apiGroups: readonly string[]
-  readonly resources: readonly string[]
-  readonly verbs: readonly string[]
-}
+export type PolicyRule = Json<Required<Pick<V1PolicyRule, 'apiGroups' | 'resources' | 'verbs'>>>
 
 const READ = ['get', 'list', 'watch'] as const
 
@@ -46,8 +43,8 @@ export function access(cluster: Cluster, pods: readonly OwnerReference[]): Kuber
     ownerReferences: [ownerOf(cluster), ...pods],
   }
   return [
-    { apiVersion: 'v1', kind: 'ServiceAccount', metadata },
-    { apiVersion: RBAC, kind: 'Role', metadata, rules: BROKER_RULES },
+    { apiVersion: 'v1', kind: 'ServiceAccount', metadata } satisfies KubernetesObject<V1ServiceAccount>,
+    role(metadata, BROKER_RULES),
     binding(cluster, metadata),
   ]
 }
@@ -63,11 +60,15 @@ export function topicNamespaceAccess(cluster: Cluster): KubernetesObject[] {
       namespace,
       labels: { ...labelsOf(cluster), [CLUSTER_NAMESPACE_LABEL]: own },
     }
-    return [{ apiVersion: RBAC, kind: 'Role', metadata, rules: TOPIC_NAMESPACE_RULES }, binding(cluster, metadata)]
+    return [role(metadata, TOPIC_NAMESPACE_RULES), binding(cluster, metadata)]
   })
 }
 
-function binding(cluster: Cluster, metadata: KubernetesObject['metadata']): KubernetesObject {
+function role(metadata: KubernetesObject['metadata'], rules: readonly PolicyRule[]): KubernetesObject<V1Role> {
+  return { apiVersion: RBAC, kind: 'Role', metadata, rules }
+}
+
+function binding(cluster: Cluster, metadata: KubernetesObject['metadata']): KubernetesObject<V1RoleBinding> {
   return {
     apiVersion: RBAC,
     kind: 'RoleBinding',

@@ -1,3 +1,4 @@
+import type { V1ConfigMap } from '@kubernetes/client-node'
 import { stringify } from 'yaml'
 import type { Cluster } from '../../crds/cluster.ts'
 import { brokerConfigDef, isBrokerConfigName } from '../../crds/config/broker-configs.ts'
@@ -18,7 +19,7 @@ export function brokerFile(cluster: Cluster): Record<string, unknown> {
   }
 }
 
-export function configMap(cluster: Cluster): KubernetesObject {
+export function configMap(cluster: Cluster): KubernetesObject<V1ConfigMap> {
   const { name, namespace } = cluster.metadata
   return {
     apiVersion: 'v1',

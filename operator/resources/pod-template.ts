@@ -1,6 +1,8 @@
+import type { V1Container, V1PodSpec, V1ResourceRequirements } from '@kubernetes/client-node'
 import type { Cluster } from '../../crds/cluster.ts'
 import { CONFIG_FILE, startConfigHash } from './config-map.ts'
 import { hashOf } from './hash.ts'
+import type { Json } from './kubernetes-object.ts'
 import { listenersOf } from './listeners.ts'
 import { merged } from './merge.ts'
 import {
@@ -29,7 +31,7 @@ const STARTUP_SECONDS = 300
 
 export interface PodTemplateObject {
   readonly metadata: { readonly labels: Readonly<Record<string, string>>; readonly annotations: Record<string, string> }
-  readonly spec: Readonly<Record<string, unknown>>
+  readonly spec: Json<V1PodSpec>
 }
 
 /**
@@ -38,14 +40,14 @@ export interface PodTemplateObject {
  */
 export function podTemplate(cluster: Cluster, image: string): PodTemplateObject {
   const { template } = cluster.spec
-  const spec = merged(podSpec(cluster, image), template?.spec ?? {}) as Record<string, unknown>
+  const spec = merged(podSpec(cluster, image), template?.spec ?? {}) as Json<V1PodSpec>
   const labels = { ...template?.metadata?.labels, ...labelsOf(cluster) }
   const annotations = { ...template?.metadata?.annotations, [START_CONFIG_ANNOTATION]: startConfigHash(cluster) }
   const hash = hashOf({ spec, labels, annotations })
   return { metadata: { labels, annotations: { ...annotations, [POD_HASH_ANNOTATION]: hash } }, spec }
 }
 
-function podSpec(cluster: Cluster, image: string): Record<string, unknown> {
+function podSpec(cluster: Cluster, image: string): Json<V1PodSpec> {
   return {
     serviceAccountName: brokerAccountName(cluster),
     terminationGracePeriodSeconds: GRACE_PERIOD_SECONDS,
@@ -77,7 +79,7 @@ function podSpec(cluster: Cluster, image: string): Record<string, unknown> {
   }
 }
 
-function container(cluster: Cluster, image: string): Record<string, unknown> {
+function container(cluster: Cluster, image: string): Json<V1Container> {
   const { resources } = cluster.spec
   const ports = [
     { name: 'kafka', containerPort: KAFKA_PORT },
@@ -95,7 +97,8 @@ function container(cluster: Cluster, image: string): Record<string, unknown> {
       ...heapOption(resources?.limits?.['memory']),
     ],
     ports: ports.map((port) => ({ ...port, protocol: 'TCP' })),
-    ...(resources !== undefined && { resources }),
+    // The API also accepts numbers as quantities; the library's model has only strings.
+    ...(resources !== undefined && { resources: resources as Json<V1ResourceRequirements> }),
     securityContext: {
       allowPrivilegeEscalation: false,
       readOnlyRootFilesystem: true,

@@ -27,7 +27,7 @@ function objectsOf(spec: Partial<ClusterSpec> = {}, brokers = 3): Map<string, Ku
 }
 
 function containerOf(spec: Partial<ClusterSpec>): Container {
-  const [container] = podTemplate(testCluster(spec), IMAGE).spec['containers'] as Container[]
+  const [container] = podTemplate(testCluster(spec), IMAGE).spec.containers as readonly Container[]
   assert.ok(container)
   return container
 }
@@ -99,7 +99,7 @@ describe('the pod of a broker', () => {
 
   it('keeps to the restricted standard', () => {
     const { spec } = podTemplate(testCluster(), IMAGE)
-    assert.deepEqual(spec['securityContext'], {
+    assert.deepEqual(spec.securityContext, {
       runAsNonRoot: true,
       runAsUser: 65_532,
       runAsGroup: 65_532,
@@ -170,8 +170,8 @@ describe('the pod of a broker', () => {
       testCluster({ template: { spec: { containers: [{ name: 'broker', volumeMounts }] } } }),
       IMAGE,
     )
-    const [container] = spec['containers'] as { volumeMounts: { mountPath: string }[] }[]
-    const paths = container?.volumeMounts.map(({ mountPath }) => mountPath)
+    const [container] = spec.containers
+    const paths = container?.volumeMounts?.map(({ mountPath }) => mountPath)
     assert.deepEqual(paths, ['/var/lib/ottla', '/etc/ottla', '/tmp', '/a', '/b', '/c'])
   })
 })

@@ -1,5 +1,6 @@
+import type { V1Service, V1ServiceSpec } from '@kubernetes/client-node'
 import type { Cluster } from '../../crds/cluster.ts'
-import type { KubernetesObject } from './kubernetes-object.ts'
+import type { Json, KubernetesObject } from './kubernetes-object.ts'
 import { listenersOf, type PlacedListener } from './listeners.ts'
 import {
   brokersServiceName,
@@ -13,7 +14,7 @@ import {
 } from './names.ts'
 
 /** All Services of brokers also show those that aren't ready: what they lead is served by nobody else. */
-export function services(cluster: Cluster, brokers: number): KubernetesObject[] {
+export function services(cluster: Cluster, brokers: number): KubernetesObject<V1Service>[] {
   const ordinals = Array.from({ length: brokers }, (_, ordinal) => ordinal)
   return [
     service(cluster, brokersServiceName(cluster), { clusterIP: 'None', ports: INTERNAL_PORTS }),
@@ -45,7 +46,7 @@ function external(
   cluster: Cluster,
   { name, type, port, annotations }: PlacedListener,
   ordinal: number | undefined,
-): KubernetesObject {
+): KubernetesObject<V1Service> {
   const selector = ordinal === undefined ? {} : podSelector(cluster, ordinal)
   const ports = [{ name: 'kafka', port, targetPort: port, protocol: 'TCP' }]
   return service(cluster, externalServiceName(cluster, name, ordinal), { type, ports }, { annotations, selector })
@@ -58,12 +59,12 @@ function podSelector(cluster: Cluster, ordinal: number): Readonly<Record<string,
 function service(
   cluster: Cluster,
   name: string,
-  spec: Readonly<Record<string, unknown>>,
+  spec: Json<V1ServiceSpec>,
   more: {
     readonly annotations?: Readonly<Record<string, string>> | undefined
     readonly selector?: Readonly<Record<string, string>>
   } = {},
-): KubernetesObject {
+): KubernetesObject<V1Service> {
   return {
     apiVersion: 'v1',
     kind: 'Service',

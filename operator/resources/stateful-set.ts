@@ -1,3 +1,4 @@
+import type { V1StatefulSet } from '@kubernetes/client-node'
 import type { Cluster } from '../../crds/cluster.ts'
 import type { KubernetesObject } from './kubernetes-object.ts'
 import { brokersServiceName, DATA_VOLUME, labelsOf, ownerOf, selectorLabels } from './names.ts'
@@ -7,7 +8,7 @@ import { podTemplate } from './pod-template.ts'
  * The brokers. `Parallel`, so that a full stop ends without an order; `OnDelete`, since only the operator knows when a broker
  * may go. `brokers` is how many there are to be now, which is more than the Cluster wants while some are being drained.
  */
-export function statefulSet(cluster: Cluster, image: string, brokers: number): KubernetesObject {
+export function statefulSet(cluster: Cluster, image: string, brokers: number): KubernetesObject<V1StatefulSet> {
   const { name, namespace } = cluster.metadata
   const { size, storageClassName, deletionPolicy = 'Retain' } = cluster.spec.storage
   return {

@@ -8,7 +8,7 @@ import type { PartitionEntry } from '../../../crds/partition-slice.ts'
 import { refOf, type Condition } from '../../../crds/resource.ts'
 import type { OwnerReference } from '../../resources/kubernetes-object.ts'
 import { testCluster } from '../../resources/testing/test-cluster.ts'
-import { CLUSTER, EVENT, POD, STATEFUL_SET, VOLUME_CLAIM, type Pod } from '../api.ts'
+import { CLUSTER, EVENT, POD, STATEFUL_SET, VOLUME_CLAIM } from '../api.ts'
 import { ClusterController } from '../cluster-controller.ts'
 import { Events } from '../events.ts'
 import { FakeApi } from './fake-api.ts'
@@ -94,7 +94,7 @@ export class TestWorld {
 
   async volumeSize(ordinal: number): Promise<string | undefined> {
     const claim = await this.api.get(VOLUME_CLAIM, { namespace: NAMESPACE, name: `data-ottla-${ordinal}` })
-    return claim?.spec.resources?.requests?.storage
+    return claim?.spec.resources?.requests?.['storage']
   }
 
   async podNames(): Promise<string[]> {
@@ -117,7 +117,7 @@ export class TestWorld {
 
   async settle(): Promise<void> {
     for (const set of (await this.api.list(STATEFUL_SET)).items) {
-      const { replicas = 0, template } = set.spec as { replicas?: number; template: Pod }
+      const { replicas = 0, template } = set.spec
       const names = await this.podNames()
       for (let ordinal = 0; ordinal < replicas; ordinal++) {
         const name = `ottla-${ordinal}`
