@@ -1,4 +1,4 @@
-/** helm and promtool: those of the PATH, else those that `npm run e2e:setup -- chart` brings. */
+/** helm and promtool, which `npm run e2e:setup -- chart` installs. */
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { installPackages } from '../interop/install-clients.ts'
@@ -11,11 +11,14 @@ function runs(program: string, argument: string): boolean {
   return spawnSync(program, [argument], { stdio: 'ignore' }).status === 0
 }
 
-/** That of the PATH, else the one of the test cluster, which is built where it is missing. */
-export function helmProgram(): string {
-  if (runs('helm', 'version')) return 'helm'
-  const { status, stdout } = spawnSync(CLUSTER, ['helm'], { encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] })
-  if (status !== 0) throw new MissingRequirementError('helm 3 is missing, and could not be built: see above')
+/** The test cluster's Helm of that major version, installed if missing. Default: OTTLA_E2E_HELM, the PATH's, or 3. */
+export function helmProgram(major?: 3 | 4): string {
+  if (major === undefined && process.env['OTTLA_E2E_HELM'] === undefined && runs('helm', 'version')) return 'helm'
+  const { status, stdout } = spawnSync(CLUSTER, ['helm', String(major ?? '')], {
+    encoding: 'utf8',
+    stdio: ['ignore', 'pipe', 'inherit'],
+  })
+  if (status !== 0) throw new MissingRequirementError('helm is missing and could not be installed: see above')
   return stdout.trim()
 }
 
@@ -29,7 +32,7 @@ export async function installPrometheus(): Promise<void> {
   if (!runs('promtool', '--version') || !runs('prometheus', '--version')) await installPackages(['prometheus'])
 }
 
-/** Installs what is missing: promtool as a Debian package, helm from its sources. */
+/** Installs what is missing: promtool as a Debian package, helm by cluster.sh. */
 export async function installChartTools(): Promise<void> {
   await installPrometheus()
   helmProgram()

@@ -42,6 +42,8 @@ export interface StartOptions {
   /** Topics and how many of their partitions must have a leader before it counts as serving. */
   readonly leaders?: Readonly<Record<string, number>>
   readonly timeoutMs?: number
+  /** Ottla only: runs the sources in this directory, such as `releasedCheckout()`. Default: this checkout. */
+  readonly checkout?: string
 }
 
 /** The kind that `OTTLA_E2E_TARGET` names; Ottla by default. */

@@ -51,7 +51,7 @@ export class OttlaBroker implements BrokerProcess {
     const started = new LongProcess(
       process.execPath,
       [
-        join(rootFolder, 'cli', 'main.ts'),
+        join(options.checkout ?? rootFolder, 'cli', 'main.ts'),
         'start',
         ...['--port', String(this.port), '--http-port', String(this.#httpPort), '--host', this.host],
         ...['--data-dir', this.#dataDir],

@@ -1,6 +1,6 @@
 /**
  * The Kubernetes cluster under test: the one that KUBECONFIG names, or one of several nodes on this machine, which is built
- * and started where it is missing (`cluster.sh`). It is left running, so that the next run begins at once.
+ * and started where it is missing (`cluster.sh`). `run.sh` removes it after the tests.
  */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'

@@ -3,14 +3,14 @@
  * made without Docker and loaded on every node; elsewhere they have to be there, and variables name them.
  */
 import { execFileSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
-import { chmodSync, cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { chmodSync, cpSync, globSync, linkSync, mkdirSync, readFileSync } from 'node:fs'
+import { join, relative } from 'node:path'
 import { filesIn, RootFileSystem } from '../../../scripts/root-file-system.ts'
 import { archiveClasses, javaArgs, KafkaTools, type ToolFolders } from '../../kafka/tools.ts'
+import { cachedDirectory, hashOf } from '../../lib/cache.ts'
 import { rootFolder } from '../../lib/paths.ts'
 import { runProgramOk } from '../../lib/process.ts'
+import { RELEASED_COMMIT, releasedCheckout } from '../../lib/released.ts'
 import { requireProgram } from '../../lib/requirements.ts'
 import type { KubernetesCluster } from './cluster.ts'
 
@@ -26,51 +26,88 @@ export const IMAGE_JAVA = '/opt/java/bin/java'
 
 const JAVA_MODULES = 'java.se,jdk.crypto.ec,jdk.management,jdk.security.auth,jdk.unsupported'
 
-let ofCheckout: Promise<string> | undefined
+const IMAGE_CONFIG = join('e2e', 'kubernetes', 'image.json')
+/** Changes to these never change Ottla's image. */
+const NOT_IN_IMAGE = ['node_modules', 'dist', 'data', 'docs', 'e2e', 'simulation', 'charts', '*.md', '**/*.test.ts']
 
-/** Ottla's image: OTTLA_E2E_IMAGE, or that of this checkout, made once in a run. Resolves with its name. */
+const images = new Map<string, Promise<string>>()
+
+/** Returns the name of Ottla's image: OTTLA_E2E_IMAGE, or one built from this checkout. */
 export function ottlaImage(cluster: KubernetesCluster): Promise<string> {
-  ofCheckout ??= makeOttlaImage(cluster)
-  return ofCheckout
+  return provideImage(cluster, 'OTTLA_E2E_IMAGE', 'Dockerfile', async () => {
+    const reference = 'docker.io/ottla/ottla:e2e'
+    const rootfs = await cachedDirectory('image', hashOfSources(), (folder) => buildOttlaImage(rootFolder, folder))
+    await cluster.loadImage(rootfs, reference, join(rootFolder, IMAGE_CONFIG))
+    return reference
+  })
 }
 
-async function makeOttlaImage(cluster: KubernetesCluster): Promise<string> {
-  const given = process.env['OTTLA_E2E_IMAGE']
-  if (given !== undefined) return given
-  requireOwn(cluster, 'OTTLA_E2E_IMAGE', 'Dockerfile')
-  const reference = 'docker.io/ottla/ottla:e2e'
-  await withFolder(async (folder) => {
-    console.error('Building the image of this checkout...')
-    await runProgramOk(process.execPath, [join(rootFolder, 'scripts', 'image-rootfs.ts'), folder], {
-      timeoutMs: 600_000,
-    })
-    await cluster.loadImage(folder, reference, join(import.meta.dirname, '..', 'image.json'))
+/** Returns the name of the released version's image: OTTLA_E2E_RELEASED_IMAGE, or one built from git history. */
+export function releasedImage(cluster: KubernetesCluster): Promise<string> {
+  return provideImage(cluster, 'OTTLA_E2E_RELEASED_IMAGE', `the Dockerfile of ${RELEASED_COMMIT}`, async () => {
+    const reference = 'docker.io/ottla/ottla:released'
+    const checkout = await releasedCheckout()
+    const rootfs = await cachedDirectory('released-image', RELEASED_COMMIT, (folder) =>
+      buildOttlaImage(checkout, folder),
+    )
+    await cluster.loadImage(rootfs, reference, join(checkout, IMAGE_CONFIG))
+    return reference
   })
-  return reference
 }
 
 /** An image with Java, Kafka's tools, the suites' own programs and a shell: OTTLA_E2E_CLIENTS_IMAGE, or made here. */
-export async function clientsImage(cluster: KubernetesCluster): Promise<string> {
-  const given = process.env['OTTLA_E2E_CLIENTS_IMAGE']
-  if (given !== undefined) return given
-  requireOwn(cluster, 'OTTLA_E2E_CLIENTS_IMAGE', 'e2e/kubernetes/lib/images.ts')
-  const { folders } = await KafkaTools.open()
-  const hash = createHash('sha256')
-    .update(JSON.stringify(folders))
-    .update(readFileSync(import.meta.filename))
-    .digest('hex')
-  const reference = `docker.io/ottla/e2e-clients:${hash.slice(0, 12)}`
-  if (await isLoaded(cluster, reference)) return reference
-  requireProgram('jlink', 'a Java Development Kit makes the Java runtime for the pods of clients')
-  console.error('Building the image with the clients (once)...')
-  await withFolder(async (folder) => {
-    await makeClientsImage(folder, folders)
-    await cluster.loadImage(folder, reference)
+export function clientsImage(cluster: KubernetesCluster): Promise<string> {
+  return provideImage(cluster, 'OTTLA_E2E_CLIENTS_IMAGE', 'e2e/kubernetes/lib/images.ts', async () => {
+    const { folders } = await KafkaTools.open()
+    const hash = hashOf([
+      // This path contains a hash of the Java sources and of Kafka's version.
+      folders.classes,
+      readFileSync(folders.log4jConfig),
+      readFileSync(import.meta.filename),
+      ...javaArgs(IMAGE_TOOLS, 'kafka-console-producer', []),
+    ])
+    const reference = `docker.io/ottla/e2e-clients:${hash}`
+    if (await isLoaded(cluster, reference)) return reference
+    const rootfs = await cachedDirectory('clients-image', hash, (folder) => makeClientsImage(folder, folders))
+    await cluster.loadImage(rootfs, reference)
+    return reference
   })
-  return reference
+}
+
+/** Returns the image that `variable` names, or calls `load`, once per run. */
+async function provideImage(
+  cluster: KubernetesCluster,
+  variable: string,
+  source: string,
+  load: () => Promise<string>,
+): Promise<string> {
+  const given = process.env[variable]
+  if (given !== undefined) return given
+  requireOwn(cluster, variable, source)
+  const image = images.get(variable) ?? load()
+  images.set(variable, image)
+  return await image
+}
+
+function hashOfSources(): string {
+  const files = globSync('**', { cwd: rootFolder, exclude: NOT_IN_IMAGE, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name))
+    .sort()
+  return hashOf([process.version, ...files.flatMap((file) => [relative(rootFolder, file), readFileSync(file)])])
+}
+
+async function buildOttlaImage(checkout: string, folder: string): Promise<void> {
+  console.error(`Building the image of ${checkout}...`)
+  await runProgramOk(process.execPath, [join(checkout, 'scripts', 'image-rootfs.ts'), folder], {
+    env: { npm_config_prefer_offline: 'true' },
+    timeoutMs: 600_000,
+  })
 }
 
 async function makeClientsImage(folder: string, { jars, classes, log4jConfig }: ToolFolders): Promise<void> {
+  requireProgram('jlink', 'a Java Development Kit makes the Java runtime for the pods of clients')
+  console.error('Building the image with the clients (once)...')
   const image = new RootFileSystem(folder)
   const java = image.path('/opt/java')
   const flags = ['--no-header-files', '--no-man-pages', '--compress=1', '--generate-cds-archive']
@@ -89,7 +126,7 @@ async function makeClientsImage(folder: string, { jars, classes, log4jConfig }: 
   const busybox = execFileSync('sh', ['-c', 'command -v busybox'], { encoding: 'utf8' }).trim()
   image.copy(busybox, '/bin/busybox')
   for (const name of ['sh', 'cat', 'date', 'kill', 'ls', 'mkdir', 'mv', 'rm', 'sleep', 'tail', 'touch', 'wget'])
-    image.copy(busybox, `/bin/${name}`)
+    linkSync(image.path('/bin/busybox'), image.path(`/bin/${name}`))
   const { classArchive = '', ...folders } = IMAGE_TOOLS
   // Java finds its libraries by /proc.
   mkdirSync(image.path('/proc'))
@@ -102,15 +139,6 @@ async function isLoaded(cluster: KubernetesCluster, reference: string): Promise<
   const text = await cluster.run('kubectl', ['get', 'nodes', '-o', 'json'])
   const { items } = JSON.parse(text) as { items: { status: { images?: { names?: string[] }[] } }[] }
   return items.every(({ status }) => status.images?.some(({ names }) => names?.includes(reference)))
-}
-
-async function withFolder(use: (folder: string) => Promise<void>): Promise<void> {
-  const parent = mkdtempSync(join(process.env['OTTLA_E2E_TMP'] ?? tmpdir(), 'ottla-image-'))
-  try {
-    await use(join(parent, 'rootfs'))
-  } finally {
-    if (existsSync(parent)) rmSync(parent, { recursive: true })
-  }
 }
 
 function requireOwn(cluster: KubernetesCluster, variable: string, source: string): void {

@@ -3,9 +3,10 @@ import { join } from 'node:path'
 import type { Broker } from '../../../crds/broker.ts'
 import type { Cluster } from '../../../crds/cluster.ts'
 import { rootFolder } from '../../lib/paths.ts'
+import { releasedCheckout } from '../../lib/released.ts'
 import { ClientPod } from './clients.ts'
 import { KubernetesCluster } from './cluster.ts'
-import { clientsImage, ottlaImage } from './images.ts'
+import { clientsImage, ottlaImage, releasedImage } from './images.ts'
 import { Objects } from './objects.ts'
 
 const CHART = join(rootFolder, 'charts', 'ottla')
@@ -19,6 +20,8 @@ export interface WorldOptions {
   readonly brokers?: number
   /** Fields of the Cluster's spec. */
   readonly spec?: Readonly<Record<string, unknown>>
+  /** Installs the released version's chart and image; {@link upgradeTo} moves on to this checkout's chart. */
+  readonly isReleased?: boolean
 }
 
 export interface World {
@@ -54,7 +57,9 @@ export function sharedWorld(): Promise<World> {
 
 export const mochaHooks = {
   async afterAll(): Promise<void> {
-    await (await shared)?.close()
+    const world = await shared
+    // run.sh removes the local cluster as a whole, which is quicker.
+    if (world?.kubernetes.isOwn === false) await world.close()
   },
 }
 
@@ -63,10 +68,13 @@ export const mochaHooks = {
  * installation is left, and the next run goes on with it.
  */
 export async function openWorld(options: WorldOptions): Promise<World> {
-  const { name, brokers = 3, spec } = options
+  const { name, brokers = 3, spec, isReleased = false } = options
   const kubernetes = await KubernetesCluster.open()
-  const image = await ottlaImage(kubernetes)
-  const imageOfClients = await clientsImage(kubernetes)
+  const chart = isReleased ? join(await releasedCheckout(), 'charts', 'ottla') : CHART
+  const [image, imageOfClients] = await Promise.all([
+    isReleased ? releasedImage(kubernetes) : ottlaImage(kubernetes),
+    clientsImage(kubernetes),
+  ])
   const system = new Objects(kubernetes, `${name}-system`)
   const objects = new Objects(kubernetes, name)
   const isKept = process.env['OTTLA_E2E_KEEP'] !== undefined
@@ -84,7 +92,7 @@ export async function openWorld(options: WorldOptions): Promise<World> {
   }
   const install = async (): Promise<number> => {
     const startedMs = performance.now()
-    await helm({ kubernetes, system, objects }, 'install', values)
+    await helm({ kubernetes, system, objects }, 'install', values, chart)
     await objects.until<Cluster>('cluster.ottla.dev', CLUSTER_NAME, isTrue('Ready'), INSTALL_TIMEOUT_MS)
     return performance.now() - startedMs
   }
@@ -114,9 +122,10 @@ async function helm(
   { kubernetes, system, objects }: Pick<World, 'kubernetes' | 'system' | 'objects'>,
   command: 'install' | 'upgrade',
   values: Readonly<Record<string, unknown>>,
+  chart = CHART,
 ): Promise<void> {
   const more = command === 'install' ? ['--create-namespace'] : ['--reset-then-reuse-values']
-  const args = [command, objects.namespace, CHART, '--namespace', system.namespace, ...more, '--values', '-']
+  const args = [command, objects.namespace, chart, '--namespace', system.namespace, ...more, '--values', '-']
   await kubernetes.run('helm', args, { input: JSON.stringify(values), timeoutMs: INSTALL_TIMEOUT_MS })
 }
 

@@ -1,0 +1,18 @@
+#!/usr/bin/env bash
+# run.sh [FILE.e2e.ts...] [MOCHA OPTION...]: runs test files against Kubernetes, by default all of this directory.
+# The tests start the local cluster. It is removed at the end, unless OTTLA_E2E_KEEP is set.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+export PATH=$PWD/node_modules/.bin:$PATH
+
+files=()
+if [[ "$*" != *.e2e.ts* ]]; then
+  # The quick start needs a cluster without another operator, and `operations` ends by removing the shared installation.
+  files=(e2e/kubernetes/{quick-start,install}.e2e.ts)
+  last=(e2e/kubernetes/{failures,operations,store}.e2e.ts)
+  for file in e2e/kubernetes/*.e2e.ts; do [[ "${files[*]} ${last[*]}" == *"$file"* ]] || files+=("$file"); done
+  files+=("${last[@]}")
+fi
+
+[ -n "${KUBECONFIG:-}" ] || [ -v OTTLA_E2E_KEEP ] || trap 'e2e/kubernetes/cluster.sh down' EXIT
+mocha --config e2e/kubernetes/.mocharc.json "${files[@]}" "$@"

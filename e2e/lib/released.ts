@@ -1,0 +1,27 @@
+/** The released version, whose stored data and resources every later version must open. */
+import { rmSync } from 'node:fs'
+import { join } from 'node:path'
+import { cachedDirectory } from './cache.ts'
+import { rootFolder } from './paths.ts'
+import { runProgram, runProgramOk } from './process.ts'
+import { MissingRequirementError } from './requirements.ts'
+
+export const RELEASED_COMMIT = 'b9b0be492db0fd2337aacfc0d86da787c835256a'
+
+/** A directory with the released sources and their dependencies, extracted from git history once. Do not modify it. */
+export function releasedCheckout(): Promise<string> {
+  return cachedDirectory('released', RELEASED_COMMIT, async (directory) => {
+    const archive = join(directory, 'sources.tar')
+    const { status, stderr } = await runProgram('git', ['archive', '-o', archive, RELEASED_COMMIT], { cwd: rootFolder })
+    if (status !== 0) {
+      throw new MissingRequirementError(
+        `cannot read the released commit ${RELEASED_COMMIT} from git history (${stderr.trim()}). ` +
+          'The upgrade tests need a full clone; in a shallow one, run `git fetch --unshallow`.',
+      )
+    }
+    console.error('Installing the released version (once)...')
+    await runProgramOk('tar', ['-xf', archive], { cwd: directory })
+    rmSync(archive)
+    await runProgramOk('npm', ['ci', '--ignore-scripts', '--prefer-offline'], { cwd: directory, timeoutMs: 600_000 })
+  })
+}
