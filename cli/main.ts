@@ -5,12 +5,18 @@
  * fsyncs don't hold up reads. A signal that comes meanwhile ends it: a pod that is deleted as it starts would else stay until it
  * is killed, minutes later.
  */
-import { enableCompileCache } from 'node:module'
+import module from 'node:module'
 import { endEarly } from './early-end.ts'
+import { unsupportedNodeMessage } from './node-version.ts'
 
+const unsupported = unsupportedNodeMessage(process.versions.node)
+if (unsupported !== undefined) {
+  process.stderr.write(`ottla: ${unsupported}\n`)
+  process.exit(2)
+}
 process.on('SIGTERM', endEarly)
 process.on('SIGINT', endEarly)
-enableCompileCache()
+module.enableCompileCache()
 process.env['UV_THREADPOOL_SIZE'] ??= '16'
 const { runProgram } = await import('./program.ts')
 process.exitCode = await runProgram(process.argv.slice(2))

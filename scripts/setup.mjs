@@ -21,8 +21,11 @@ const nodeVersion = () => {
 const isReady = existsSync(stamp) && readFileSync(stamp, 'utf8') === wanted && nodeVersion() === pinned
 if (!isReady) {
   console.error('Installing dependencies (once)...')
-  const install = spawnSync('npm', ['ci', '--no-fund', '--no-audit', '--loglevel=error'], {
+  // An outer npm command passes its flags on through the environment.
+  const overrides = ['--include=dev', '--global=false', '--dry-run=false']
+  const install = spawnSync('npm', ['ci', ...overrides, '--no-fund', '--no-audit', '--loglevel=error'], {
     cwd: root,
+    env: { ...process.env, OTTLA_SKIP_BUILD: '1' },
     stdio: ['ignore', 2, 2],
     shell: process.platform === 'win32',
   })

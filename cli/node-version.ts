@@ -1,0 +1,8 @@
+/** Loaded before the rest of the program, so it uses only syntax that old Node.js versions can parse. */
+export const MIN_NODE_MAJOR = 24
+
+/** The message for a Node.js version that is too old, or undefined if Ottla runs on it. */
+export function unsupportedNodeMessage(version: string): string | undefined {
+  if (Number.parseInt(version, 10) >= MIN_NODE_MAJOR) return undefined
+  return `Node.js ${MIN_NODE_MAJOR} or newer is required, but this is Node.js ${version}`
+}

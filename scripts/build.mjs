@@ -1,0 +1,17 @@
+// Compiles the sources into a fresh dist/ and copies the web page's static files beside them. Types are checked by
+// `npm run typecheck`, not here. Runs on Node 20 or newer.
+import { execFileSync } from 'node:child_process'
+import { cpSync, readdirSync, rmSync } from 'node:fs'
+import { extname, join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+
+const root = fileURLToPath(new URL('..', import.meta.url))
+const page = join('broker', 'web', 'page')
+const tsc = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
+
+rmSync(join(root, 'dist'), { recursive: true, force: true })
+execFileSync(process.execPath, [tsc, '-p', 'tsconfig.build.json', '--noCheck'], { cwd: root, stdio: ['ignore', 2, 2] })
+for (const name of readdirSync(join(root, page))) {
+  if (!['.html', '.css', '.js', '.svg'].includes(extname(name))) continue
+  cpSync(join(root, page, name), join(root, 'dist', page, name))
+}
