@@ -11,7 +11,7 @@ import { electLeadersRequest, electLeadersResponse } from '../../broker/protocol
 import { RawClient } from '../bad-input/raw-client.ts'
 import { runProgram } from '../lib/process.ts'
 import { requireProgram } from '../lib/requirements.ts'
-import type { Tab } from './chromium.ts'
+import { Tab } from './chromium.ts'
 import { LOW_CONTRAST, NAMELESS } from './page-checks.ts'
 import { StandaloneBrokers } from './standalone-brokers.ts'
 import { world } from './world.ts'
@@ -42,9 +42,9 @@ describe('a failover, on the page', () => {
       assert.equal(topics[0]?.errorCode, 0)
     })
     producer = new Producer(brokers.bootstrap)
-    tab = await world().browser.open()
-    await tab.resize({ width: 1280, height: 800 })
-    await tab.prefer('light')
+    tab = new Tab(await world().browser.newPage())
+    await tab.page.setViewportSize({ width: 1280, height: 800 })
+    await tab.page.emulateMedia({ colorScheme: 'light' })
   })
   after(async () => {
     await producer.end()
@@ -53,8 +53,8 @@ describe('a failover, on the page', () => {
 
   const urlOf = (broker: number): string => brokers.webUrlOf(broker)
   const open = async (broker: number, hash: string): Promise<void> => {
-    await tab.goto('about:blank')
-    await tab.goto(`${urlOf(broker)}/${hash}`)
+    await tab.page.goto('about:blank')
+    await tab.page.goto(`${urlOf(broker)}/${hash}`)
   }
   const withClient = async (use: (client: RawClient) => Promise<void>): Promise<void> => {
     const client = await RawClient.connect(brokers.portOf(0))
@@ -66,10 +66,10 @@ describe('a failover, on the page', () => {
   }
   /** To the button of a broker by keys, as a person without a mouse. */
   const focusButton = async (label: string): Promise<void> => {
-    await tab.evaluate(`document.querySelector('#main').focus()`)
+    await tab.page.evaluate(`document.querySelector('#main').focus()`)
     for (let i = 0; i < 40; i++) {
-      await tab.press('Tab')
-      if ((await tab.evaluate(`document.activeElement?.getAttribute('aria-label')`)) === label) return
+      await tab.page.keyboard.press('Tab')
+      if ((await tab.page.evaluate(`document.activeElement?.getAttribute('aria-label')`)) === label) return
     }
     assert.fail(`no Tab leads to '${label}'`)
   }
@@ -91,14 +91,14 @@ describe('a failover, on the page', () => {
     await open(0, '#/brokers')
     await tab.waitUntil(ROW(1))
     await focusButton('Stop broker 1')
-    await tab.press('Enter')
+    await tab.page.keyboard.press('Enter')
     await tab.waitUntil(`${ROW(1)}.State === 'stopped' && ${ROW(1)}.Leads === '0'`)
     await tab.waitForText('Broker 1 is stopped.')
-    assert.equal(await tab.evaluate(`document.activeElement.getAttribute('aria-label')`), 'Start broker 1')
+    assert.equal(await tab.page.evaluate(`document.activeElement.getAttribute('aria-label')`), 'Start broker 1')
     await tab.waitUntil(`Number(${ROW(0)}.Leads) + Number(${ROW(2)}.Leads) === ${PARTITIONS}`)
     await tab.waitUntil(`${ROW(1)}['Out of sync'] === '${PARTITIONS}'`)
-    assert.deepEqual(await tab.evaluate(LOW_CONTRAST), [])
-    assert.deepEqual(await tab.evaluate(NAMELESS), [])
+    assert.deepEqual(await tab.page.evaluate(LOW_CONTRAST), [])
+    assert.deepEqual(await tab.page.evaluate(NAMELESS), [])
     await world().keepScreenshot(tab, 'brokers')
     assert.deepEqual(tab.problems.splice(0), [])
   })
@@ -109,11 +109,11 @@ describe('a failover, on the page', () => {
     await tab.waitUntil(`${ROWS}.every((row) => row.Replicas.includes('1 · out of sync · lag ?'))`)
     await tab.waitUntil(`${ROWS}.every((row) => row['In sync'].endsWith('under-replicated') && row.Leader !== '1')`)
     const ends = `${ROWS}.reduce((sum, row) => sum + Number(row.End.replace(',', '')), 0)`
-    const before = Number(await tab.evaluate(ends))
+    const before = Number(await tab.page.evaluate(ends))
     await tab.waitUntil(`${ends} > ${before + 50}`)
     for (const scheme of ['dark', 'light'] as const) {
-      await tab.prefer(scheme)
-      assert.deepEqual(await tab.evaluate(LOW_CONTRAST), [], scheme)
+      await tab.page.emulateMedia({ colorScheme: scheme })
+      assert.deepEqual(await tab.page.evaluate(LOW_CONTRAST), [], scheme)
     }
     await world().keepScreenshot(tab, 'failover')
     await open(2, '#/')
@@ -125,12 +125,12 @@ describe('a failover, on the page', () => {
     await open(1, '#/topics')
     await tab.waitForText('Broker 1 is stopped. It can be started under Brokers.', '#alert')
     assert.equal((await fetch(`${urlOf(1)}/readyz`)).status, 503)
-    await tab.press('4')
+    await tab.page.keyboard.press('4')
     await tab.waitUntil(`${ROW(1)}?.State === 'stopped'`)
     await tab.waitUntil(`document.querySelector('#alert').hidden`)
     tab.problems.length = 0
     await focusButton('Start broker 1')
-    await tab.press('Enter')
+    await tab.page.keyboard.press('Enter')
     await tab.waitUntil(`${ROW(1)}.State === 'running'`)
     await tab.waitUntil(`${ROWS}.every((row) => row['Out of sync'] === '0')`)
     // Leaders would move back by themselves, a minute later.
@@ -171,28 +171,24 @@ describe('a failover, on the page', () => {
   })
 
   it('can be read in a narrow window', async () => {
-    await tab.resize({ width: 400, height: 800 })
+    await tab.page.setViewportSize({ width: 400, height: 800 })
     try {
       for (const address of ['#/brokers', '#/topics/orders/partitions']) {
         await open(0, address)
         await tab.waitUntil(`document.querySelector('main tbody tr')`)
         await world().keepScreenshot(tab, `narrow${address.replace(/\W+/g, '-')}`)
-        const width = Number(await tab.evaluate('document.documentElement.scrollWidth'))
+        const width = Number(await tab.page.evaluate('document.documentElement.scrollWidth'))
         assert.ok(width <= 400, `${address} is ${width} wide`)
       }
     } finally {
-      await tab.resize({ width: 1280, height: 800 })
+      await tab.page.setViewportSize({ width: 1280, height: 800 })
     }
   })
 
   it('can not be begun by another site', async () => {
-    await tab.goto('about:blank')
-    await tab.goto(`${world().url}/`)
-    await tab.waitForText('Overview', 'h1')
     // A page whose policy forbids nothing: the broker itself has to refuse.
-    await tab.send('Page.setBypassCSP', { enabled: true })
-    await tab.goto('about:blank')
-    await tab.goto(`${world().url}/`)
+    const otherSite = await world().browser.newPage({ bypassCSP: true })
+    await otherSite.goto(`${world().url}/`)
     const target = JSON.stringify(`${urlOf(0)}/api/v1/brokers/1/stop`)
     const tries = [
       `fetch(${target}, { method: 'POST' })`,
@@ -201,7 +197,7 @@ describe('a failover, on the page', () => {
       `fetch(${target}, { method: 'POST', headers: { 'Content-Type': 'application/json' } })`,
     ]
     for (const each of tries) {
-      await tab.evaluate(`${each}.then((answer) => answer.status, () => 'refused')`)
+      await otherSite.evaluate(`${each}.then((answer) => answer.status, () => 'refused')`)
       const answer = (await (await fetch(`${urlOf(0)}/api/v1/brokers`)).json()) as { brokers: { state: string }[] }
       assert.deepEqual(
         answer.brokers.map(({ state }) => state),
@@ -209,8 +205,7 @@ describe('a failover, on the page', () => {
         each,
       )
     }
-    await tab.send('Page.setBypassCSP', { enabled: false })
-    tab.problems.length = 0
+    await otherSite.close()
   })
 })
 

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { LongProcess } from '../lib/process.ts'
 import { requireProgram } from '../lib/requirements.ts'
 import { sleep } from '../lib/wait.ts'
-import type { Tab } from './chromium.ts'
+import { Tab } from './chromium.ts'
 import { LOW_CONTRAST, NAMELESS } from './page-checks.ts'
 import { world } from './world.ts'
 
@@ -27,9 +27,9 @@ describe('the page', () => {
 
   before(async () => {
     requireProgram('kcat', 'it is the consumer of the groups', ['-V'])
-    tab = await world().browser.open()
-    await tab.resize(WIDE)
-    await tab.prefer('light')
+    tab = new Tab(await world().browser.newPage())
+    await tab.page.setViewportSize(WIDE)
+    await tab.page.emulateMedia({ colorScheme: 'light' })
   })
   beforeEach(() => (mayFail = false))
   afterEach(() => {
@@ -41,11 +41,11 @@ describe('the page', () => {
 
   const open = async (hash: string): Promise<void> => {
     // From another document: else only the hash would change, and nothing be loaded.
-    await tab.goto('about:blank')
-    await tab.goto(`${world().url}/${hash}`)
+    await tab.page.goto('about:blank')
+    await tab.page.goto(`${world().url}/${hash}`)
   }
-  const cells = async (): Promise<string[][]> => (await tab.evaluate(CELLS)) as string[][]
-  const hash = async (): Promise<string> => String(await tab.evaluate('location.hash'))
+  const cells = async (): Promise<string[][]> => (await tab.page.evaluate(CELLS)) as string[][]
+  const hash = async (): Promise<string> => String(await tab.page.evaluate('location.hash'))
 
   it('says what to do while there is nothing', async () => {
     await open('#/topics')
@@ -105,7 +105,7 @@ describe('the page', () => {
       for (const part of ['Topics', 'Partitions', 'Cluster id', world().broker.bootstrap, 'alive']) {
         assert.ok(text.includes(part), part)
       }
-      assert.equal(await tab.evaluate('document.title'), 'Overview – Ottla')
+      assert.equal(await tab.page.evaluate('document.title'), 'Overview – Ottla')
     })
 
     it('lists topics with what is in them', async () => {
@@ -121,26 +121,26 @@ describe('the page', () => {
     it('sorts by a click, filters by keys, and keeps both in the address', async () => {
       await open('#/topics')
       await tab.waitForText('numbers')
-      await tab.evaluate(
+      await tab.page.evaluate(
         `[...document.querySelectorAll('thead button')].find((b) => b.innerText === 'Records').click()`,
       )
       assert.equal((await cells())[0]?.[0], 'numbers')
       assert.equal(
-        await tab.evaluate(`document.querySelector('th[aria-sort]').getAttribute('aria-sort')`),
+        await tab.page.evaluate(`document.querySelector('th[aria-sort]').getAttribute('aria-sort')`),
         'descending',
       )
-      await tab.press('/')
-      assert.equal(await tab.evaluate('document.activeElement?.type'), 'search')
-      await tab.type('AR')
+      await tab.page.keyboard.press('/')
+      assert.equal(await tab.page.evaluate('document.activeElement?.type'), 'search')
+      await tab.page.keyboard.type('AR')
       await tab.waitUntil(`${CELLS}.length === 1`)
       assert.equal((await cells())[0]?.[0], 'large')
       assert.equal(await hash(), '#/topics?filter=AR&sort=records&order=desc')
       await open(await hash())
       await tab.waitUntil(`${CELLS}.length === 1`)
-      await tab.press('/')
-      await tab.type('zzz')
+      await tab.page.keyboard.press('/')
+      await tab.page.keyboard.type('zzz')
       await tab.waitForText('No topic has “ARzzz” in its name')
-      await tab.press('Escape')
+      await tab.page.keyboard.press('Escape')
       await tab.waitForText('numbers')
       assert.equal(await hash(), '#/topics?sort=records&order=desc')
     })
@@ -149,25 +149,25 @@ describe('the page', () => {
       await open('#/topics')
       await tab.waitForText('numbers')
       const names = (await cells()).map(([name]) => name)
-      await tab.press('j')
-      assert.equal(await tab.evaluate(FOCUSED), names[0])
-      await tab.press('ArrowDown')
-      await tab.press('j')
-      await tab.press('k')
-      assert.equal(await tab.evaluate(FOCUSED), names[1])
-      const outline = await tab.evaluate(`getComputedStyle(document.activeElement).outlineStyle`)
+      await tab.page.keyboard.press('j')
+      assert.equal(await tab.page.evaluate(FOCUSED), names[0])
+      await tab.page.keyboard.press('ArrowDown')
+      await tab.page.keyboard.press('j')
+      await tab.page.keyboard.press('k')
+      assert.equal(await tab.page.evaluate(FOCUSED), names[1])
+      const outline = await tab.page.evaluate(`getComputedStyle(document.activeElement).outlineStyle`)
       assert.equal(outline, 'solid', 'the focus can be seen')
-      await tab.press('Enter')
+      await tab.page.keyboard.press('Enter')
       await tab.waitForText(names[1] ?? '', 'h1')
-      await tab.press('Escape')
+      await tab.page.keyboard.press('Escape')
       await tab.waitForText('Topics', 'h1')
-      await tab.press('3')
+      await tab.page.keyboard.press('3')
       await tab.waitForText('Groups', 'h1')
-      await tab.press('?')
+      await tab.page.keyboard.press('?')
       await tab.waitUntil(`document.querySelector('dialog').open`)
-      await tab.press('Escape')
+      await tab.page.keyboard.press('Escape')
       await tab.waitUntil(`!document.querySelector('dialog').open`)
-      await tab.press('1')
+      await tab.page.keyboard.press('1')
       await tab.waitForText('Overview', 'h1')
     })
 
@@ -181,8 +181,8 @@ describe('the page', () => {
         Array.from({ length: 12 }, (_, i) => `order-${11 - i}`),
         'the newest first',
       )
-      await tab.press('j')
-      await tab.press('Enter')
+      await tab.page.keyboard.press('j')
+      await tab.page.keyboard.press('Enter')
       await tab.waitUntil(`document.querySelector('pre.json')`)
       const detail = await tab.text('tr.detail:not([hidden])')
       for (const part of ['partition 2, offset 3', 'zstd', 'CreateTime', 'trace-id', '4bf92f3577b34da6', 'null']) {
@@ -191,7 +191,7 @@ describe('the page', () => {
       const json = await tab.text('tr.detail:not([hidden]) pre.json')
       assert.equal(json.replaceAll(/\s/g, ''), ORDER)
       assert.match(json, /\n {2}"orderId": 90071992547409931,\n {2}"customer": \{\n {4}"name": "Ada"/)
-      await tab.press('Escape')
+      await tab.page.keyboard.press('Escape')
       await tab.waitUntil(`document.querySelectorAll('tr.detail:not([hidden])').length === 0`)
     })
 
@@ -205,21 +205,27 @@ describe('the page', () => {
       assert.deepEqual(byOffset.get('2'), ['tombstone', 'null'])
       assert.deepEqual(byOffset.get('3'), ['empty', 'empty'])
       assert.equal(byOffset.get('1')?.[0], '00 00 00 2a')
-      await tab.evaluate(`[...document.querySelectorAll('button.row-link')].find((b) => b.innerText === '1').click()`)
+      await tab.page.evaluate(
+        `[...document.querySelectorAll('button.row-link')].find((b) => b.innerText === '1').click()`,
+      )
       await tab.waitForText('00000000  00 06 0c 12 18 1e 24 2a  30 36 3c 42 48 4e 54 5a  ......$*06<BHNTZ')
     })
 
     it('treats hostile contents as text', async () => {
       await open('#/topics/hostile')
       await tab.waitForText(HOSTILE_KEY)
-      await tab.press('j')
-      await tab.press('Enter')
+      await tab.page.keyboard.press('j')
+      await tab.page.keyboard.press('Enter')
       await tab.waitUntil(`document.querySelectorAll('tr.detail pre').length === 3`)
-      const shown = await tab.evaluate(`[...document.querySelectorAll('tr.detail pre')].map((pre) => pre.textContent)`)
+      const shown = await tab.page.evaluate(
+        `[...document.querySelectorAll('tr.detail pre')].map((pre) => pre.textContent)`,
+      )
       assert.deepEqual(shown, [HOSTILE_VALUE, HOSTILE_KEY, HOSTILE_VALUE])
-      assert.equal(await tab.evaluate('typeof globalThis.hacked'), 'undefined')
+      assert.equal(await tab.page.evaluate('typeof globalThis.hacked'), 'undefined')
       assert.equal(
-        await tab.evaluate(`document.querySelectorAll('main img, main script, main a[href^="javascript"]').length`),
+        await tab.page.evaluate(
+          `document.querySelectorAll('main img, main script, main a[href^="javascript"]').length`,
+        ),
         0,
       )
       // A group or topic of any name may be asked for.
@@ -227,17 +233,17 @@ describe('the page', () => {
         await open(`#/group?id=${encodeURIComponent(groupId)}`)
         await tab.waitForText(`coordinates no group '${groupId}'`)
       }
-      assert.equal(await tab.evaluate('typeof globalThis.hacked'), 'undefined')
+      assert.equal(await tab.page.evaluate('typeof globalThis.hacked'), 'undefined')
       tab.problems.length = 0
     })
 
     it('cuts large values, and gives them whole when asked', async () => {
       await open('#/topics/large')
       await tab.waitForText('big')
-      await tab.press('j')
-      await tab.press('Enter')
+      await tab.page.keyboard.press('j')
+      await tab.page.keyboard.press('Enter')
       await tab.waitForText('Cut: the first 4 KiB of 488 KiB.')
-      await tab.evaluate(`[...document.querySelectorAll('tr.detail button')].at(-1).click()`)
+      await tab.page.evaluate(`[...document.querySelectorAll('tr.detail button')].at(-1).click()`)
       await tab.waitUntil(`document.querySelector('tr.detail pre:last-of-type')?.textContent.length > 0`)
       await tab.waitUntil(`[...document.querySelectorAll('tr.detail pre')].at(-1).textContent.endsWith('x end')`)
     })
@@ -247,10 +253,10 @@ describe('the page', () => {
       await tab.waitForText('999')
       await world().produce('numbers', 0, { records: [{ timestamp: Date.now(), key: null, value: 'just now' }] })
       await tab.waitForText('just now')
-      await tab.press('j')
-      await tab.press('Enter')
+      await tab.page.keyboard.press('j')
+      await tab.page.keyboard.press('Enter')
       await tab.waitForText('Paused while a record is open')
-      await tab.press('Escape')
+      await tab.page.keyboard.press('Escape')
       await world().produce('numbers', 0, { records: [{ timestamp: Date.now(), key: null, value: 'and again' }] })
       await tab.waitForText('and again')
     })
@@ -296,8 +302,8 @@ describe('the page', () => {
         await open('#/groups')
         await tab.waitForText('shipping')
         await tab.waitForText('Stable')
-        await tab.press('j')
-        await tab.press('Enter')
+        await tab.page.keyboard.press('j')
+        await tab.page.keyboard.press('Enter')
         await tab.waitForText('shipping', 'h1')
         await tab.waitForText('web-test')
         await tab.waitForText('/127.0.0.1')
@@ -328,7 +334,7 @@ describe('the page', () => {
     it('can be read in light and dark', async () => {
       const grounds = new Set<unknown>()
       for (const scheme of ['light', 'dark'] as const) {
-        await tab.prefer(scheme)
+        await tab.page.emulateMedia({ colorScheme: scheme })
         for (const [name, address] of [
           ['overview', '#/'],
           ['topics', '#/topics'],
@@ -337,23 +343,23 @@ describe('the page', () => {
           await open(address)
           await tab.waitUntil(`document.querySelector('main tbody tr')`)
           if (name === 'records') {
-            await tab.press('j')
-            await tab.press('Enter')
+            await tab.page.keyboard.press('j')
+            await tab.page.keyboard.press('Enter')
             await tab.waitUntil(`document.querySelector('pre.json')`)
           }
           // Rates are there with the second look.
           await tab.waitUntil(`[...document.querySelectorAll('.facts dd')].every((fact) => fact.innerText !== '…')`)
-          assert.deepEqual(await tab.evaluate(LOW_CONTRAST), [], `${name}, ${scheme}`)
+          assert.deepEqual(await tab.page.evaluate(LOW_CONTRAST), [], `${name}, ${scheme}`)
           await world().keepScreenshot(tab, `${name}-${scheme}`)
         }
-        grounds.add(await tab.evaluate('getComputedStyle(document.documentElement).backgroundColor'))
+        grounds.add(await tab.page.evaluate('getComputedStyle(document.documentElement).backgroundColor'))
       }
-      await tab.prefer('light')
+      await tab.page.emulateMedia({ colorScheme: 'light' })
       assert.equal(grounds.size, 2)
     })
 
     it('fits a narrow window', async () => {
-      await tab.resize(NARROW)
+      await tab.page.setViewportSize(NARROW)
       try {
         for (const address of [
           '#/',
@@ -366,19 +372,19 @@ describe('the page', () => {
           await open(address)
           await tab.waitUntil(`document.querySelector('main h1')`)
           await tab.waitUntil(`document.querySelector('#status').textContent.startsWith('Updated')`)
-          const width = await tab.evaluate('document.documentElement.scrollWidth')
+          const width = await tab.page.evaluate('document.documentElement.scrollWidth')
           assert.ok(Number(width) <= NARROW.width, `${address} is ${String(width)} wide`)
         }
         await open('#/topics/orders')
         await tab.waitForText('order-11')
-        await tab.press('j')
-        await tab.press('Enter')
+        await tab.page.keyboard.press('j')
+        await tab.page.keyboard.press('Enter')
         await tab.waitUntil(`document.querySelector('pre.json')`)
-        const width = await tab.evaluate(`document.querySelector('table.records').scrollWidth`)
+        const width = await tab.page.evaluate(`document.querySelector('table.records').scrollWidth`)
         assert.ok(Number(width) <= NARROW.width)
         await world().keepScreenshot(tab, 'records-narrow')
       } finally {
-        await tab.resize(WIDE)
+        await tab.page.setViewportSize(WIDE)
       }
     })
 
@@ -386,14 +392,14 @@ describe('the page', () => {
       for (const address of ['#/', '#/topics', '#/topics/orders', '#/topics/orders/partitions', '#/brokers']) {
         await open(address)
         await tab.waitUntil(`document.querySelector('main tbody tr')`)
-        assert.deepEqual(await tab.evaluate(NAMELESS), [], address)
+        assert.deepEqual(await tab.page.evaluate(NAMELESS), [], address)
       }
     })
 
     it('rests while nobody can see it', async () => {
       await open('#/topics')
       await tab.waitForText('numbers')
-      await tab.evaluate(
+      await tab.page.evaluate(
         `Object.defineProperty(document, 'hidden', { configurable: true, value: true }); document.dispatchEvent(new Event('visibilitychange'))`,
       )
       await tab.waitForText('Paused', '#status')
@@ -401,7 +407,7 @@ describe('the page', () => {
       // Longer than it refreshes: that nothing happens can only be seen by waiting.
       await sleep(6500)
       assert.equal(tab.requests.length, before)
-      await tab.evaluate(`delete document.hidden; document.dispatchEvent(new Event('visibilitychange'))`)
+      await tab.page.evaluate(`delete document.hidden; document.dispatchEvent(new Event('visibilitychange'))`)
       await tab.waitForText('Updated', '#status')
       assert.ok(tab.requests.length > before)
     })
@@ -410,7 +416,7 @@ describe('the page', () => {
       mayFail = true
       await open('#/topics')
       await tab.waitForText('numbers')
-      const outcome = await tab.evaluate(`(async () => {
+      const outcome = await tab.page.evaluate(`(async () => {
         const refused = []
         addEventListener('securitypolicyviolation', (event) => refused.push(event.effectiveDirective))
         try { document.body.innerHTML = '<img src=x onerror="globalThis.hacked = 1">' } catch (error) { refused.push(error.name) }
@@ -450,12 +456,12 @@ describe('the page', () => {
       }
       await open('#/topics')
       await tab.waitForText('service-0000')
-      const made = await tab.evaluate(`document.querySelectorAll('main tbody tr').length`)
+      const made = await tab.page.evaluate(`document.querySelectorAll('main tbody tr').length`)
       assert.ok(Number(made) <= 400, `${String(made)} rows at once`)
-      const loadMs = Number(await tab.evaluate('performance.now()'))
+      const loadMs = Number(await tab.page.evaluate('performance.now()'))
       assert.ok(loadMs < 5000, `${loadMs} ms`)
       const filterMs = Number(
-        await tab.evaluate(`(() => {
+        await tab.page.evaluate(`(() => {
           const input = document.querySelector('input[type=search]')
           const start = performance.now()
           for (const text of ['s', 'se', 'service-09', '']) {
@@ -467,15 +473,15 @@ describe('the page', () => {
         })()`),
       )
       assert.ok(filterMs < 1000, `${filterMs} ms to filter four times`)
-      await tab.evaluate(`(async () => {
+      await tab.page.evaluate(`(async () => {
         for (let i = 0; i < 40; i++) {
           scrollTo(0, document.body.scrollHeight)
           await new Promise((resolve) => setTimeout(resolve, 50))
         }
       })()`)
       await tab.waitForText('service-0999')
-      await tab.press('k')
-      await tab.evaluate(`scrollTo(0, 0)`)
+      await tab.page.keyboard.press('k')
+      await tab.page.evaluate(`scrollTo(0, 0)`)
     })
   })
 })

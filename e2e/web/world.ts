@@ -1,6 +1,7 @@
 /** What the tests of this suite share: a broker, a client to fill it, a browser to look at it. */
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { Browser } from 'playwright-core'
 import { produceRequest, produceResponse } from '../../broker/protocol/messages/00-produce.ts'
 import { createTopicsRequest, createTopicsResponse } from '../../broker/protocol/messages/19-create-topics.ts'
 import { encodeBatch, type EncodeBatchOptions } from '../../broker/protocol/records/encode-batch.ts'
@@ -8,14 +9,14 @@ import { RawClient } from '../bad-input/raw-client.ts'
 import { freePort } from '../lib/net.ts'
 import { OttlaBroker } from '../lib/ottla-broker.ts'
 import { makeRunFolder } from '../lib/paths.ts'
-import { Chromium, type Tab } from './chromium.ts'
+import { launchChromium, type Tab } from './chromium.ts'
 
 export class World {
   readonly broker: OttlaBroker
-  readonly browser: Chromium
+  readonly browser: Browser
   readonly #screenshots: string
 
-  private constructor(broker: OttlaBroker, browser: Chromium, screenshots: string) {
+  private constructor(broker: OttlaBroker, browser: Browser, screenshots: string) {
     this.broker = broker
     this.browser = browser
     this.#screenshots = screenshots
@@ -23,7 +24,7 @@ export class World {
 
   static async open(): Promise<World> {
     // First what may be missing on the machine.
-    const browser = await Chromium.start()
+    const browser = await launchChromium()
     const folder = makeRunFolder('web')
     const screenshots = process.env['OTTLA_E2E_SCREENSHOTS'] ?? join(folder, 'screenshots')
     mkdirSync(screenshots, { recursive: true })
@@ -70,7 +71,7 @@ export class World {
 
   /** Keeps a picture of the tab; `OTTLA_E2E_SCREENSHOTS` names the folder. */
   async keepScreenshot(tab: Tab, name: string): Promise<Buffer> {
-    const png = await tab.screenshot()
+    const png = await tab.page.screenshot()
     writeFileSync(join(this.#screenshots, `${name}.png`), png)
     return png
   }

@@ -4,8 +4,8 @@
  * compared one by one, so that it doesn't matter how a range is written.
  */
 import assert from 'node:assert/strict'
+import { strFromU8, unzipSync } from 'fflate'
 import { kafkaJar, type KafkaArtifact } from '../../../scripts/kafka-jars.ts'
-import { readZipEntries } from '../../../scripts/zip.ts'
 import { includes, type Field, type Fields, type FieldType, type Message, type VersionRange } from '../schema.ts'
 import { ZERO_UUID } from '../wire/uuid.ts'
 
@@ -48,9 +48,11 @@ interface Facts {
 /** The definitions in a jar, by name. */
 export async function kafkaDefinitions(artifact: KafkaArtifact): Promise<Map<string, KafkaDefinition>> {
   const definitions = new Map<string, KafkaDefinition>()
-  const entries = readZipEntries(await kafkaJar(artifact), (name) => /^common\/message\/\w+\.json$/.test(name))
-  for (const content of entries.values()) {
-    const definition = JSON.parse(content.toString('utf8').replace(/^\s*\/\/.*$/gm, '')) as KafkaDefinition
+  const entries = unzipSync(await kafkaJar(artifact), {
+    filter: ({ name }) => /^common\/message\/\w+\.json$/.test(name),
+  })
+  for (const content of Object.values(entries)) {
+    const definition = JSON.parse(strFromU8(content).replace(/^\s*\/\/.*$/gm, '')) as KafkaDefinition
     definitions.set(definition.name, definition)
   }
   return definitions
