@@ -12,8 +12,8 @@ export interface Incident {
   readonly name: string
   /** For how long nobody should have to wait, on a machine that has the time. */
   readonly targetMs?: number
-  /** More than this is a failover that doesn't work, however slow the machine. */
-  readonly limitMs: number
+  /** A time-out for the longest pause in acknowledgements, never a speed target. Default: {@link STALL_TIMEOUT_MS}. */
+  readonly limitMs?: number
 }
 
 interface Measured extends Incident {
@@ -23,6 +23,7 @@ interface Measured extends Incident {
   readonly healMs: number
 }
 
+const STALL_TIMEOUT_MS = 90_000
 const HEAL_TIMEOUT_MS = 180_000
 /** The load is there, and nothing happens to it. */
 export const LOAD_NODE = 1
@@ -76,6 +77,11 @@ export class Drill {
     }
   }
 
+  /** Waits until every producer and group has made progress on every partition. */
+  untilAllServed(): Promise<void> {
+    return this.#load.untilAllServed()
+  }
+
   /** `trouble` ends when what it broke was given back, and brokers that went away have noticed. */
   async incident(incident: Incident, trouble: () => Promise<void>): Promise<void> {
     const beginMs = Date.now()
@@ -92,7 +98,8 @@ export class Drill {
       Math.max(0, ...spans.filter(isOfThis).map(({ durationMs }) => durationMs))
     const stallMs = longest(pauses)
     this.#measured.push({ ...incident, stallMs, delayMs: longest(delays), healMs: healedMs - troubleEndMs })
-    assert.ok(stallMs <= incident.limitMs, `nothing was acknowledged for ${stallMs} ms, ${incident.limitMs} at most`)
+    const { limitMs = STALL_TIMEOUT_MS } = incident
+    assert.ok(stallMs <= limitMs, `nothing was acknowledged for ${stallMs} ms, ${limitMs} at most`)
   }
 
   #table(): string {
