@@ -9,6 +9,7 @@ RUN node scripts/image-rootfs.ts /rootfs
 
 FROM scratch
 COPY --from=build /rootfs /
+COPY --from=build /usr/local/LICENSE /usr/share/doc/node/LICENSE
 USER 65532:65532
 WORKDIR /opt/ottla
 ENTRYPOINT ["/usr/local/bin/node", "/opt/ottla/dist/cli/main.js"]

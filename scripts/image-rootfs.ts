@@ -8,6 +8,7 @@
 import { execFileSync } from 'node:child_process'
 import { copyFileSync, cpSync, existsSync, mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
+import { recordDebianPackages } from './debian-packages.ts'
 import { filesIn, RootFileSystem } from './root-file-system.ts'
 
 const AUTHORITIES = '/etc/ssl/certs/ca-certificates.crt'
@@ -25,13 +26,15 @@ const npm = (args: readonly string[], cwd: string): void => {
 const image = new RootFileSystem(folder)
 const app = image.path('/opt/ottla')
 mkdirSync(app, { recursive: true })
-// Nothing of an earlier build may be left.
-rmSync(join(root, 'dist'), { recursive: true, force: true })
 npm(['run', 'build'], root)
 cpSync(join(root, 'dist'), join(app, 'dist'), { recursive: true })
-for (const name of ['package.json', 'package-lock.json', '.npmrc']) copyFileSync(join(root, name), join(app, name))
+for (const name of ['LICENSE', 'package.json', 'package-lock.json', '.npmrc'])
+  copyFileSync(join(root, name), join(app, name))
 npm(['ci', '--omit=dev', '--ignore-scripts', '--loglevel=error'], app)
 for (const name of ['package-lock.json', '.npmrc']) rmSync(join(app, name))
+// Type declarations and source maps are most of the size of the Kubernetes client.
+for (const ending of ['.d.ts', '.js.map', '.ts.map']) for (const file of filesIn(app, ending)) rmSync(file)
 image.copy(process.execPath, '/usr/local/bin/node')
-image.copyLibrariesOf([process.execPath, ...filesIn(join(app, 'node_modules'), '.node')])
+const libraries = image.copyLibrariesOf([process.execPath, ...filesIn(join(app, 'node_modules'), '.node')])
+if (existsSync('/etc/debian_version')) recordDebianPackages(image, libraries)
 if (existsSync(AUTHORITIES)) image.copy(AUTHORITIES)

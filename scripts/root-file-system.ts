@@ -36,12 +36,14 @@ export class RootFileSystem {
   }
 
   /** What programs and libraries load, the loader among it; what lies in the image already stays where it is. */
-  copyLibrariesOf(files: readonly string[]): void {
+  copyLibrariesOf(files: readonly string[]): string[] {
     const libraries = files.flatMap((file) => {
       const list = execFileSync('ldd', [file], { encoding: 'utf8' })
       return [...list.matchAll(/(?:=>\s+|^\s*)(\/\S+)/gm)].map(([, path = '']) => path)
     })
-    for (const library of new Set(libraries)) if (!library.startsWith(`${this.folder}/`)) this.copy(library)
+    const copied = [...new Set(libraries)].filter((library) => !library.startsWith(`${this.folder}/`))
+    for (const library of copied) this.copy(library)
+    return copied
   }
 }
 

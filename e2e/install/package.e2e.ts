@@ -1,0 +1,85 @@
+/** Installs the last commit outside the checkout, from a tarball and from a git URL. */
+import assert from 'node:assert/strict'
+import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { delimiter, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { installPackages } from '../interop/install-clients.ts'
+import { makeRunFolder, rootFolder } from '../lib/paths.ts'
+import { runProgram, runProgramOk } from '../lib/process.ts'
+import { nodeRelease } from './node-releases.ts'
+import { assertRoundTrip } from './round-trip.ts'
+
+const SUPPORTED = ['24.0.0', process.versions.node]
+const TOO_OLD = '20.0.0'
+
+/** A PATH with that Node.js first, and without the tools of this checkout. */
+async function withNode(version: string) {
+  const others = (process.env['PATH'] ?? '').split(delimiter).filter((path) => !path.includes('node_modules'))
+  return { PATH: [join(await nodeRelease(version), 'bin'), ...others].join(delimiter) }
+}
+
+async function npm(args: string[], cwd: string) {
+  const { stdout } = await runProgramOk('npm', args, {
+    cwd,
+    env: await withNode(process.versions.node),
+    timeoutMs: 800_000,
+  })
+  return stdout.trim()
+}
+
+const SOURCES = {
+  'a tarball packed in a fresh clone': async (clone: string, prefix: string) => {
+    const tarball = await npm(['pack', '--silent'], clone)
+    await npm(['install', '--global', '--prefix', prefix, join(clone, tarball)], prefix)
+    return { program: join(prefix, 'bin/ottla'), files: join(prefix, 'lib/node_modules/ottla') }
+  },
+  'a git URL': async (clone: string, project: string) => {
+    await npm(['init', '--yes'], project)
+    await npm(['install', `git+${pathToFileURL(clone).href}`], project)
+    return { program: join(project, 'node_modules/.bin/ottla'), files: join(project, 'node_modules/ottla') }
+  },
+}
+
+for (const [source, install] of Object.entries(SOURCES)) {
+  describe(`the package, installed from ${source}`, () => {
+    let folder: string
+    let installed: { program: string; files: string }
+
+    before(async () => {
+      folder = makeRunFolder('install')
+      await installPackages(['kcat'])
+      const [clone, target] = [join(folder, 'clone'), join(folder, 'target')]
+      await runProgramOk('git', ['clone', '--quiet', rootFolder, clone])
+      mkdirSync(target)
+      installed = await install(clone, target)
+      rmSync(clone, { recursive: true })
+    })
+
+    after(() => rmSync(folder, { recursive: true }))
+
+    for (const version of SUPPORTED) {
+      it(`round-trips records, and loads every command, on Node.js ${version}`, async () => {
+        const options = { cwd: mkdtempSync(join(folder, 'run-')), env: await withNode(version) }
+        await assertRoundTrip(installed.program, ['start'], options)
+        for (const command of ['broker', 'brokers', 'operator', 'hook']) {
+          assert.match((await runProgramOk(installed.program, [command, '--help'], options)).stdout, /^Usage/)
+        }
+      })
+    }
+
+    it(`says what it needs on Node.js ${TOO_OLD}`, async () => {
+      const { status, stderr } = await runProgram(installed.program, ['start'], {
+        cwd: folder,
+        env: await withNode(TOO_OLD),
+      })
+      assert.equal(stderr, `ottla: Node.js 24 or newer is required, but this is Node.js ${TOO_OLD}\n`)
+      assert.equal(status, 2)
+    })
+
+    it('ships the whole chart and the CRDs', () => {
+      const list = (root: string, path: string) => readdirSync(join(root, path), { recursive: true }).sort()
+      assert.deepEqual(list(installed.files, 'charts/ottla'), list(rootFolder, 'charts/ottla'))
+      assert.deepEqual(list(installed.files, 'crds'), list(rootFolder, 'charts/ottla/crds'))
+    })
+  })
+}

@@ -1,0 +1,33 @@
+import assert from 'node:assert/strict'
+import { freePort } from '../lib/net.ts'
+import { LongProcess, runProgramOk, type LongProcessOptions } from '../lib/process.ts'
+
+const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
+
+/** Runs an `ottla start` command line, produces with every codec, consumes in a group, and loads the web page. */
+export async function assertRoundTrip(
+  command: string,
+  args: readonly string[],
+  options: LongProcessOptions = {},
+): Promise<void> {
+  const port = await freePort(2)
+  const flags = ['--port', `${port}`, '--http-port', `${port + 1}`, '--set', 'group.initial.rebalance.delay.ms=0']
+  const ready = Promise.withResolvers<string>()
+  const ottla = new LongProcess(command, [...args, ...flags], { ...options, onLine: ready.resolve })
+  try {
+    assert.match(await Promise.race([ready.promise, ottla.exit.then(() => ottla.recentErrors())]), /Kafka clients at/)
+    const broker = ['-b', `127.0.0.1:${port}`]
+    const recordsOf = (codec: string): string => `${codec}\n`.repeat(200)
+    for (const codec of CODECS) {
+      await runProgramOk('kcat', [...broker, '-P', '-t', 'events', '-z', codec], { input: recordsOf(codec) })
+    }
+    const { stdout } = await runProgramOk('kcat', [...broker, '-G', 'readers', '-o', 'beginning', '-e', '-q', 'events'])
+    assert.equal(stdout, CODECS.map(recordsOf).join(''))
+    for (const path of ['/', '/metrics', '/api/v1/topics']) {
+      assert.equal((await fetch(`http://127.0.0.1:${port + 1}${path}`)).status, 200, path)
+    }
+  } finally {
+    await ottla.stop()
+  }
+  assert.equal(ottla.exited?.code, 0, ottla.recentErrors())
+}
