@@ -1,4 +1,6 @@
 /** A pod with Kafka's clients, as an application would run them: what they reach they reach by the names and addresses of pods. */
+import { WorkerClient } from '../../interop/client.ts'
+import { clientTraits } from '../../interop/world.ts'
 import { javaArgs, type ToolName } from '../../kafka/tools.ts'
 import type { LongProcess, ProgramOptions } from '../../lib/process.ts'
 import type { KubernetesCluster } from './cluster.ts'
@@ -48,6 +50,14 @@ export class ClientPod {
     return this.#cluster.start('kubectl', ['-n', this.#objects.namespace, 'exec', this.name, '--', ...command], {
       onLine,
     })
+  }
+
+  /** Starts the Java client of the interop suite in the pod. */
+  startWorker(bootstrap: string): WorkerClient {
+    const [command, ...args] = this.#cluster.commandFor('kubectl')
+    const exec = ['-n', this.#objects.namespace, 'exec', '-i', this.name, '--']
+    const java = [IMAGE_JAVA, ...javaArgs(IMAGE_TOOLS, 'client-worker', [bootstrap])]
+    return new WorkerClient(clientTraits.java, command, [...args, ...exec, ...java])
   }
 
   async exec(command: readonly string[], options: ProgramOptions = {}): Promise<string> {

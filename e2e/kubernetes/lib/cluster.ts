@@ -39,13 +39,13 @@ export class KubernetesCluster {
 
   /** As {@link run}, whatever the status. */
   tryRun(program: string, args: readonly string[], options: ProgramOptions = {}): Promise<ProgramResult> {
-    const [command, ...before] = this.#prefix(program)
+    const [command, ...before] = this.commandFor(program)
     return runProgram(command, [...before, ...args], options)
   }
 
   /** Starts such a program, which lives on. */
   start(program: string, args: readonly string[], options: LongProcessOptions = {}): LongProcess {
-    const [command, ...before] = this.#prefix(program)
+    const [command, ...before] = this.commandFor(program)
     return new LongProcess(command, [...before, ...args], options)
   }
 
@@ -97,7 +97,8 @@ export class KubernetesCluster {
     if (this.isOwn) await this.#control('reclaim')
   }
 
-  #prefix(program: string): [string, ...string[]] {
+  /** The command line that runs a program set up for the cluster. */
+  commandFor(program: string): [string, ...string[]] {
     return this.isOwn ? [SCRIPT, 'exec', program] : [program]
   }
 
