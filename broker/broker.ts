@@ -305,6 +305,10 @@ export class Broker {
       timers,
       logger,
       probe: { check: () => this.#checkHealth() },
+      report: () =>
+        this.#incarnation === undefined
+          ? undefined
+          : { ...this.replication.reachability(), isDiskFull: this.logs.isBelowFloor },
       heartbeatIntervalMs: config.get('broker.heartbeat.interval.ms'),
       sessionTimeoutMs: config.get('broker.session.timeout.ms'),
       onLost: onLeaseLost ?? throwUncaught,

@@ -29,7 +29,7 @@ const { simulate } = await import('./simulation.ts')
 if (applied.length === 0) throw new Error(`${mutation.file} was not loaded`)
 let found: { seed: number; violation: string } | undefined
 for (let seed = 1; seed <= mutation.seeds && found === undefined; seed++) {
-  const { violation } = await simulate({ seed, brokers: mutation.brokers })
+  const { violation } = await simulate({ seed, brokers: mutation.brokers, cut: mutation.cut })
   if (violation !== undefined) found = { seed, violation: violation.message.slice(0, 200) }
 }
 console.log(JSON.stringify(found ?? null))

@@ -2,6 +2,8 @@
  * Deliberate faults of production code, to prove that the simulation finds such: each replaces one piece of one source text,
  * which has to be there exactly once. `mutated-run.ts` loads the code with it; nothing of this is in production code.
  */
+import type { Cut } from './cut-drill.ts'
+
 export interface Mutation {
   readonly name: string
   /** Relative to the root of the repository. */
@@ -12,6 +14,8 @@ export interface Mutation {
   readonly brokers: number
   /** Within how many seeds, from 1 on, it has to be found. */
   readonly seeds: number
+  /** The cut drill that has to find it, in place of random faults. */
+  readonly cut?: Cut
 }
 
 export const MUTATIONS: readonly Mutation[] = [
@@ -134,5 +138,41 @@ export const MUTATIONS: readonly Mutation[] = [
     replace: '',
     brokers: 3,
     seeds: 300,
+  },
+  {
+    name: 'an isolated broker keeps its leaderships and stays in the ISRs',
+    file: 'operator/controllers/settlement-controller.ts',
+    find: 'routeAroundIsolated(key, entry, brokers)',
+    replace: 'brokers',
+    brokers: 3,
+    seeds: 3,
+    cut: 'bothWays',
+  },
+  {
+    name: 'brokers are isolated although no connected majority remains',
+    file: 'operator/planner/isolation.ts',
+    find: 'if ((links.size - aside.size) * 2 <= brokerCount) return undefined',
+    replace: '',
+    brokers: 3,
+    seeds: 3,
+    cut: 'all',
+  },
+  {
+    name: 'a paused broker is isolated on the first report of its peers',
+    file: 'operator/planner/isolation.ts',
+    find: 'const ONE_SIDED_SESSIONS = 1',
+    replace: 'const ONE_SIDED_SESSIONS = 0',
+    brokers: 3,
+    seeds: 3,
+    cut: 'overload',
+  },
+  {
+    name: 'an isolated broker is released as soon as its links work',
+    file: 'operator/planner/isolation.ts',
+    find: 'const MIN_HOLD_SESSIONS = 2',
+    replace: 'const MIN_HOLD_SESSIONS = 0',
+    brokers: 3,
+    seeds: 3,
+    cut: 'intermittent',
   },
 ]

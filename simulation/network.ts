@@ -31,6 +31,7 @@ export class SimNetwork {
   readonly #random: Random
   readonly #servers = new Map<string, Server>()
   readonly #cut = new Set<string>()
+  readonly #blocked = new Set<string>()
   readonly faults: NetworkFaults = { lossRate: 0, slowRate: 0 }
 
   constructor(scheduler: Scheduler, random: Random) {
@@ -59,7 +60,17 @@ export class SimNetwork {
     this.#cut.delete(`${from}>${to}`)
   }
 
+  /** Like a stateful firewall: drops what `client` sends on its own connections to `host`, but not its responses. */
+  blockRequests(client: string, host: string): void {
+    this.#blocked.add(`${client}>${host}`)
+  }
+
+  isBlocked(client: string, host: string): boolean {
+    return this.#blocked.has(`${client}>${host}`)
+  }
+
   mendAll(): void {
+    this.#blocked.clear()
     this.#cut.clear()
   }
 
@@ -114,7 +125,7 @@ class Wire {
 
   toServer(frame: Buffer): void {
     const { network, server, client, host } = this
-    if (network.isLost(client.name, host)) {
+    if (network.isBlocked(client.name, host) || network.isLost(client.name, host)) {
       this.breakAfter(network.noticeMs(), 'the connection was lost')
       return
     }

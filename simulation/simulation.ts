@@ -12,6 +12,7 @@ import { GROUP_METADATA_TOPIC } from '../crds/topic.ts'
 import { Admin, type TopicPlan } from './admin.ts'
 import { BrokerNode, CLUSTER_ID, type World } from './broker-node.ts'
 import { SimClient } from './client.ts'
+import { CUTS, runCutDrill, type Cut } from './cut-drill.ts'
 import { FaultPlan } from './faults.ts'
 import { NO_STORE_FAULTS } from './faulty-store.ts'
 import { InvariantViolation, Ledger, type KnownRecords } from './invariants.ts'
@@ -32,6 +33,8 @@ export interface SimulationOptions {
   readonly brokers?: number
   /** Whether the store may go back to a backup; default: no. */
   readonly hasRestores?: boolean
+  /** Runs only this cut drill, without random faults. Needs three brokers or more. */
+  readonly cut?: Cut | undefined
 }
 
 export interface SimulationResult {
@@ -105,9 +108,10 @@ class Run {
     const network = new SimNetwork(this.#scheduler, random)
     const brokerCount = options.brokers ?? [1, 3, 3, 3, 4][randomInt(random, 0, 4)] ?? 3
     this.#ledger.hasCopies = brokerCount > 1
-    this.#hasMoves = brokerCount > 1 && random.next() < 0.4
-    this.#hasDeletions = random.next() < 0.3
-    this.#hasTrims = random.next() < 0.3
+    const hasAdmin = options.cut === undefined
+    this.#hasMoves = hasAdmin && brokerCount > 1 && random.next() < 0.4
+    this.#hasDeletions = hasAdmin && random.next() < 0.3
+    this.#hasTrims = hasAdmin && random.next() < 0.3
     this.#isFlushRelaxed = random.next() < 0.15
     const segmentMs = random.next() < 0.5 ? randomInt(random, 500, 10_000) : undefined
     const replicas = Math.min(3, brokerCount)
@@ -175,6 +179,13 @@ class Run {
       this.#scheduler.schedule(PROBE_INTERVAL_MS, look)
     }
     look()
+    const hasFailed = (): boolean => this.#violation !== undefined
+    const cut = this.#options.cut ?? this.#drawCut()
+    if (cut !== undefined) {
+      const cluster = { world: this.#world, brokers: this.#brokers, topics: this.#topics }
+      await runCutDrill(cut, { ...cluster, ledger: this.#ledger, workload: this.#workload, probe, hasFailed })
+    }
+    const healMs = this.#scheduler.nowMs + (this.#options.cut === undefined ? SAFETY_MS : 0)
     const faults = new FaultPlan({
       world: this.#world,
       brokers: this.#brokers,
@@ -189,13 +200,12 @@ class Run {
       },
     })
     this.#scheduler.schedule(5000, () => faults.start())
-    const hasFailed = (): boolean => this.#violation !== undefined
-    await this.#scheduler.run(SAFETY_MS, hasFailed)
+    await this.#scheduler.run(healMs, hasFailed)
     if (!hasFailed()) {
       faults.heal()
       this.#admin.isDone = true
       const isWhole = (): boolean => hasFailed() || probe.isWhole(this.#topics)
-      if (!(await this.#scheduler.run(SAFETY_MS + LIVENESS_MS, isWhole))) {
+      if (!(await this.#scheduler.run(healMs + LIVENESS_MS, isWhole))) {
         this.#ledger.fail('a healed cluster becomes whole', probe.whatIsMissing(this.#topics).join('; '))
       }
     }
@@ -208,6 +218,12 @@ class Run {
       trace: this.#trace.lastLines,
       summary: `${this.#brokers.length} brokers, ${acknowledgedCount} acknowledged, ${readCount} read, ${commitCount} commits, ${this.#scheduler.count} events, ${Math.round(this.#scheduler.nowMs / 1000)} s`,
     }
+  }
+
+  /** Some runs begin with a cut drill, if no admin moves leaders or pauses producers in them. */
+  #drawCut(): Cut | undefined {
+    if (this.#brokers.length < 3 || this.#hasMoves || this.#hasDeletions || this.#hasTrims) return undefined
+    return this.#random.next() < 0.5 ? CUTS[randomInt(this.#random, 0, CUTS.length - 1)] : undefined
   }
 
   async #begin(): Promise<void> {

@@ -12,6 +12,7 @@ import type { Clock } from '../../common/clock.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import { brokerObjectName } from '../../crds/broker.ts'
+import { encodeHealthReport, HEALTH_REPORT_ANNOTATION, type HealthReport } from '../../crds/health-report.ts'
 import { leaseName, NO_HOLDER, UNHEALTHY_ANNOTATION, type LeaseSpec } from '../../crds/lease.ts'
 import type { ObjectRef } from '../../crds/resource.ts'
 import { StoreError, type PatchOperation, type ResourceStore } from '../../store/resource-store.ts'
@@ -26,6 +27,8 @@ export interface LeaseKeeperOptions {
   readonly timers: Timers
   readonly logger: Logger
   readonly probe: Pick<HealthProbe, 'check'>
+  /** Sent with each renewal; undefined until the broker serves. */
+  readonly report?: () => HealthReport | undefined
   /** `broker.heartbeat.interval.ms`. */
   readonly heartbeatIntervalMs: number
   /** `broker.session.timeout.ms`. */
@@ -194,7 +197,10 @@ export class LeaseKeeper {
   async #renew(): Promise<void> {
     const { renewTime } = this.#nextSpec()
     const renewal = { op: 'replace', path: '/spec/renewTime', value: renewTime } as const
-    if (this.#isMarked) await this.#write([renewal, { op: 'add', path: '/metadata/annotations', value: {} }])
+    const report = this.#options.report?.()
+    const value = report && { [HEALTH_REPORT_ANNOTATION]: encodeHealthReport(this.#options.incarnation, report) }
+    const annotation = { op: 'add', path: '/metadata/annotations', value: value ?? {} } as const
+    if (this.#isMarked || report !== undefined) await this.#write([renewal, annotation])
     else await this.#write([renewal])
     this.#isMarked = false
   }

@@ -14,6 +14,7 @@ import {
   offsetForLeaderEpochResponse,
 } from '../protocol/messages/23-offset-for-leader-epoch.ts'
 import { IsrChanges, type IsrChange } from './isr-changes.ts'
+import { PeerMonitor, type Reachability } from './peer-monitor.ts'
 import type { PeerNetwork } from './peer-network.ts'
 import type { FetcherSettings } from './replica-fetcher.ts'
 import { ReplicaFetchers } from './replica-fetchers.ts'
@@ -45,6 +46,7 @@ export class Replication {
   /** For what this broker sends as leader to replicas that catch up. */
   readonly leaderThrottle: ReplicationThrottle
   #fetchers: ReplicaFetchers | undefined
+  #peerMonitor: PeerMonitor | undefined
   #stop: readonly (() => void)[] = []
 
   constructor(options: ReplicationOptions) {
@@ -99,16 +101,26 @@ export class Replication {
     const maxLagMs = (): number => config().get('replica.lag.time.max.ms')
     const lagCheck = new ReplicaLagCheck(() => replicas.partitions(), maxLagMs, clock, timers)
     lagCheck.start()
+    const sessionTimeoutMs = config().get('broker.session.timeout.ms')
+    const peerMonitor = new PeerMonitor({ ...this.#options, brokerEpoch, sessionTimeoutMs })
+    peerMonitor.start()
+    this.#peerMonitor = peerMonitor
     this.#stop = [
       replicas.subscribe((partition) => fetchers.partitionChanged(partition)),
       () => fetchers.close(),
       () => lagCheck.close(),
+      () => peerMonitor.close(),
     ]
   }
 
   /** Whether a leader that this broker follows answers, as far as is known. */
   isLeaderAnswering(leaderId: number): boolean {
     return this.#fetchers?.isAnswering(leaderId) === true
+  }
+
+  /** Which other brokers answer probes. */
+  reachability(): Reachability {
+    return this.#peerMonitor?.reachability() ?? { reachable: [], unreachable: [] }
   }
 
   close(): void {

@@ -1,6 +1,7 @@
 import type { Clock } from '../../common/clock.ts'
 import { invariant } from '../../common/invariant.ts'
 import type { Logger } from '../../common/logger.ts'
+import { BROKER_READY, isIsolated } from '../../crds/broker-health.ts'
 import { brokerObjectName, FENCED_CONDITION, type Broker } from '../../crds/broker.ts'
 import { ConfigError } from '../../crds/config/config-def.ts'
 import type { LiveConfig } from '../../crds/config/live-config.ts'
@@ -141,7 +142,8 @@ export class BrokerController {
       }
       const acknowledgement = { op: 'add', path: '/status/acknowledged', value: { incarnation, brokerEpoch } } as const
       const unfenced = withCondition(status.conditions, NOT_FENCED, clock)
-      const conditions = { op: 'add', path: '/status/conditions', value: unfenced } as const
+      const value = isIsolated(broker) ? unfenced : withCondition(unfenced, BROKER_READY, clock)
+      const conditions = { op: 'add', path: '/status/conditions', value } as const
       const operations = [versionTest(current), acknowledgement, conditions]
       await store.patch('Broker', refOf(broker), operations, { subresource: 'status' })
     } catch (error) {

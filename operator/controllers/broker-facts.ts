@@ -1,3 +1,4 @@
+import { isIsolated } from '../../crds/broker-health.ts'
 import { isFenced, isShuttingDown, rackOf, type Broker, type ReplicaLogEnd } from '../../crds/broker.ts'
 import { FENCED_EPOCH, type PartitionEntry } from '../../crds/partition-slice.ts'
 import type { PlacementBroker } from '../planner/placement.ts'
@@ -66,6 +67,11 @@ export class BrokerFacts implements ReplicaFacts, RecoveryFacts {
     return this.#brokers.get(brokerId)?.spec.drain === true
   }
 
+  isIsolated(brokerId: number): boolean {
+    const broker = this.#brokers.get(brokerId)
+    return broker !== undefined && isIsolated(broker)
+  }
+
   isOffline(brokerId: number, key: string): boolean {
     let offline = this.#offline.get(brokerId)
     if (offline === undefined) {
@@ -90,7 +96,7 @@ export class BrokerFacts implements ReplicaFacts, RecoveryFacts {
       rack: rackOf(broker),
       isUsable:
         broker.status?.acknowledged !== undefined && broker.spec.cordoned !== true && broker.spec.drain !== true,
-      isLive: this.epoch(broker.spec.brokerId) !== FENCED_EPOCH,
+      isLive: this.epoch(broker.spec.brokerId) !== FENCED_EPOCH && !isIsolated(broker),
     }))
   }
 

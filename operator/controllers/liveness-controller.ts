@@ -9,11 +9,14 @@ import {
   type Broker,
   type BrokerStatus,
 } from '../../crds/broker.ts'
+import { healthReportOf } from '../../crds/health-report.ts'
 import { leaseName, UNHEALTHY_ANNOTATION, type Lease } from '../../crds/lease.ts'
 import { refOf, type Condition } from '../../crds/resource.ts'
 import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import { LeaseJudge, type JudgedBroker, type Verdict } from '../planner/lease-judge.ts'
 import { withCondition } from './conditions.ts'
+import { HealthController } from './health-controller.ts'
+import type { Notices } from './notices.ts'
 
 /**
  * Reads the leases of the brokers at a steady pace, and says in the condition `Fenced` of each Broker who is dead and who
@@ -30,6 +33,7 @@ export interface LivenessOptions {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
+  readonly notices?: Notices | undefined
   /** `broker.session.timeout.ms`: for brokers without a lease, and for the pace. */
   readonly sessionTimeoutMs: number
 }
@@ -43,6 +47,7 @@ const REGISTRATION_GRACE_MS = 1000
 export class LivenessController {
   readonly #options: LivenessOptions
   readonly #judge: LeaseJudge
+  readonly #health: HealthController
   readonly #intervalMs: number
   readonly #maxGapMs: number
   #timer: TimerHandle | undefined
@@ -53,6 +58,7 @@ export class LivenessController {
 
   constructor(options: LivenessOptions) {
     this.#options = options
+    this.#health = new HealthController(options)
     this.#intervalMs = options.sessionTimeoutMs / READS_PER_SESSION
     this.#maxGapMs = this.#intervalMs * MAX_GAP_READS
     this.#judge = new LeaseJudge({
@@ -81,6 +87,7 @@ export class LivenessController {
     this.#isClosed = true
     this.#timer?.cancel()
     await this.#running
+    await this.#health.close()
   }
 
   /**
@@ -136,6 +143,14 @@ export class LivenessController {
       endMs,
       brokers.map((broker) => judged(broker, leases)),
     )
+    const observed = brokers.map((broker) => {
+      const known = judged(broker, leases)
+      const report = healthReportOf(leases.get(leaseName(known.brokerId)), known.incarnation)
+      return { broker, lease: this.#judge.stateOf(known, startMs), report }
+    })
+    const mayWrite = this.#isLeading && endMs - startMs <= this.#options.sessionTimeoutMs
+    // Fencing goes first: both writes test the same resourceVersion.
+    this.#health.observe(startMs, observed, (id) => mayWrite && !verdicts.some(({ brokerId }) => brokerId === id))
     if (!this.#isLeading) return
     await Promise.all(
       verdicts.map(async (verdict) => {

@@ -4,7 +4,7 @@ import type { PartitionEntry, PartitionSlice } from '../../crds/partition-slice.
 import type { ResourceStore } from '../../store/resource-store.ts'
 import { complete } from '../planner/reassignment.ts'
 import { confirmed, recoverLeader, stopRegressed } from '../planner/recovery.ts'
-import { settleEntry } from '../planner/settlement.ts'
+import { routeAroundIsolated, settleEntry } from '../planner/settlement.ts'
 import { BrokerFacts } from './broker-facts.ts'
 import { tellOfRecoveries } from './recovery-log.ts'
 import { HANDOVERS_PER_PASS, SliceEdits } from './slice-edits.ts'
@@ -69,7 +69,7 @@ export class SettlementController {
 /** What life and death ask for comes first; one step at a time, each with an epoch of its own. */
 function settled(key: string, entry: PartitionEntry, brokers: BrokerFacts): PartitionEntry {
   const steps = [
-    () => settleEntry(key, entry, brokers),
+    () => settleEntry(key, entry, routeAroundIsolated(key, entry, brokers)),
     () => stopRegressed(key, entry, brokers),
     () => recoverLeader(key, entry, brokers),
     () => confirmed(entry),

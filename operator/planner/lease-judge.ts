@@ -43,6 +43,15 @@ export interface Verdict {
   readonly reason: 'LeaseExpired' | 'LeaseTaken' | 'LeaseRenewed' | 'ProcessEnded'
 }
 
+export interface LeaseState {
+  /** In lease durations: 1 or more has expired. Negative during the grace period after an outage of the store. */
+  readonly age: number
+  /** A renewal was seen recently, so what came with it is current. */
+  readonly isFresh: boolean
+  /** The holder runs, but its health probe fails. */
+  readonly isUnhealthy: boolean
+}
+
 export interface LeaseJudgeOptions {
   /** How long a lease that is missing counts. */
   readonly defaultDurationMs: number
@@ -59,6 +68,8 @@ interface Track {
   sinceMs: number
   /** The same of another holder. */
   takenSinceMs: number | undefined
+  /** When a read last showed a change of the renewal. */
+  renewedMs: number
   isRenewedWhileFenced: boolean
   unhealthy: string | undefined
   /** When a read first showed this sign. */
@@ -111,6 +122,17 @@ export class LeaseJudge {
     return verdicts
   }
 
+  /** The state of a broker's lease after the read that began at `nowMs`. */
+  stateOf(broker: JudgedBroker, nowMs: number): LeaseState {
+    const { sinceMs = nowMs, renewedMs = -Infinity } = this.#tracks.get(broker.brokerId) ?? {}
+    const durationMs = broker.lease?.durationMs ?? this.#options.defaultDurationMs
+    return {
+      age: (nowMs - sinceMs) / durationMs,
+      isFresh: broker.lease?.holder === broker.incarnation && nowMs - renewedMs < durationMs * SUSPECT_PART,
+      isUnhealthy: this.#isRunning(broker, nowMs),
+    }
+  }
+
   /** Takes a lease as it was read after its holder's process was seen to have ended: only another renewal shows life. */
   sawEnd(broker: JudgedBroker, nowMs: number): void {
     this.#tracks.set(broker.brokerId, newTrack(broker, nowMs, nowMs))
@@ -128,6 +150,7 @@ export class LeaseJudge {
     const isRenewed = before.renewal !== renewal && lease !== undefined
     // What was renewed within the gap may have been so before the outage.
     if (isRenewed || gapMs > 0) before.sinceMs = nowMs + Math.min(gapMs, MAX_RETURN_MS)
+    if (isRenewed) before.renewedMs = nowMs
     before.renewal = renewal
     if (before.unhealthy !== lease?.unhealthy) before.unhealthySinceMs = nowMs
     before.unhealthy = lease?.unhealthy
@@ -139,8 +162,7 @@ export class LeaseJudge {
   /** Those whose leases have run out, and whom others can replace. */
   #lapsed(brokers: readonly JudgedBroker[], nowMs: number): ReadonlySet<number> {
     const unfenced = brokers.filter((broker) => !broker.isFenced && !this.#isTaken(broker, nowMs))
-    const ageOf = ({ brokerId, lease }: JudgedBroker): number =>
-      (nowMs - (this.#tracks.get(brokerId)?.sinceMs ?? nowMs)) / (lease?.durationMs ?? this.#options.defaultDurationMs)
+    const ageOf = (broker: JudgedBroker): number => this.stateOf(broker, nowMs).age
     const suspects = unfenced.filter((broker) => ageOf(broker) >= SUSPECT_PART)
     if (suspects.length === unfenced.length) return new Set()
     const isTogether = suspects.length > 1 && suspects.length * 3 > unfenced.length
@@ -186,6 +208,7 @@ function newTrack({ incarnation, lease }: JudgedBroker, nowMs: number, endSeenMs
     renewal: renewalOf(lease),
     sinceMs: nowMs,
     takenSinceMs: lease !== undefined && lease.holder !== incarnation ? nowMs : undefined,
+    renewedMs: -Infinity,
     isRenewedWhileFenced: false,
     unhealthy: lease?.unhealthy,
     unhealthySinceMs: nowMs,

@@ -5,6 +5,7 @@
  * Fencing, its end, and a controlled shutdown are each one change of the entry (rules R8, R25, R26 of
  * docs/design/replication.md): the replica's number, the leader and the ISR together.
  */
+import { effectiveMinIsr } from '../../crds/in-sync-replicas.ts'
 import { FENCED_EPOCH, NO_LEADER, type PartitionEntry } from '../../crds/partition-slice.ts'
 import { electLeader, isFenced, replaceLeader, withoutMembers, type CanLead } from './election.ts'
 
@@ -23,6 +24,29 @@ export interface ReplicaFacts {
   acknowledgedEpoch(brokerId: number): number
   /** The broker has said that it can't serve the entry `key`. */
   isOffline(brokerId: number, key: string): boolean
+}
+
+/**
+ * The facts by which the entry `key` is settled: an isolated broker counts as fenced if a connected replica can lead and
+ * enough of them live to reach min ISR. Otherwise removing it would gain nothing, and it keeps serving (rule R36).
+ */
+export function routeAroundIsolated(
+  key: string,
+  entry: PartitionEntry,
+  facts: ReplicaFacts & { isIsolated(brokerId: number): boolean },
+): ReplicaFacts {
+  const isCutOff = (brokerId: number): boolean => facts.isIsolated(brokerId) && facts.liveness(brokerId) !== 'unknown'
+  if (!entry.replicas.some(isCutOff)) return facts
+  const connected = entry.replicas.filter(
+    (brokerId) => facts.liveness(brokerId) === 'live' && !isCutOff(brokerId) && !facts.isOffline(brokerId, key),
+  )
+  const hasSuccessor = connected.some((brokerId) => entry.isr.includes(brokerId) || entry.elr.includes(brokerId))
+  if (!hasSuccessor || connected.length < effectiveMinIsr(entry)) return facts
+  return {
+    liveness: (brokerId) => (isCutOff(brokerId) ? 'fenced' : facts.liveness(brokerId)),
+    acknowledgedEpoch: (brokerId) => facts.acknowledgedEpoch(brokerId),
+    isOffline: (brokerId) => facts.isOffline(brokerId, key),
+  }
 }
 
 /**
