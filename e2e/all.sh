@@ -7,6 +7,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 SUITES="
 simulation   simulate -- --seed 1 --runs 150
 fresh-seeds  simulate -- --seed $(date +%s) --runs 40
+fresh-codec  env -- OTTLA_TEST_SEED=$RANDOM mocha broker/protocol/codec-property.test.ts
 mutations    simulate:mutations
 install      e2e:install
 upgrade      e2e:upgrade

@@ -8,8 +8,8 @@ import { ProtocolError } from './wire/errors.ts'
 import { Reader } from './wire/reader.ts'
 import { Writer } from './wire/writer.ts'
 
-/** `OTTLA_TEST_SEED` repeats a run that failed. */
-const seed = Number(process.env['OTTLA_TEST_SEED'] ?? Date.now() % 1_000_000)
+/** `OTTLA_TEST_SEED` selects other random messages. */
+const seed = Number(process.env['OTTLA_TEST_SEED'] ?? 1)
 
 describe(`every message in every version (OTTLA_TEST_SEED=${seed})`, () => {
   for (const message of allApiMessages.flatMap(({ request, response }) => [request, response])) {

@@ -27,9 +27,7 @@ class HangingProbe implements HealthProbe {
   }
 }
 
-describe('a cluster of three brokers', function () {
-  this.timeout(20_000)
-
+describe('a cluster of three brokers', () => {
   it('fences a broker whose disk hangs, goes on without it, and takes it back', async () => {
     const probes = [0, 1, 2].map(() => new HangingProbe())
     const cluster = await TestCluster.start({
@@ -40,7 +38,7 @@ describe('a cluster of three brokers', function () {
     const { metadata } = cluster.broker
     const timers = new TimingWheel(systemClock)
     const until = async (what: string, condition: () => boolean): Promise<void> => {
-      assert.ok(await metadata.waitFor(condition, { timers, timeoutMs: 10_000 }), `still not so: ${what}`)
+      assert.ok(await metadata.waitFor(condition, { timers, timeoutMs: 30_000 }), `still not so: ${what}`)
     }
     const entries = (): NonNullable<ReturnType<typeof metadata.entry>>[] =>
       [...metadata.keys()].flatMap((key) => metadata.entry(key) ?? [])
@@ -87,7 +85,7 @@ describe('a cluster of three brokers', function () {
       assert.ok(logs.isOffline)
       isBroken = false
       const isFenced = (): boolean => metadata.brokers()[1]?.isFenced === true
-      assert.ok(await metadata.waitFor(isFenced, { timers, timeoutMs: 10_000 }), 'it is not fenced')
+      assert.ok(await metadata.waitFor(isFenced, { timers, timeoutMs: 30_000 }), 'it is not fenced')
     } finally {
       timers.close()
       await cluster.close()

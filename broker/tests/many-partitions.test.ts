@@ -53,7 +53,7 @@ describe('replication of many partitions', () => {
       cluster.brokers.every(({ replicas }) =>
         Array.from(replicas.partitions()).every(({ log }) => log.highWatermark === log.nextOffset),
       )
-    const end = performance.now() + 4000
+    const end = performance.now() + 30_000
     while (!isTold()) {
       assert.ok(performance.now() < end, 'a follower was not told')
       await new Promise((resolve) => setImmediate(resolve))

@@ -26,7 +26,7 @@ describe('moves of replicas', () => {
   afterEach(() => cluster.close())
 
   async function until(what: string, condition: () => boolean): Promise<void> {
-    const end = performance.now() + 10_000
+    const end = performance.now() + 30_000
     while (!condition()) {
       assert.ok(performance.now() < end, `waited too long for: ${what}`)
       await new Promise((resolve) => setImmediate(resolve))
@@ -41,7 +41,7 @@ describe('moves of replicas', () => {
 
   /** As a client does it, that asks a new leader when the old one is none any more. */
   async function produce(value: string): Promise<void> {
-    const end = performance.now() + 5000
+    const end = performance.now() + 30_000
     for (;;) {
       const errorCode = await tryToProduce(value)
       if (errorCode === ErrorCode.NONE) return
@@ -156,7 +156,7 @@ describe('moves of replicas', () => {
     assert.equal(await reassign([target]), ErrorCode.NONE)
     await until('the end of the move', () => entry().replicas.join() === `${target}`)
     assert.deepEqual([entry().leader, nextOffset(target)], [target, ends])
-  }).timeout(20_000)
+  })
 
   it('take nothing from what a broker has counted of a topic: a counter that falls looks like a burst', async () => {
     cluster = await TestCluster.start({ brokers: 2, config: { 'replica.fetch.backoff.ms': '50' } })

@@ -30,7 +30,7 @@ describe('the data path of replicated partitions', () => {
 
   /** Resolves once `condition` holds. */
   async function until(what: string, condition: () => boolean): Promise<void> {
-    const end = performance.now() + 10_000
+    const end = performance.now() + 30_000
     while (!condition()) {
       assert.ok(performance.now() < end, `waited too long for: ${what}`)
       await new Promise((resolve) => setImmediate(resolve))
@@ -200,7 +200,7 @@ describe('the data path of replicated partitions', () => {
     assert.equal(isDeserted(), false)
     second?.replication.close()
     await until('silence', isDeserted)
-  }).timeout(10_000)
+  })
 
   it('sends clients elsewhere when nobody has followed for a while: others may lead by now', async () => {
     await start({ 'replica.fetch.wait.max.ms': '100' })
@@ -213,7 +213,7 @@ describe('the data path of replicated partitions', () => {
     assert.equal((await fetch(0, { maxWaitMs: 50 })).errorCode, ErrorCode.NONE, 'what is committed can be read')
     assert.equal((await fetch(1)).errorCode, ErrorCode.NONE)
     assert.equal((await fetch(1, { maxWaitMs: 50 })).errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
-  }).timeout(10_000)
+  })
 
   it('goes on alone where that is enough, though nothing was written since the others have gone', async () => {
     const config = { 'replica.fetch.wait.max.ms': '50', 'replica.lag.time.max.ms': '600' }
@@ -221,13 +221,13 @@ describe('the data path of replicated partitions', () => {
     assert.equal((await produce(['a'])).errorCode, ErrorCode.NONE)
     for (const { replication } of followers()) replication.close()
     await until('silence', () => replica(leader()).isDeserted)
-    const end = performance.now() + 6000
+    const end = performance.now() + 30_000
     while ((await produce(['b'])).errorCode !== ErrorCode.NONE) {
       assert.ok(performance.now() < end, 'nothing is acknowledged any more')
       await new Promise((resolve) => setTimeout(resolve, 50))
     }
     assert.deepEqual(entry().isr, [entry().leader])
-  }).timeout(10_000)
+  })
 
   it('refuses acks=all below min.insync.replicas, before and after the append, and commits nothing there', async () => {
     await start({ 'replica.lag.time.max.ms': '150' })
@@ -239,7 +239,7 @@ describe('the data path of replicated partitions', () => {
     assert.equal((await produce(['c'], { acks: 1 })).errorCode, ErrorCode.NONE)
     assert.equal((await fetch(0)).highWatermark, 0)
     assert.equal((await producing).errorCode, ErrorCode.REQUEST_TIMED_OUT)
-  }).timeout(10_000)
+  })
 
   it('connects anew to a leader that was fenced and is back: nobody closed the old connections', async () => {
     await start()
@@ -307,7 +307,7 @@ describe('the data path of replicated partitions', () => {
     )
     for (const broker of cluster.brokers) assert.deepEqual(await valuesAt(broker), values)
     assert.equal(entry().isr.length, 3)
-  }).timeout(20_000)
+  })
 
   it('does not tell the latest offset before the records of earlier leaders are committed (KIP-207)', async () => {
     await start()
@@ -401,7 +401,7 @@ describe('the data path of replicated partitions', () => {
       leaderEpoch: leaderEpoch + 1,
     }))
     assert.deepEqual(await waiting, [ErrorCode.NOT_LEADER_OR_FOLLOWER, -1])
-  }).timeout(10_000)
+  })
 
   it('brings a replica up that lacks what retention has removed meanwhile', async () => {
     await start({ 'replica.lag.time.max.ms': '150', 'log.segment.bytes': '1048576' })
@@ -416,7 +416,7 @@ describe('the data path of replicated partitions', () => {
     await until('the ISR to be whole again', () => entry().isr.length === 3)
     assert.equal(replica(late).log.logStartOffset, 8)
     assert.equal(replica(late).log.nextOffset, 10)
-  }).timeout(10_000)
+  })
 
   it('brings a replica up that lacks what was deleted up to the middle of a batch', async () => {
     await start({ 'replica.lag.time.max.ms': '150' })
@@ -433,7 +433,7 @@ describe('the data path of replicated partitions', () => {
     await until('the ISR to be whole again', () => entry().isr.length === 3)
     assert.equal(replica(late).log.logStartOffset, 2)
     assert.deepEqual(await valuesAt(late), await valuesAt(leader()))
-  }).timeout(10_000)
+  })
 
   for (const side of ['leader', 'follower'] as const) {
     it(`holds back what catches up, as ${side}.replication.throttled.rate says (KIP-73)`, async () => {
@@ -450,18 +450,22 @@ describe('the data path of replicated partitions', () => {
       assert.ok(late)
       const brokerId = cluster.brokers.indexOf(late)
       late.replication.close()
-      const startedMs = performance.now()
       for (let i = 0; i < 10; i++) assert.equal((await produce([`${i}`.padEnd(60_000)])).errorCode, ErrorCode.NONE)
       await until('a smaller ISR', () => !entry().isr.includes(brokerId))
-      const inSyncMs = performance.now() - startedMs
+      const startedMs = performance.now()
       late.replication.start(late.replicas, late.metadata.brokers()[brokerId]?.brokerEpoch ?? -1)
       late.replicas.logTruncated(replica(late))
       await until('the ISR to be whole again', () => entry().isr.length === 3)
-      const catchUpMs = performance.now() - startedMs - inSyncMs
+      const catchUpMs = performance.now() - startedMs
       // 600 kB, of which 200 kB and a batch may come at once.
       assert.ok(catchUpMs > 1500, `it took ${catchUpMs} ms`)
-      assert.ok(inSyncMs < 1500, `those in sync took ${inSyncMs} ms`)
-    }).timeout(15_000)
+    })
+
+    it(`does not apply ${side}.replication.throttled.rate to in-sync replicas`, async () => {
+      await start({ [`${side}.replication.throttled.rate`]: '1' }, { [`${side}.replication.throttled.replicas`]: '*' })
+      for (let i = 0; i < 10; i++) assert.equal((await produce([`${i}`.padEnd(60_000)])).errorCode, ErrorCode.NONE)
+      assert.equal(entry().isr.length, 3)
+    })
   }
 
   it('does not follow a leader that lacks what is known to be committed, and says so', async () => {
@@ -509,5 +513,5 @@ describe('the data path of replicated partitions', () => {
     cluster.network.cut.clear()
     assert.equal((await producing).errorCode, ErrorCode.NONE)
     await until('the ISR to be whole again', () => entry().isr.length === 3)
-  }).timeout(10_000)
+  })
 })

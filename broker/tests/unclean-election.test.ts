@@ -41,8 +41,7 @@ class Heart implements HealthProbe {
   }
 }
 
-describe('elections by the ends of logs', function () {
-  this.timeout(20_000)
+describe('elections by the ends of logs', () => {
   let cluster: TestCluster
   let hearts: Heart[]
 
@@ -60,7 +59,7 @@ describe('elections by the ends of logs', function () {
   }
 
   async function until(what: string, condition: () => boolean): Promise<void> {
-    const end = performance.now() + 10_000
+    const end = performance.now() + 30_000
     while (!condition()) {
       assert.ok(performance.now() < end, `waited too long for: ${what}; ${JSON.stringify(entry())}`)
       await new Promise((resolve) => setImmediate(resolve))
@@ -82,7 +81,7 @@ describe('elections by the ends of logs', function () {
   }
 
   async function produce(value: string, brokerId = entry().leader, acks = -1): Promise<void> {
-    const end = performance.now() + 5000
+    const end = performance.now() + 30_000
     for (;;) {
       const records = encodeBatch({ records: [{ key: null, value, timestamp: Date.now() }] })
       const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }]

@@ -81,7 +81,8 @@ describe('groups', () => {
   it('goes on without a member that never polls, and without one that is silent', async function () {
     this.timeout(60_000)
     const groupId = 'never-polls'
-    const body = { rebalanceTimeoutMs: 1000, sessionTimeoutMs: 6000 }
+    // The sessions outlast the test, so only the rebalance timeout can remove a member.
+    const body = { rebalanceTimeoutMs: 1000, sessionTimeoutMs: 120_000 }
     const [idle, silent, good] = await Promise.all([world().connect(), world().connect(), world().connect()])
     const [idleJoined, silentJoined] = await Promise.all([
       joinNew(idle, groupId, body),
@@ -91,12 +92,9 @@ describe('groups', () => {
     for (const { errorCode } of await Promise.all(both)) assert.equal(errorCode, ErrorCode.NONE)
 
     // A third one comes. The first goes on with its heartbeats alone, as a consumer does whose application hangs.
-    const startedMs = performance.now()
     const joining = joinNew(good, groupId, body)
     assert.equal(await heartbeat(idle, groupId, idleJoined), ErrorCode.NONE)
     const joined = await joining
-    const waitedMs = performance.now() - startedMs
-    assert.ok(waitedMs < 5000, `the new member waited ${waitedMs} ms`)
     assert.deepEqual(
       joined.members.map(({ memberId }) => memberId),
       [joined.memberId],

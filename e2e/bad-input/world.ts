@@ -9,8 +9,9 @@ import { Witness } from './witness.ts'
 /** A topic for records that are good and bad. */
 export const TOPIC = 'target'
 
-/** A produce of the witness takes a few ms; the machine may be busy with other things. */
-const MAX_WITNESS_MS = 4000
+/** A produce of the witness takes a few ms. A slow one is reported; one that hangs fails the test. */
+const SLOW_WITNESS_MS = 1000
+const MAX_WITNESS_MS = 30_000
 /** At rest about 150 MiB; requests, responses, the tail cache and unfinished frames have limits of their own. */
 const MAX_RESIDENT_MIB = 1200
 
@@ -63,7 +64,7 @@ export class World {
     })
     const worstMs = this.#worstMs
     this.#worstMs = 0
-    if (process.env['OTTLA_E2E_VERBOSE'] !== undefined) {
+    if (worstMs > SLOW_WITNESS_MS || process.env['OTTLA_E2E_VERBOSE'] !== undefined) {
       console.log(
         `      worst ${worstMs.toFixed(0)} ms, resident ${this.ottla.residentMib().toFixed(0)} MiB, peak ${peakMib.toFixed(0)} MiB`,
       )

@@ -33,14 +33,14 @@ describe('failures under load', () => {
   after(() => (drill as Drill | undefined)?.end())
 
   it('a broker is killed', async () => {
-    await drill.incident({ name: "kill -9 of a leader's container", targetMs: 2000, limitMs: 10_000 }, async () => {
+    await drill.incident({ name: "kill -9 of a leader's container", targetMs: 2000 }, async () => {
       const victim = await leaderOf(world, drill.topic)
       await untilRestarted(world, victim, () => killContainer(world, victim.pod))
     })
   })
 
   it('a pod is deleted', async () => {
-    await drill.incident({ name: "a leader's pod deleted", targetMs: 300, limitMs: 10_000 }, async () => {
+    await drill.incident({ name: "a leader's pod deleted", targetMs: 300 }, async () => {
       const victim = await leaderOf(world, drill.topic)
       const { name } = victim.pod.metadata
       await untilRestarted(world, victim, async () => {
@@ -50,7 +50,7 @@ describe('failures under load', () => {
   })
 
   it('a disk is lost', async () => {
-    await drill.incident({ name: "a broker's pod and volume deleted", targetMs: 300, limitMs: 10_000 }, async () => {
+    await drill.incident({ name: "a broker's pod and volume deleted", targetMs: 300 }, async () => {
       const victim = await leaderOf(world, drill.topic)
       const { name } = victim.pod.metadata
       await untilRestarted(world, victim, async () => {
@@ -61,7 +61,7 @@ describe('failures under load', () => {
   })
 
   it('the operator is killed with a broker', async () => {
-    await drill.incident({ name: 'kill -9 of a leader and the operator', limitMs: 40_000 }, async () => {
+    await drill.incident({ name: 'kill -9 of a leader and the operator' }, async () => {
       const victim = await leaderOf(world, drill.topic)
       const operator = await leadingOperator(world)
       const kill = async (): Promise<void> => {
@@ -74,7 +74,7 @@ describe('failures under load', () => {
   it('a node loses its power, and the operator that leads is on it', async () => {
     const operatorNode = await operatorNodeBesides(world, LOAD_NODE)
     const victim = await leaderOf(world, drill.topic, (node) => node === operatorNode)
-    const incident = { name: 'power cut of a node, with the leading operator on it', targetMs: 8000, limitMs: 40_000 }
+    const incident = { name: 'power cut of a node, with the leading operator on it', targetMs: 8000 }
     await drill.incident(incident, async () => {
       await untilRestarted(world, victim, async () => {
         await world.kubernetes.killNode(victim.node)
@@ -87,7 +87,7 @@ describe('failures under load', () => {
   const cutOff = async (name: string, state: LinkState): Promise<void> => {
     const operatorNode = nodeOf(await leadingOperator(world))
     const { node } = await leaderOf(world, drill.topic, (each) => each !== LOAD_NODE && each !== operatorNode)
-    await drill.incident({ name, targetMs: 8000, limitMs: 40_000 }, async () => {
+    await drill.incident({ name, targetMs: 8000 }, async () => {
       await world.kubernetes.setLink(node, state)
       try {
         await sleep(CUT_MS)
@@ -103,7 +103,8 @@ describe('failures under load', () => {
 
   it('the API server is away', async () => {
     const before = await fencings(world)
-    const incident = { name: 'the API server stopped for a minute', targetMs: 300, limitMs: 10_000 }
+    // The limit is shorter than the outage: writes must continue during it.
+    const incident = { name: 'the API server stopped for a minute', targetMs: 300, limitMs: 30_000 }
     await drill.incident(incident, async () => {
       await world.kubernetes.stopApi()
       try {

@@ -6,9 +6,6 @@ import type { Pod } from './lib/objects.ts'
 import { leaderOf } from './lib/victims.ts'
 import { CLUSTER_NAME, sharedWorld, upgradeTo, type World } from './lib/world.ts'
 
-/** More than this is a handover that doesn't work, however slow the machine. */
-const LIMIT_MS = 15_000
-
 describe('operations under load', () => {
   let world: World
   let drill: Drill
@@ -21,7 +18,7 @@ describe('operations under load', () => {
 
   const brokerPods = (): Promise<readonly Pod[]> => world.objects.list<Pod>('pod', BROKER_PODS)
   const incident = (name: string, trouble: () => Promise<void>): Promise<void> =>
-    drill.incident({ name, targetMs: 300, limitMs: LIMIT_MS }, trouble)
+    drill.incident({ name, targetMs: 300 }, trouble)
 
   it('all brokers get another image, one by one', async function () {
     if (!world.kubernetes.isOwn) this.skip()

@@ -21,7 +21,8 @@ describe('helm upgrade', () => {
 
   before('write with the released version', async () => {
     world = await openWorld({ name: 'ottla-upgrade', isReleased: true, spec: { config: BROKER_CONFIG } })
-    cleanup.defer(() => world.remove())
+    // run.sh removes the local cluster as a whole, which is quicker.
+    if (!world.kubernetes.isOwn) cleanup.defer(() => world.remove())
     await state.write(connect())
   })
   after(() => cleanup.disposeAsync())

@@ -212,20 +212,24 @@ describe('watching objects of the Kubernetes API', () => {
     assert.deepEqual(events, ['sync one', 'delete one@1', 'put one@2'])
   })
 
-  it('notices within a second that a server is back, and tells of the loss and the return once', async () => {
+  it('retries an unreachable server without a growing back-off, and tells of the loss and the return once', async () => {
     const told: string[] = []
     const tell = (_fields: object, message: string): unknown => told.push(message)
     const logger = { ...silentLogger, info: tell, warn: tell }
     client.close()
     client = createApiClient({ connection: server.connection, fieldManager: 'ottla-test', logger })
-    await start({ logger })
+    // Each pause is 1% of the back-off. If that grew to its maximum, these attempts would outlast the time-out.
+    let attempts = 0
+    const next = (): number => {
+      attempts++
+      return 0.01
+    }
+    await start({ logger, compareEveryMs: 600_000, random: { next, bytes: (size) => Buffer.alloc(size) } })
     await server.stop()
-    await new Promise((resolve) => setTimeout(resolve, 1_500))
+    await until(() => attempts > 120)
     state['two'] = ++version
-    const backMs = performance.now()
     await server.start()
     await until(() => events.length === 2)
-    assert.ok(performance.now() - backMs < 1_200)
     assert.deepEqual(events, ['sync one', 'put two@2'])
     assert.deepEqual(told, ["the API server can't be reached", 'the API server answers again'])
   })

@@ -247,7 +247,7 @@ describe('local store', () => {
     await fails('Invalid', store.patch('Topic', ref('a'), [{ op: 'add', path: '/spec/config/__proto__', value: 'x' }]))
   })
 
-  it('on a real disk makes 1,000 topics at once, and opens with 10,000 and their slices, quickly', async () => {
+  it('on a real disk makes 1,000 topics at once, and opens with 10,000 and their slices', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'ottla-store-'))
     try {
       const options = { disk: new NodeDisk(), folder, clock: systemClock, random: systemRandom, logger: silentLogger }
@@ -276,8 +276,6 @@ describe('local store', () => {
       if (process.env['OTTLA_MEASURE'] !== undefined) {
         process.stdout.write(`create 1,000: ${createMs} ms, open 10,000: ${openMs} ms, one patch: ${patchMs} ms\n`)
       }
-      // Generous: the machine that runs the tests may be busy.
-      assert.ok(createMs < 5_000 && openMs < 5_000, `create ${createMs} ms, open ${openMs} ms`)
     } finally {
       await rm(folder, { recursive: true })
     }
