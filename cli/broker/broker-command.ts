@@ -2,10 +2,16 @@
  * `ottla broker`: one broker in its pod. Its metadata store is the Kubernetes API; the controllers run in the operator.
  */
 import { createLogger } from '../../common/logger.ts'
-import { createApiClient } from '../../store/kubernetes/api-client.ts'
-import { findConnection } from '../../store/kubernetes/connection.ts'
+import { createApiClient, type ApiClient } from '../../store/kubernetes/api-client.ts'
+import {
+  podConnection,
+  usesServiceAccount,
+  type Connection,
+  type Environment,
+} from '../../store/kubernetes/connection.ts'
 import { createKubernetesStore } from '../../store/kubernetes/kubernetes-store.ts'
 import { anyAddress } from '../any-address.ts'
+import { loadKubeconfig, parseWriteTimeoutMs } from '../api-access.ts'
 import { BROKER_USAGE, parseBrokerOptions } from './broker-options.ts'
 import { runBroker, type OpenBrokerStore } from './run-broker.ts'
 import { runService } from '../service.ts'
@@ -24,6 +30,9 @@ export async function brokerCommand(args: readonly string[]): Promise<number> {
   }
   const logger = createLogger(options.logLevel)
   const host = anyAddress()
+  const writeTimeoutMs = parseWriteTimeoutMs(process.env)
+  const connection = await brokerConnection(process.env)
+  const openStore = storeOpener(createApiClient({ connection, writeTimeoutMs, fieldManager: 'ottla-broker', logger }))
   return await runService({
     logger,
     run: async (closers) => {
@@ -33,18 +42,26 @@ export async function brokerCommand(args: readonly string[]): Promise<number> {
   })
 }
 
-const openStore: OpenBrokerStore = ({ name, namespace }, topicNamespaces, logger) => {
-  // Pods are called after their StatefulSet, and that after its Cluster.
-  const cluster = { namespace, name: name.slice(0, name.lastIndexOf('-')) }
-  const client = createApiClient({ connection: findConnection(), fieldManager: 'ottla-broker', logger })
-  const store = createKubernetesStore({ client, namespace, topicNamespaces, logger })
-  return {
-    store,
-    grant: (namespaces) => store.setTopicNamespaces(namespaces),
-    close: async () => {
-      store.close()
-      await releaseTopicsAtTheEnd(client, cluster, logger)
-      client.close()
-    },
+/** Loads the client library only outside a pod. Errors: UsageError. */
+export async function brokerConnection(environment: Environment, accountDirectory?: string): Promise<Connection> {
+  return usesServiceAccount(environment)
+    ? podConnection(environment, accountDirectory)
+    : await loadKubeconfig(environment)
+}
+
+function storeOpener(client: ApiClient): OpenBrokerStore {
+  return ({ name, namespace }, topicNamespaces, logger) => {
+    // Pods are called after their StatefulSet, and that after its Cluster.
+    const cluster = { namespace, name: name.slice(0, name.lastIndexOf('-')) }
+    const store = createKubernetesStore({ client, namespace, topicNamespaces, logger })
+    return {
+      store,
+      grant: (namespaces) => store.setTopicNamespaces(namespaces),
+      close: async () => {
+        store.close()
+        await releaseTopicsAtTheEnd(client, cluster, logger)
+        client.close()
+      },
+    }
   }
 }

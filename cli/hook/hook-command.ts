@@ -6,17 +6,21 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { parse } from 'yaml'
 import {
-  createApiClient,
-  apiPath,
-  type ApiClient,
-  type ApiInput,
-  type ApiKind,
-} from '../../store/kubernetes/api-client.ts'
-import { findConnection } from '../../store/kubernetes/connection.ts'
+  ApiException,
+  AppsV1Api,
+  CoreV1Api,
+  PatchStrategy,
+  setHeaderOptions,
+  type Configuration,
+  type V1Pod,
+} from '@kubernetes/client-node'
+import { parse } from 'yaml'
+import { createApiClient, type ApiClient, type ApiInput, type ApiKind } from '../../store/kubernetes/api-client.ts'
+import { LibraryTransport } from '../../store/kubernetes/library-transport.ts'
 import type { ObjectRef } from '../../crds/resource.ts'
 import { StoreError } from '../../store/resource-store.ts'
+import { loadKubeconfig } from '../api-access.ts'
 import { CommandFailure, UsageError } from '../errors.ts'
 import { releaseTopics } from '../topic-release.ts'
 
@@ -27,18 +31,13 @@ Run by the Helm chart, in a pod: brings the CRDs of a folder up to date; or stop
 SELECTOR, and lets go of all Topics (of some namespaces), so that they can be deleted without it.
 `
 
-const POD: ApiKind<{ readonly status?: { readonly phase?: string } }> = {
-  apiVersion: 'v1',
-  kind: 'Pod',
-  plural: 'pods',
-}
-const DEPLOYMENT: ApiKind<unknown> = { apiVersion: 'apps/v1', kind: 'Deployment', plural: 'deployments' }
 const CRD: ApiKind<unknown> = {
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',
   plural: 'customresourcedefinitions',
 }
 
+const FIELD_MANAGER = 'ottla-chart'
 const WRITE_TIMEOUT_MS = 30_000
 const STOP_TIMEOUT_MS = 120_000
 const POLL_INTERVAL_MS = 500
@@ -54,14 +53,17 @@ export async function hookCommand(args: readonly string[]): Promise<number> {
     process.stdout.write(HOOK_USAGE)
     return 0
   }
+  const connection = await loadKubeconfig(process.env)
+  const builtInTransport = new LibraryTransport(connection)
   const client = createApiClient({
-    connection: findConnection(),
-    fieldManager: 'ottla-chart',
+    connection,
+    builtInTransport,
+    fieldManager: FIELD_MANAGER,
     writeTimeoutMs: WRITE_TIMEOUT_MS,
     requestsPerSecond: 500,
   })
   try {
-    process.stdout.write(`${await runHook(client, positionals)}\n`)
+    process.stdout.write(`${await runHook(client, builtInTransport.configuration, positionals)}\n`)
     return 0
   } catch (error) {
     if (error instanceof StoreError) throw new CommandFailure(error.message, { cause: error })
@@ -71,11 +73,15 @@ export async function hookCommand(args: readonly string[]): Promise<number> {
   }
 }
 
-async function runHook(client: ApiClient, [event, target = '', selector = '', namespaces]: string[]): Promise<string> {
+async function runHook(
+  client: ApiClient,
+  library: Configuration,
+  [event, target = '', selector = '', namespaces]: string[],
+): Promise<string> {
   if (event === 'pre-upgrade' && target !== '') return `applied ${await applyCrds(client, target)} CRDs`
   const [namespace = '', name = ''] = target.split('/')
   if (event !== 'pre-delete' || name === '' || selector === '') throw new UsageError(HOOK_USAGE)
-  await stopOperator(client, { namespace, name }, selector)
+  await stopOperator(library, { namespace, name }, selector)
   return `the operator has stopped and let go of ${await releaseTopics(client, namespaces?.split(','))} topics`
 }
 
@@ -88,29 +94,32 @@ export async function applyCrds(client: Pick<ApiClient, 'apply'>, folder: string
 
 /**
  * Scales the operator's Deployment to nothing and waits until none of its pods runs. Those that have failed, as evicted ones, stay
- * until the Deployment goes. Errors: StoreError, CommandFailure.
+ * until the Deployment goes. Errors: CommandFailure.
  */
 export async function stopOperator(
-  client: Pick<ApiClient, 'request' | 'list'>,
-  deployment: ObjectRef,
+  library: Configuration,
+  { namespace, name }: ObjectRef,
   labelSelector: string,
 ): Promise<void> {
-  try {
-    await client.request({
-      method: 'PATCH',
-      path: apiPath(DEPLOYMENT, deployment, 'scale'),
-      objectName: deployment.name,
-      contentType: 'application/merge-patch+json',
-      body: { spec: { replicas: 0 } },
-    })
-  } catch (error) {
-    if (!(error instanceof StoreError) || error.reason !== 'NotFound') throw error
+  const fail = (error: unknown): never => {
+    const { message, cause } = error as Error
+    const reason = cause instanceof Error ? `${message}: ${cause.message}` : message
+    throw new CommandFailure(`${name} can't be stopped: ${reason}`, { cause: error })
   }
+  const scale = { namespace, name, fieldManager: FIELD_MANAGER, body: { spec: { replicas: 0 } } }
+  try {
+    await new AppsV1Api(library).patchNamespacedDeploymentScale(
+      scale,
+      setHeaderOptions('Content-Type', PatchStrategy.MergePatch),
+    )
+  } catch (error) {
+    if (!(error instanceof ApiException) || error.code !== 404) fail(error)
+  }
+  const core = new CoreV1Api(library)
   const endMs = performance.now() + STOP_TIMEOUT_MS
-  const { namespace } = deployment
-  const isOver = (phase: string | undefined): boolean => phase === 'Failed' || phase === 'Succeeded'
-  while (!(await client.list(POD, { namespace, labelSelector })).items.every(({ status }) => isOver(status?.phase))) {
-    if (performance.now() > endMs) throw new CommandFailure(`pods of ${deployment.name} are still there`)
+  const isOver = ({ status }: V1Pod): boolean => status?.phase === 'Failed' || status?.phase === 'Succeeded'
+  while (!(await core.listNamespacedPod({ namespace, labelSelector }).catch(fail)).items.every(isOver)) {
+    if (performance.now() > endMs) throw new CommandFailure(`pods of ${name} are still there`)
     await sleep(POLL_INTERVAL_MS)
   }
 }

@@ -10,14 +10,13 @@ const POD: ApiKind<unknown> = { apiVersion: 'v1', kind: 'Pod', plural: 'pods' }
 const connection: Connection = {
   server: 'http://127.0.0.1:1',
   namespace: 'kafka',
-  tls: {},
   credentials: () => Promise.reject(new Error('none')),
   forget: () => undefined,
 }
 
 describe("the operator's clients of the Kubernetes API", () => {
   it('judge brokers at once while the brokers of many Clusters restart', async () => {
-    const clients = createOperatorClients(connection, silentLogger)
+    const clients = createOperatorClients({ connection }, silentLogger)
     const ref = { namespace: 'kafka', name: 'a' }
     let looks = 0
     const all = Array.from({ length: 1200 }, () => clients.looks.get(POD, ref).catch(() => looks++))

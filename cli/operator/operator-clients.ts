@@ -1,7 +1,6 @@
 /** The operator's ways to the Kubernetes API, each with a budget of its own, so that what is urgent never waits for what is much. */
 import type { Logger } from '../../common/logger.ts'
-import { createApiClient, type ApiClient } from '../../store/kubernetes/api-client.ts'
-import type { Connection } from '../../store/kubernetes/connection.ts'
+import { createApiClient, type ApiClient, type ApiClientOptions } from '../../store/kubernetes/api-client.ts'
 import { FIELD_MANAGER } from '../../operator/resources/names.ts'
 
 export interface OperatorClients {
@@ -19,12 +18,16 @@ const TOPIC_WRITES_PER_SECOND = 200
 const TOPIC_WRITE_TIMEOUT_MS = 10_000
 const BURST = 1000
 
-export function createOperatorClients(connection: Connection, logger: Logger): OperatorClients {
-  const options = { connection, fieldManager: FIELD_MANAGER, burst: BURST }
+export function createOperatorClients(
+  access: Pick<ApiClientOptions, 'connection' | 'builtInTransport' | 'writeTimeoutMs'>,
+  logger: Logger,
+): OperatorClients {
+  const options = { ...access, fieldManager: FIELD_MANAGER, burst: BURST }
   const topics = createApiClient({
-    ...{ connection, fieldManager: FIELD_MANAGER },
+    ...access,
+    fieldManager: FIELD_MANAGER,
     requestsPerSecond: TOPIC_WRITES_PER_SECOND,
-    writeTimeoutMs: TOPIC_WRITE_TIMEOUT_MS,
+    writeTimeoutMs: Math.max(TOPIC_WRITE_TIMEOUT_MS, access.writeTimeoutMs ?? 0),
   })
   const looks = createApiClient({ ...options, requestsPerSecond: LOOK_REQUESTS_PER_SECOND })
   const elections = createApiClient({ ...options, requestsPerSecond: ELECTION_REQUESTS_PER_SECOND, logger })

@@ -9,7 +9,7 @@ import type { Timers } from '../../common/timers.ts'
 import { TimingWheel } from '../../common/timing-wheel.ts'
 import type { ApiClient } from '../../store/kubernetes/api-client.ts'
 import type { Cluster } from '../../crds/cluster.ts'
-import { findConnection } from '../../store/kubernetes/connection.ts'
+import { LibraryTransport } from '../../store/kubernetes/library-transport.ts'
 import { createKubernetesStore } from '../../store/kubernetes/kubernetes-store.ts'
 import { WebServer } from '../../broker/web/web-server.ts'
 import type { ClusterStore } from '../../operator/kubernetes/cluster-runtime.ts'
@@ -18,6 +18,7 @@ import { LeaderElection } from '../../operator/kubernetes/leader-election.ts'
 import { OperatorMetrics } from '../../operator/kubernetes/metrics.ts'
 import { Operator } from '../../operator/kubernetes/operator.ts'
 import { anyAddress } from '../any-address.ts'
+import { loadKubeconfig, parseWriteTimeoutMs } from '../api-access.ts'
 import { UsageError } from '../errors.ts'
 import { createOperatorClients, type OperatorClients } from './operator-clients.ts'
 import { runService, type Closer } from '../service.ts'
@@ -35,6 +36,7 @@ Environment:
   OTTLA_WATCH_NAMESPACES  namespaces whose Clusters and Topics to look after, with commas; default: all
   POD_NAME, POD_NAMESPACE who this is, and where the Lease is by which one replica leads
   OTTLA_LEASE             the name of that Lease (default ottla-operator); each installation in a namespace has its own
+  OTTLA_API_WRITE_TIMEOUT_MS  deadline of a write to the Kubernetes API (default 3500); grows while writes are slow
 `
 
 const LOG_LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error', 'silent']
@@ -101,8 +103,10 @@ function parse(args: readonly string[]): { port?: string; 'log-level'?: string; 
 async function runOperator(options: OperatorCommandOptions, logger: Logger, closers: Closer[]): Promise<void> {
   const timers = new TimingWheel(systemClock)
   closers.push(() => timers.close())
-  const connection = findConnection()
-  const clients = createOperatorClients(connection, logger)
+  const connection = await loadKubeconfig(process.env)
+  const writeTimeoutMs = parseWriteTimeoutMs(process.env)
+  const builtInTransport = new LibraryTransport(connection)
+  const clients = createOperatorClients({ connection, builtInTransport, writeTimeoutMs }, logger)
   closers.push(() => clients.close())
   const terms = followAndLead(options, clients, timers, logger)
   const election = new LeaderElection({
@@ -117,6 +121,7 @@ async function runOperator(options: OperatorCommandOptions, logger: Logger, clos
     onGain: terms.lead,
     onLoss: terms.follow,
   })
+  terms.metrics.addApiContact(() => election.contactAgeMs)
   const web = new WebServer(logger, () => Promise.resolve(webApp(terms)))
   closers.push(() => web.close())
   await web.listen(anyAddress(), options.port)

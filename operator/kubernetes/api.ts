@@ -66,7 +66,14 @@ export async function evict(api: ApiClient, pod: Pod): Promise<'evicted' | 'held
     deleteOptions: { preconditions: { uid } },
   }
   try {
-    await api.request({ method: 'POST', path: apiPath(POD, refOf(pod), 'eviction'), body, objectName: name })
+    // A 429 comes from the budget here. Its Retry-After of 10 s would only slow a rolling restart down.
+    await api.request({
+      method: 'POST',
+      path: apiPath(POD, refOf(pod), 'eviction'),
+      body,
+      objectName: name,
+      isUrgent: true,
+    })
     return 'evicted'
   } catch (error) {
     if (error instanceof ApiError && error.status === 429) return 'held'

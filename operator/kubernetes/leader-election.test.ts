@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { silentLogger } from '../../common/logger.ts'
 import { ManualTime } from '../../common/testing/manual-time.ts'
+import type { ApiClient } from '../../store/kubernetes/api-client.ts'
 import { ApiError } from '../../store/kubernetes/api-error.ts'
+import { slowWrites } from '../../store/testing/slow-writes.ts'
 import { LeaderElection } from './leader-election.ts'
 import { FakeApi } from './testing/fake-api.ts'
 
@@ -11,6 +13,7 @@ describe('the election of an operator', () => {
   let leaders: string[]
   let isDown: ReadonlySet<string>
   let told: string[]
+  let writeMs: number
 
   /** A replica whose way to the API can be cut. */
   function replica(identity: string, predecessors?: string): LeaderElection {
@@ -20,10 +23,11 @@ describe('the election of an operator', () => {
         return await call(...args)
       }
     }
+    const slowly = slowWrites(time, () => writeMs)
     const own = Object.assign(Object.create(api) as FakeApi, {
       get: cut(api.get.bind(api)),
       create: cut(api.create.bind(api)),
-      patch: cut(api.patch.bind(api)),
+      patch: cut((...args: Parameters<ApiClient['patch']>) => slowly(() => api.patch(...args), args[3]?.timeoutMs)),
     })
     const election = new LeaderElection({
       api: own,
@@ -46,6 +50,7 @@ describe('the election of an operator', () => {
     leaders = []
     isDown = new Set()
     told = []
+    writeMs = 0
     await time.advance(0)
   })
 
@@ -61,6 +66,37 @@ describe('the election of an operator', () => {
     const [first] = leaders
     await seconds(60)
     assert.deepEqual(leaders, [first])
+  })
+
+  for (const slowMs of [3000, 5000]) {
+    it(`keeps its leader, and replaces a dead one, while each write takes ${slowMs} ms`, async () => {
+      const a = replica('a')
+      await seconds(5)
+      replica('b')
+      writeMs = slowMs
+      for (let second = 0; second < 120; second++) {
+        await seconds(1)
+        assert.deepEqual(leaders, ['a'])
+      }
+      assert.ok(a.contactAgeMs <= slowMs)
+      isDown = new Set(['a'])
+      await seconds(30)
+      assert.deepEqual(leaders, ['a', 'b'])
+    })
+  }
+
+  it('reports how long the API has been out of reach, as the leader and as a standby', async () => {
+    const replicas = [replica('a'), replica('b')]
+    await seconds(3)
+    isDown = new Set(['a', 'b'])
+    await seconds(60)
+    assert.deepEqual(
+      replicas.map(({ contactAgeMs }) => contactAgeMs),
+      [60_000, 60_000],
+    )
+    isDown = new Set()
+    await seconds(2)
+    assert.ok(replicas.every(({ contactAgeMs }) => contactAgeMs <= 1500))
   })
 
   it('tells once that the API is away', async () => {

@@ -14,7 +14,8 @@ import type { LiveObject } from './api.ts'
  *   duration, and none of its reads has failed meanwhile: an outage of the API costs nobody the leadership.
  * - The leader leads until it sees that another holds the Lease. Without the API it can do nothing, and goes on as it was when
  *   the API is back. So two may lead for a moment: everything that the controllers write tests what it was decided on.
- * - As long as each write goes through within its time limit, a renewal comes within the duration, however slow the API is.
+ * - Renewals are paced from start to start, so a slow write is followed by the next at once. A takeover is an equally slow write
+ *   that tests the version, and so loses to a leader whose renewals land.
  * - In an orderly stop the Lease is given up, so that the other takes over at once.
  * - A container that starts again in its pod goes on as the leader at once, if the one before led: that one has ended.
  */
@@ -36,8 +37,6 @@ export interface LeaderElectionOptions {
 /** Less than brokers have: when a node dies with a broker and the leader, the next one is there to judge the broker. */
 const DURATION_SECONDS = 5
 const TRY_EVERY_MS = 1500
-/** With the pause before it, less than the duration. */
-const REQUEST_TIMEOUT_MS = 2500
 
 interface OperatorLease extends LiveObject {
   readonly spec: LeaseSpec & { readonly leaseTransitions?: number }
@@ -56,9 +55,16 @@ export class LeaderElection {
   #lease: OperatorLease | undefined
   /** Since when it has been seen as it is. */
   #unchangedSinceMs = 0
+  #contactMs: number
 
   constructor(options: LeaderElectionOptions) {
     this.#options = options
+    this.#contactMs = options.clock.monotonicMs()
+  }
+
+  /** Time since the Lease was last renewed or, by a standby, read. */
+  get contactAgeMs(): number {
+    return this.#options.clock.monotonicMs() - this.#contactMs
   }
 
   get isLeader(): boolean {
@@ -89,10 +95,12 @@ export class LeaderElection {
   }
 
   async #try(): Promise<void> {
-    const { logger, timers } = this.#options
+    const { clock, logger, timers } = this.#options
+    const startMs = clock.monotonicMs()
     try {
       if (await this.#holds()) this.#gain()
       else this.#lose()
+      this.#contactMs = clock.monotonicMs()
       if (this.#isFailing) logger.info({ isLeader: this.#isLeader }, 'the Lease of the operator is looked at again')
       this.#isFailing = false
     } catch (error) {
@@ -105,7 +113,7 @@ export class LeaderElection {
       this.#lease = undefined
     }
     if (this.#isClosed) return
-    this.#timer = timers.schedule(this.#pauseMs(), () => {
+    this.#timer = timers.schedule(this.#pauseMs(clock.monotonicMs() - startMs), () => {
       this.#running = this.#try()
     })
   }
@@ -130,8 +138,9 @@ export class LeaderElection {
     return this.#unchangedSinceMs + durationMs(this.#lease) - this.#options.clock.monotonicMs()
   }
 
-  #pauseMs(): number {
-    const leftMs = this.#isLeader ? Infinity : this.#leftMs()
+  #pauseMs(elapsedMs: number): number {
+    if (this.#isLeader) return Math.max(0, TRY_EVERY_MS - elapsedMs)
+    const leftMs = this.#leftMs()
     return leftMs > 0 ? Math.min(TRY_EVERY_MS, leftMs) : TRY_EVERY_MS
   }
 
@@ -162,7 +171,7 @@ export class LeaderElection {
       renewTime: now,
       ...(isNew && { acquireTime: now, leaseTransitions: (lease?.spec.leaseTransitions ?? -1) + 1 }),
     }
-    const options = { timeoutMs: REQUEST_TIMEOUT_MS, isUrgent: true }
+    const options = { isUrgent: true }
     if (lease === undefined) {
       const { apiVersion, kind } = LEASE
       const created = { apiVersion, kind, metadata: ref, spec }

@@ -80,6 +80,17 @@ export class OperatorMetrics implements WorkObserver {
     })
   }
 
+  addApiContact(ageMs: () => number): void {
+    new Gauge({
+      name: 'ottla_operator_api_contact_age_seconds',
+      help: 'Time since the leader last renewed the operator Lease, or since a standby last read it.',
+      registers: [this.registry],
+      collect() {
+        this.set(ageMs() / 1000)
+      },
+    })
+  }
+
   opened(name: string, queue: { readonly size: number }): void {
     this.#queues.set(queue, name)
   }

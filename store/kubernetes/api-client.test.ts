@@ -37,8 +37,8 @@ describe('the client of the Kubernetes API', () => {
     assert.deepEqual(
       requests.map(({ line }) => line),
       [
-        `PATCH /api/v1/namespaces/kafka/pods/a/status?${query}&timeout=2000ms`,
-        `PATCH /api/v1/namespaces/kafka/pods/a?${query}&force=true&timeout=2000ms`,
+        `PATCH /api/v1/namespaces/kafka/pods/a/status?${query}&timeout=3500ms`,
+        `PATCH /api/v1/namespaces/kafka/pods/a?${query}&force=true&timeout=3500ms`,
         'DELETE /api/v1/namespaces/kafka/pods/a?timeout=500ms',
       ],
     )
@@ -105,6 +105,17 @@ describe('the client of the Kubernetes API', () => {
       await fails('Unavailable', client.get(pods, ref))
     }
     assert.equal(requests.length, 8, 'none was repeated')
+  })
+
+  it('gives writes more time after one has timed out', async () => {
+    await start(
+      (_request, _body, response) => {
+        if (requests.length > 1) setTimeout(() => answerJson(response, 200, {}), 1001)
+      },
+      { writeTimeoutMs: 1000 },
+    )
+    await fails('UnknownOutcome', client.patch(pods, ref, []))
+    assert.deepEqual(await client.patch(pods, ref, []), {})
   })
 
   it('knows that nothing was done where there was no connection', async () => {

@@ -1,13 +1,14 @@
-import http from 'node:http'
-import https from 'node:https'
-import type { Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Logger } from '../../common/logger.ts'
-import { TokenBucket } from '../../common/token-bucket.ts'
-import type { ObjectMeta, ObjectRef } from '../../crds/resource.ts'
+import { API_GROUP, type ObjectMeta, type ObjectRef } from '../../crds/resource.ts'
 import type { PatchOperation } from '../resource-store.ts'
-import { ApiError, isUnreached, noAnswer, refusal } from './api-error.ts'
+import { ApiError, isCertificateError, isUnreached, noAnswer, refusal } from './api-error.ts'
 import type { Connection } from './connection.ts'
+import { RequestBudget } from './request-budget.ts'
 import { SharedReads } from './shared-reads.ts'
+import { StoreTransport } from './store-transport.ts'
+import type { HttpRequest, HttpResponse, Transport } from './transport.ts'
+import { WriteTimeout } from './write-timeout.ts'
 
 /**
  * Requests to a Kubernetes API server, for objects of any kind. Every request is sent once: none is ever repeated, since a
@@ -86,7 +87,7 @@ export interface ApiInput {
 
 export interface WriteOptions {
   readonly timeoutMs?: number
-  /** Does not wait for the budget, though it counts. */
+  /** Does not wait for the budget or for a Retry-After, though it counts. */
   readonly isUrgent?: boolean
 }
 
@@ -97,7 +98,7 @@ export interface DeleteOptions extends WriteOptions {
 }
 
 export interface ApiRequest extends WriteOptions {
-  readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
+  readonly method: HttpRequest['method']
   readonly path: string
   readonly query?: Readonly<Record<string, string | undefined>>
   readonly body?: unknown
@@ -109,10 +110,13 @@ export interface ApiRequest extends WriteOptions {
 
 export interface ApiClientOptions {
   readonly connection: Connection
+  /** Carries the calls on built-in kinds other than Leases, but no watches. Brokers have none. */
+  readonly builtInTransport?: Transport
   /** Who writes, in `metadata.managedFields`: one name for all processes that do the same. */
   readonly fieldManager: string
   /** For reads and writes; each request may say another one. */
   readonly readTimeoutMs?: number
+  /** Grows while writes are slow: see {@link WriteTimeout}. */
   readonly writeTimeoutMs?: number
   /** The budget: so many requests a second in the long run, and at most `burst` at once. What is beyond waits. */
   readonly requestsPerSecond?: number
@@ -122,15 +126,9 @@ export interface ApiClientOptions {
 }
 
 const READ_TIMEOUT_MS = 10_000
-const WRITE_TIMEOUT_MS = 2_000
-/** Behind a cut that was mended, TCP would try again only after ever longer pauses. */
-const CONNECT_TIMEOUT_MS = 3_000
-const REQUESTS_PER_SECOND = 50
-const BURST = 200
-/** The server closes idle connections later than this, so that no request meets one that is being closed. */
-const IDLE_TIMEOUT_MS = 30_000
-/** A peer that is gone is noticed this long after the last byte, and ten probes a second apart. */
-const KEEP_ALIVE_DELAY_MS = 5_000
+const PAGE_SIZE = 500
+const MAX_PAGES = 2000
+const STORE_PATHS = [`/apis/${API_GROUP}/`, '/apis/coordination.k8s.io/']
 const MAX_ANSWER_CHARACTERS = 256 * 1024 * 1024
 const MAX_REFUSAL_CHARACTERS = 100_000
 const CLOSED = 'the client is closed'
@@ -155,10 +153,11 @@ export function createApiClient(options: ApiClientOptions): ApiClient {
 class HttpApiClient implements ApiClient {
   readonly #options: ApiClientOptions
   readonly #server: URL
-  readonly #agent: http.Agent
-  readonly #budget = new TokenBucket()
-  /** Each tears one request that is under way. */
-  readonly #stops = new Set<(error: Error) => void>()
+  readonly #storeTransport: Transport
+  readonly #budget: RequestBudget
+  readonly #writeTimeout: WriteTimeout
+  /** One for each request that waits or is under way. */
+  readonly #pending = new Set<AbortController>()
   readonly #lists = new SharedReads()
   #isLost = false
   /** When the server was heard of last. */
@@ -168,8 +167,9 @@ class HttpApiClient implements ApiClient {
   constructor(options: ApiClientOptions) {
     this.#options = options
     this.#server = new URL(options.connection.server)
-    const agentOptions = { keepAlive: true, keepAliveMsecs: KEEP_ALIVE_DELAY_MS, timeout: IDLE_TIMEOUT_MS }
-    this.#agent = this.#server.protocol === 'http:' ? new http.Agent(agentOptions) : new https.Agent(agentOptions)
+    this.#storeTransport = new StoreTransport(options.connection)
+    this.#budget = new RequestBudget(options.requestsPerSecond, options.burst)
+    this.#writeTimeout = new WriteTimeout(options.writeTimeoutMs)
   }
 
   async get<T>(kind: ApiKind<T>, ref: ObjectRef): Promise<T | undefined> {
@@ -188,18 +188,18 @@ class HttpApiClient implements ApiClient {
   ): Promise<ObjectList<T>> {
     const path = apiPath(kind, { namespace })
     const cached = { resourceVersion: notOlderThan, resourceVersionMatch: 'NotOlderThan' }
-    const query = { ...selectors, ...(notOlderThan !== undefined && cached) }
+    // A limit can make the server bypass its cache, so cached lists are not paged.
+    const query = { ...selectors, ...(notOlderThan === undefined ? { limit: String(PAGE_SIZE) } : cached) }
     const accept = isMetadataOnly && { accept: METADATA_ONLY }
     const bounds = timeoutMs !== undefined && { timeoutMs }
     const answer = await this.#lists.ask(path, JSON.stringify([query, isMetadataOnly]), () =>
-      this.request({ method: 'GET', path, query, ...accept, ...bounds }),
+      this.#readPages({ method: 'GET', path, query, ...accept, ...bounds }),
     )
-    // Of nothing, the server makes null.
-    const { items, metadata } = answer as { items: T[] | null; metadata: { resourceVersion: string } }
+    const { items, resourceVersion } = answer as ObjectList<T>
     // The items of a list don't say what they are.
     const { apiVersion } = kind
-    const whole = (items ?? []).map((item) => ({ apiVersion, kind: kind.kind, ...item }))
-    return { items: whole, resourceVersion: metadata.resourceVersion }
+    const whole = items.map((item) => ({ apiVersion, kind: kind.kind, ...item }))
+    return { items: whole, resourceVersion }
   }
 
   async create<T>(kind: ApiKind<T>, object: ApiInput, options?: WriteOptions): Promise<T> {
@@ -241,9 +241,8 @@ class HttpApiClient implements ApiClient {
 
   async request(request: ApiRequest): Promise<unknown> {
     const isRead = request.method === 'GET'
-    const { readTimeoutMs = READ_TIMEOUT_MS, writeTimeoutMs = WRITE_TIMEOUT_MS } = this.#options
-    const timeoutMs = request.timeoutMs ?? (isRead ? readTimeoutMs : writeTimeoutMs)
-    await this.#admit(request, timeoutMs)
+    const { readTimeoutMs = READ_TIMEOUT_MS } = this.#options
+    const timeoutMs = request.timeoutMs ?? (isRead ? readTimeoutMs : this.#writeTimeout.currentMs(performance.now()))
     // The server gives up when we do, so that fewer late writes land.
     const query = isRead ? request.query : { ...request.query, timeout: `${timeoutMs}ms` }
     const parts: string[] = []
@@ -267,9 +266,8 @@ class HttpApiClient implements ApiClient {
     onOpen?: () => void,
   ): Promise<void> {
     const { readTimeoutMs = READ_TIMEOUT_MS } = this.#options
-    await this.#admit(request, readTimeoutMs)
     let rest = ''
-    await this.#exchange(request, { signal, beginWithinMs: readTimeoutMs, onOpen }, (text) => {
+    await this.#exchange(request, { timeoutMs: readTimeoutMs, stream: { signal, onOpen } }, (text) => {
       const lines = (rest + text).split('\n')
       rest = lines.pop() ?? ''
       for (const line of lines) onLine(line)
@@ -278,88 +276,99 @@ class HttpApiClient implements ApiClient {
 
   close(): void {
     this.#isClosed = true
-    for (const stop of this.#stops) stop(new Error(CLOSED))
-    this.#agent.destroy()
+    for (const pending of this.#pending) pending.abort(new Error(CLOSED))
+    this.#storeTransport.dropConnections()
+    this.#options.builtInTransport?.dropConnections()
   }
 
   #writeQuery(): Readonly<Record<string, string>> {
     return { fieldManager: this.#options.fieldManager, fieldValidation: 'Strict' }
   }
 
-  /** Waits for the budget. Errors: Unavailable, when it would take longer than the request may. */
-  async #admit(request: ApiRequest, timeoutMs: number): Promise<void> {
-    const { requestsPerSecond = REQUESTS_PER_SECOND, burst = BURST } = this.#options
-    const waitMs = (-(this.#budget.left(requestsPerSecond, burst, performance.now()) - 1) / requestsPerSecond) * 1000
-    if (waitMs > timeoutMs && request.isUrgent !== true) {
-      throw new ApiError('Unavailable', `${request.method} ${request.path}: not sent: too many requests wait`)
+  /** All pages are of one snapshot. If it expires meanwhile, the list fails: a part is never returned. */
+  async #readPages(request: ApiRequest): Promise<ObjectList<unknown>> {
+    const pages: unknown[][] = []
+    let token: string | undefined
+    while (pages.length < MAX_PAGES) {
+      const { items, metadata } = (await this.request({
+        ...request,
+        query: { ...request.query, continue: token },
+      })) as Page
+      pages.push(items ?? [])
+      token = metadata.continue
+      if (!token) return { items: pages.flat(), resourceVersion: metadata.resourceVersion }
     }
-    this.#budget.take(1)
-    if (waitMs > 0 && request.isUrgent !== true) await new Promise((resolve) => setTimeout(resolve, waitMs))
+    throw new ApiError('Unavailable', `GET ${request.path}: a list of more than ${MAX_PAGES} pages`)
   }
 
-  /** Sends one request; resolves at the end of a successful answer. */
+  /** Waits for the budget and sends one request; resolves at the end of a successful answer. */
   async #exchange(request: ApiRequest, bounds: Bounds, onText: (text: string) => void): Promise<void> {
-    const { connection, fieldManager } = this.#options
-    const beginMs = performance.now()
-    let credentials
-    try {
-      credentials = await connection.credentials()
-    } catch (error) {
-      throw new ApiError('Unavailable', 'no credentials for the API server', undefined, { cause: error })
-    }
     if (this.#isClosed) throw new ApiError('Unavailable', CLOSED)
-    const body = request.body === undefined ? undefined : Buffer.from(JSON.stringify(request.body))
-    const headers = {
-      accept: request.accept ?? 'application/json',
-      'user-agent': fieldManager,
-      ...(credentials.token !== undefined && { authorization: `Bearer ${credentials.token}` }),
-      ...(body !== undefined && {
-        'content-type': request.contentType ?? 'application/json',
-        'content-length': body.length,
-      }),
-    }
-    const send = this.#server.protocol === 'http:' ? http.request : https.request
-    const options = { ...connection.tls, ...credentials.tls, method: request.method, agent: this.#agent, headers }
-    const exchange = Promise.withResolvers<undefined>()
-    const sent = send(this.#url(request), options, (answer) => {
-      clearTimeout(beginTimer)
-      this.#noteContact()
-      if (answer.statusCode === 401) connection.forget()
-      if (answer.statusCode === 200) bounds.onOpen?.()
-      receive(request, answer, exchange, onText, stop)
-    })
-    // What a torn request tells of itself is not why it was torn.
-    let cause: Error | undefined
-    const stop = (error: Error): void => {
-      cause ??= error
-      exchange.reject(noAnswer(request, error))
-      sent.destroy(error)
-    }
-    sent.on('error', (error) => exchange.reject(noAnswer(request, cause ?? error)))
-    sent.on('socket', (socket) => {
-      socket.setKeepAlive(true, KEEP_ALIVE_DELAY_MS)
-      if (socket.connecting) limitConnecting(socket, stop)
-    })
-    const abort = (): void => stop(new Error('it was given up'))
-    const tooLong = (): void => stop(new Error('it took too long'))
-    const timer = bounds.timeoutMs && setTimeout(tooLong, bounds.timeoutMs)
-    const beginTimer = bounds.beginWithinMs && setTimeout(tooLong, bounds.beginWithinMs)
-    bounds.signal?.addEventListener('abort', abort)
-    this.#stops.add(stop)
-    sent.end(body)
+    const waitMs = this.#budget.reserve(request, bounds.timeoutMs, performance.now())
+    const pending = new AbortController()
+    const abort = (): void => pending.abort(new Error('it was given up'))
+    if (bounds.stream?.signal.aborted === true) abort()
+    bounds.stream?.signal.addEventListener('abort', abort)
+    this.#pending.add(pending)
     try {
-      if (bounds.signal?.aborted === true) abort()
-      await exchange.promise
-    } catch (error) {
+      if (waitMs > 0) {
+        await sleep(waitMs, undefined, { signal: pending.signal }).catch((cause: unknown) => {
+          throw new ApiError('Unavailable', `${request.method} ${request.path}: not sent`, undefined, { cause })
+        })
+      }
+      await this.#send(request, bounds, pending, onText)
+    } finally {
+      bounds.stream?.signal.removeEventListener('abort', abort)
+      this.#pending.delete(pending)
+    }
+  }
+
+  async #send(
+    request: ApiRequest,
+    { timeoutMs, stream }: Bounds,
+    pending: AbortController,
+    onText: (text: string) => void,
+  ): Promise<void> {
+    const { connection, builtInTransport = this.#storeTransport } = this.#options
+    const isForStore = stream !== undefined || STORE_PATHS.some((prefix) => request.path.startsWith(prefix))
+    const transport = isForStore ? this.#storeTransport : builtInTransport
+    const beginMs = performance.now()
+    const timer = setTimeout(() => {
+      pending.abort(new Error(`it took more than ${timeoutMs} ms`))
+      transport.dropConnections()
+    }, timeoutMs)
+    try {
+      const response = await transport.send(this.#httpRequest(request), pending.signal)
+      const { status } = response
+      this.#noteContact()
+      if (status === 401) connection.forget()
+      if (status === 429) this.#budget.throttled(request, response.retryAfter, performance.now())
+      if (status < 200 || status >= 300) throw refusal(request, status, await refusalText(response))
+      if (stream !== undefined) clearTimeout(timer)
+      stream?.onOpen?.()
+      for await (const text of response.body) onText(text)
+    } catch (cause) {
+      if (cause instanceof ApiError) throw cause
+      if (isCertificateError(cause)) connection.forget()
+      const error = noAnswer(request, (pending.signal.reason ?? cause) as Error)
       // What was begun before the last answer says nothing new.
       if (isUnreached(error) && beginMs > this.#heardMs) this.#noteContact(error)
       throw error
     } finally {
       clearTimeout(timer)
-      clearTimeout(beginTimer)
-      bounds.signal?.removeEventListener('abort', abort)
-      this.#stops.delete(stop)
+      if (request.method !== 'GET') this.#writeTimeout.record(beginMs, performance.now())
     }
+  }
+
+  #httpRequest(request: ApiRequest): HttpRequest {
+    const { method, accept = 'application/json', contentType = 'application/json' } = request
+    const body = request.body === undefined ? undefined : JSON.stringify(request.body)
+    const headers = {
+      accept,
+      'user-agent': this.#options.fieldManager,
+      ...(body !== undefined && { 'content-type': contentType }),
+    }
+    return { method, url: this.#url(request), headers, body }
   }
 
   /** `error`: why there is no connection; absent: the server has answered. */
@@ -385,47 +394,22 @@ class HttpApiClient implements ApiClient {
 
 /** When a request ends at the latest. */
 interface Bounds {
-  readonly timeoutMs?: number
-  /** For the first byte of the answer. */
-  readonly beginWithinMs?: number
-  readonly signal?: AbortSignal
-  readonly onOpen?: (() => void) | undefined
+  /** For the whole answer; of a stream, for its beginning. */
+  readonly timeoutMs: number
+  readonly stream?: { readonly signal: AbortSignal; readonly onOpen: (() => void) | undefined }
 }
 
-function limitConnecting(socket: Socket, stop: (error: Error) => void): void {
-  const timer = setTimeout(() => {
-    stop(Object.assign(new Error('no connection'), { code: 'ETIMEDOUT', syscall: 'connect' }))
-  }, CONNECT_TIMEOUT_MS)
-  const end = (): void => clearTimeout(timer)
-  socket.once('connect', end)
-  socket.once('close', end)
+interface Page {
+  /** Null when empty. */
+  readonly items: unknown[] | null
+  readonly metadata: { readonly resourceVersion: string; readonly continue?: string }
 }
 
-function receive(
-  request: ApiRequest,
-  answer: http.IncomingMessage,
-  exchange: PromiseWithResolvers<undefined>,
-  onText: (text: string) => void,
-  stop: (error: Error) => void,
-): void {
-  const status = answer.statusCode ?? 0
-  const isSuccess = status >= 200 && status < 300
-  let refused = ''
-  answer.setEncoding('utf8')
-  answer.on('data', (text: string) => {
-    if (!isSuccess) {
-      if (refused.length < MAX_REFUSAL_CHARACTERS) refused += text
-      return
-    }
-    try {
-      onText(text)
-    } catch (error) {
-      stop(error instanceof Error ? error : new Error(String(error)))
-    }
-  })
-  answer.on('error', stop)
-  answer.on('end', () => {
-    if (isSuccess) exchange.resolve(undefined)
-    else exchange.reject(refusal(request, status, refused))
-  })
+async function refusalText({ body }: HttpResponse): Promise<string> {
+  let text = ''
+  for await (const part of body) {
+    text += part
+    if (text.length > MAX_REFUSAL_CHARACTERS) break
+  }
+  return text
 }

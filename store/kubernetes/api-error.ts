@@ -77,9 +77,15 @@ export function isUnreached(error: unknown): boolean {
   return error instanceof ApiError && error.status === undefined && isOfConnecting(error.cause)
 }
 
+/** Whether the TLS handshake failed over a certificate, as it does after the cluster's CA was rotated. */
+export function isCertificateError(error: unknown): boolean {
+  const { code = '' } = (error ?? {}) as NodeJS.ErrnoException
+  return /CERT|UNABLE_TO_VERIFY/.test(code)
+}
+
 function isOfConnecting(error: unknown): boolean {
   const { syscall } = (error ?? {}) as NodeJS.ErrnoException
-  return syscall === 'connect' || syscall === 'getaddrinfo'
+  return syscall === 'connect' || syscall === 'getaddrinfo' || isCertificateError(error)
 }
 
 function statusBody(body: string): StatusBody {

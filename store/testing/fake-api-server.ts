@@ -33,8 +33,7 @@ export async function startFakeApiServer(
     connection: {
       server: `http://127.0.0.1:${port}`,
       namespace: 'kafka',
-      tls: {},
-      credentials: () => Promise.resolve({ token: 'secret' }),
+      credentials: () => Promise.resolve({ headers: { authorization: 'Bearer secret' } }),
       forget: () => undefined,
     },
     stop,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { randomUUID } from 'node:crypto'
 import { silentLogger } from '../../../common/logger.ts'
 import { createApiClient, type ApiKind } from '../../../store/kubernetes/api-client.ts'
-import { findConnection } from '../../../store/kubernetes/connection.ts'
+import { kubeconfigConnection } from '../../../store/kubernetes/kubeconfig.ts'
 import { createKubernetesStore } from '../../../store/kubernetes/kubernetes-store.ts'
 import type { Cluster, ClusterSpec } from '../../../crds/cluster.ts'
 import type { ObjectMeta } from '../../../crds/resource.ts'
@@ -21,7 +21,11 @@ const NAMESPACES: ApiKind<{ readonly metadata: ObjectMeta }> = {
 }
 
 describe('on Kubernetes', () => {
-  const client = createApiClient({ connection: findConnection(), fieldManager: 'ottla-e2e', writeTimeoutMs: 10_000 })
+  const client = createApiClient({
+    connection: kubeconfigConnection(),
+    fieldManager: 'ottla-e2e',
+    writeTimeoutMs: 10_000,
+  })
   const namespaces: string[] = []
   after(async () => {
     // No operator looks after these Topics.
