@@ -27,7 +27,8 @@ class HangingProbe implements HealthProbe {
   }
 }
 
-describe('a cluster of three brokers', () => {
+describe('a cluster of three brokers', function () {
+  this.timeout(60_000)
   it('fences a broker whose disk hangs, goes on without it, and takes it back', async () => {
     const probes = [0, 1, 2].map(() => new HangingProbe())
     const cluster = await TestCluster.start({

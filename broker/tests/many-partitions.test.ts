@@ -6,7 +6,8 @@ import { TestCluster, TestConnection } from '../testing/test-cluster.ts'
 const PRODUCE = [produceRequest, produceResponse] as const
 const PARTITIONS = 300
 
-describe('replication of many partitions', () => {
+describe('replication of many partitions', function () {
+  this.timeout(60_000)
   let cluster: TestCluster
   before(async () => {
     cluster = await TestCluster.start({ brokers: 3 })

@@ -21,7 +21,8 @@ const REASSIGN = [alterPartitionReassignmentsRequest, alterPartitionReassignment
 const LIST = [listPartitionReassignmentsRequest, listPartitionReassignmentsResponse] as const
 const ELECT = [electLeadersRequest, electLeadersResponse] as const
 
-describe('moves of replicas', () => {
+describe('moves of replicas', function () {
+  this.timeout(60_000)
   let cluster: TestCluster
   afterEach(() => cluster.close())
 

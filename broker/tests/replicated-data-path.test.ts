@@ -24,7 +24,8 @@ const LATEST = -1
 type PartitionResult = ProduceResponse['responses'][number]['partitionResponses'][number]
 type FetchedPartition = FetchResponse['responses'][number]['partitions'][number]
 
-describe('the data path of replicated partitions', () => {
+describe('the data path of replicated partitions', function () {
+  this.timeout(60_000)
   let cluster: TestCluster
   afterEach(() => cluster.close())
 

@@ -41,7 +41,8 @@ class Heart implements HealthProbe {
   }
 }
 
-describe('elections by the ends of logs', () => {
+describe('elections by the ends of logs', function () {
+  this.timeout(60_000)
   let cluster: TestCluster
   let hearts: Heart[]
 

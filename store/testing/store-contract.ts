@@ -420,7 +420,7 @@ export async function fails(reason: StoreErrorReason, operation: Promise<unknown
 
 /** Waits for a condition, a macrotask at a time; fails after 5 s. */
 export async function until(condition: () => boolean): Promise<void> {
-  const deadline = Date.now() + 30_000
+  const deadline = Date.now() + 15_000
   while (!condition()) {
     if (Date.now() > deadline) assert.fail(`still not so: ${condition.toString()}`)
     await new Promise((resolve) => setTimeout(resolve, 1))

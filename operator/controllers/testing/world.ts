@@ -131,7 +131,7 @@ export function readyReason(topic: Topic): string | undefined {
 }
 
 export async function untilAsync(condition: () => Promise<boolean>): Promise<void> {
-  const deadline = Date.now() + 30_000
+  const deadline = Date.now() + 15_000
   while (!(await condition())) {
     if (Date.now() > deadline) assert.fail(`still not so: ${condition.toString()}`)
     await new Promise((resolve) => setTimeout(resolve, 1))
