@@ -1,4 +1,5 @@
-import type { Condition, Resource } from './resource.ts'
+import type { NetworkPeer } from './network-peer.ts'
+import type { Condition, ObjectRef, Resource } from './resource.ts'
 
 /** What the user wants of a cluster. Nothing of ours ever writes it. */
 export interface ClusterSpec {
@@ -16,7 +17,16 @@ export interface ClusterSpec {
   readonly resources?: ContainerResources
   readonly template?: PodTemplate
   readonly topicNamespaces?: readonly TopicNamespace[]
-  readonly networkPolicy?: { readonly enabled: boolean }
+  readonly networkPolicy?: ClusterNetworkPolicy
+  /** The DNS domain of the Kubernetes cluster; with it, brokers advertise fully qualified names. */
+  readonly clusterDomain?: string
+}
+
+/** A port without a list of peers admits every source. */
+export interface ClusterNetworkPolicy {
+  readonly enabled?: boolean
+  readonly kafkaPeers?: readonly NetworkPeer[]
+  readonly httpPeers?: readonly NetworkPeer[]
 }
 
 export interface ClusterStorage {
@@ -38,6 +48,22 @@ export interface ExternalListener {
   readonly advertisedPort?: number | string
   /** Of the Services. */
   readonly annotations?: Readonly<Record<string, string>>
+  readonly bootstrap?: ServiceOverride
+  readonly brokers?: readonly BrokerServiceOverride[]
+  readonly externalTrafficPolicy?: 'Cluster' | 'Local'
+  readonly loadBalancerClass?: string
+  readonly loadBalancerSourceRanges?: readonly string[]
+  readonly networkPolicyPeers?: readonly NetworkPeer[]
+}
+
+/** Settings for one of a listener's Services. */
+export interface ServiceOverride {
+  readonly annotations?: Readonly<Record<string, string>>
+  readonly nodePort?: number
+}
+
+export interface BrokerServiceOverride extends ServiceOverride {
+  readonly broker: number
 }
 
 export interface ContainerResources {
@@ -79,3 +105,8 @@ export interface ClusterStatus {
 
 /** Of the stores' kinds it is none: only the operator reads it, on Kubernetes. */
 export type Cluster = Resource<'Cluster', ClusterSpec, ClusterStatus>
+
+/** The DNS name of a Service. Without a cluster domain it resolves only through a pod's search list. */
+export function serviceHost({ name, namespace }: ObjectRef, clusterDomain?: string): string {
+  return `${name}.${namespace}.svc${clusterDomain === undefined ? '' : `.${clusterDomain}`}`
+}

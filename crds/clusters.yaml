@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: e372b85f8968a261
+    ottla.dev/definition: f16385632678488b
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -134,6 +134,179 @@ spec:
                         additionalProperties:
                           type: string
                           maxLength: 10000
+                      bootstrap:
+                        description: Settings for the bootstrap Service.
+                        type: object
+                        properties:
+                          annotations:
+                            description: Merged over the listener's annotations, such as a DNS name or a fixed address.
+                            type: object
+                            maxProperties: 100
+                            additionalProperties:
+                              type: string
+                              maxLength: 10000
+                          nodePort:
+                            description: 'A fixed node port. Default: Kubernetes assigns one.'
+                            type: integer
+                            format: int64
+                            minimum: 1
+                            maximum: 65535
+                      brokers:
+                        description: Settings for the Services of single brokers.
+                        type: array
+                        x-kubernetes-list-type: map
+                        x-kubernetes-list-map-keys:
+                          - broker
+                        maxItems: 1000
+                        items:
+                          type: object
+                          required:
+                            - broker
+                          properties:
+                            broker:
+                              description: The broker id.
+                              type: integer
+                              format: int64
+                              minimum: 0
+                              maximum: 999
+                            annotations:
+                              description: Merged over the listener's annotations, such as a DNS name or a fixed address.
+                              type: object
+                              maxProperties: 100
+                              additionalProperties:
+                                type: string
+                                maxLength: 10000
+                            nodePort:
+                              description: 'A fixed node port. Default: Kubernetes assigns one.'
+                              type: integer
+                              format: int64
+                              minimum: 1
+                              maximum: 65535
+                      externalTrafficPolicy:
+                        description: As in a Service. Local preserves the client's address.
+                        type: string
+                        enum:
+                          - Cluster
+                          - Local
+                      loadBalancerClass:
+                        description: As in a Service, where it is immutable. LoadBalancer only.
+                        type: string
+                        minLength: 1
+                        maxLength: 317
+                      loadBalancerSourceRanges:
+                        description: The client address ranges that load balancers admit. LoadBalancer only.
+                        type: array
+                        maxItems: 100
+                        items:
+                          type: string
+                          minLength: 1
+                          maxLength: 49
+                      networkPolicyPeers:
+                        description: "Who may reach this listener's port, besides brokers. Unset: every source. Empty: none."
+                        type: array
+                        maxItems: 100
+                        items:
+                          type: object
+                          properties:
+                            podSelector:
+                              description: Pods; in the Cluster's namespace unless namespaceSelector is set.
+                              type: object
+                              properties:
+                                matchLabels:
+                                  description: Labels that must all match.
+                                  type: object
+                                  maxProperties: 100
+                                  additionalProperties:
+                                    type: string
+                                    maxLength: 63
+                                matchExpressions:
+                                  description: Requirements that must all hold.
+                                  type: array
+                                  maxItems: 100
+                                  items:
+                                    type: object
+                                    required:
+                                      - key
+                                      - operator
+                                    properties:
+                                      key:
+                                        description: The label.
+                                        type: string
+                                        maxLength: 317
+                                      operator:
+                                        description: How the label is compared.
+                                        type: string
+                                        enum:
+                                          - In
+                                          - NotIn
+                                          - Exists
+                                          - DoesNotExist
+                                      values:
+                                        description: For In and NotIn.
+                                        type: array
+                                        maxItems: 100
+                                        items:
+                                          type: string
+                                          maxLength: 63
+                            namespaceSelector:
+                              description: Namespaces.
+                              type: object
+                              properties:
+                                matchLabels:
+                                  description: Labels that must all match.
+                                  type: object
+                                  maxProperties: 100
+                                  additionalProperties:
+                                    type: string
+                                    maxLength: 63
+                                matchExpressions:
+                                  description: Requirements that must all hold.
+                                  type: array
+                                  maxItems: 100
+                                  items:
+                                    type: object
+                                    required:
+                                      - key
+                                      - operator
+                                    properties:
+                                      key:
+                                        description: The label.
+                                        type: string
+                                        maxLength: 317
+                                      operator:
+                                        description: How the label is compared.
+                                        type: string
+                                        enum:
+                                          - In
+                                          - NotIn
+                                          - Exists
+                                          - DoesNotExist
+                                      values:
+                                        description: For In and NotIn.
+                                        type: array
+                                        maxItems: 100
+                                        items:
+                                          type: string
+                                          maxLength: 63
+                            ipBlock:
+                              description: An address range.
+                              type: object
+                              required:
+                                - cidr
+                              properties:
+                                cidr:
+                                  description: Such as 10.0.0.0/8.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 49
+                                except:
+                                  description: Ranges to leave out.
+                                  type: array
+                                  maxItems: 100
+                                  items:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 49
                   x-kubernetes-validations:
                     - rule: self.all(a, self.exists_one(b, a.name.lowerAscii() == b.name.lowerAscii()))
                       message: the names must differ by more than upper and lower case
@@ -236,15 +409,230 @@ spec:
                   x-kubernetes-validations:
                     - rule: self.all(a, self.exists_one(b, a.topicPrefix.startsWith(b.topicPrefix)))
                       message: no prefix may begin with another
+                clusterDomain:
+                  description: The DNS domain of the Kubernetes cluster, such as cluster.local. With it, brokers advertise fully qualified names, for clients without a pod's DNS search list.
+                  type: string
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                  maxLength: 120
                 networkPolicy:
                   description: Who can reach the brokers.
                   type: object
-                  required:
-                    - enabled
                   properties:
                     enabled:
-                      description: Whether a NetworkPolicy is made.
+                      description: 'Whether the operator creates a NetworkPolicy. Default: true.'
                       type: boolean
+                    kafkaPeers:
+                      description: 'Who may reach port 9092, besides brokers and the operator. Unset: every source. Empty: none.'
+                      type: array
+                      maxItems: 100
+                      items:
+                        type: object
+                        properties:
+                          podSelector:
+                            description: Pods; in the Cluster's namespace unless namespaceSelector is set.
+                            type: object
+                            properties:
+                              matchLabels:
+                                description: Labels that must all match.
+                                type: object
+                                maxProperties: 100
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                              matchExpressions:
+                                description: Requirements that must all hold.
+                                type: array
+                                maxItems: 100
+                                items:
+                                  type: object
+                                  required:
+                                    - key
+                                    - operator
+                                  properties:
+                                    key:
+                                      description: The label.
+                                      type: string
+                                      maxLength: 317
+                                    operator:
+                                      description: How the label is compared.
+                                      type: string
+                                      enum:
+                                        - In
+                                        - NotIn
+                                        - Exists
+                                        - DoesNotExist
+                                    values:
+                                      description: For In and NotIn.
+                                      type: array
+                                      maxItems: 100
+                                      items:
+                                        type: string
+                                        maxLength: 63
+                          namespaceSelector:
+                            description: Namespaces.
+                            type: object
+                            properties:
+                              matchLabels:
+                                description: Labels that must all match.
+                                type: object
+                                maxProperties: 100
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                              matchExpressions:
+                                description: Requirements that must all hold.
+                                type: array
+                                maxItems: 100
+                                items:
+                                  type: object
+                                  required:
+                                    - key
+                                    - operator
+                                  properties:
+                                    key:
+                                      description: The label.
+                                      type: string
+                                      maxLength: 317
+                                    operator:
+                                      description: How the label is compared.
+                                      type: string
+                                      enum:
+                                        - In
+                                        - NotIn
+                                        - Exists
+                                        - DoesNotExist
+                                    values:
+                                      description: For In and NotIn.
+                                      type: array
+                                      maxItems: 100
+                                      items:
+                                        type: string
+                                        maxLength: 63
+                          ipBlock:
+                            description: An address range.
+                            type: object
+                            required:
+                              - cidr
+                            properties:
+                              cidr:
+                                description: Such as 10.0.0.0/8.
+                                type: string
+                                minLength: 1
+                                maxLength: 49
+                              except:
+                                description: Ranges to leave out.
+                                type: array
+                                maxItems: 100
+                                items:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 49
+                    httpPeers:
+                      description: 'Who may reach port 8080 (metrics and the console), besides brokers. Unset: every source. Empty: none.'
+                      type: array
+                      maxItems: 100
+                      items:
+                        type: object
+                        properties:
+                          podSelector:
+                            description: Pods; in the Cluster's namespace unless namespaceSelector is set.
+                            type: object
+                            properties:
+                              matchLabels:
+                                description: Labels that must all match.
+                                type: object
+                                maxProperties: 100
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                              matchExpressions:
+                                description: Requirements that must all hold.
+                                type: array
+                                maxItems: 100
+                                items:
+                                  type: object
+                                  required:
+                                    - key
+                                    - operator
+                                  properties:
+                                    key:
+                                      description: The label.
+                                      type: string
+                                      maxLength: 317
+                                    operator:
+                                      description: How the label is compared.
+                                      type: string
+                                      enum:
+                                        - In
+                                        - NotIn
+                                        - Exists
+                                        - DoesNotExist
+                                    values:
+                                      description: For In and NotIn.
+                                      type: array
+                                      maxItems: 100
+                                      items:
+                                        type: string
+                                        maxLength: 63
+                          namespaceSelector:
+                            description: Namespaces.
+                            type: object
+                            properties:
+                              matchLabels:
+                                description: Labels that must all match.
+                                type: object
+                                maxProperties: 100
+                                additionalProperties:
+                                  type: string
+                                  maxLength: 63
+                              matchExpressions:
+                                description: Requirements that must all hold.
+                                type: array
+                                maxItems: 100
+                                items:
+                                  type: object
+                                  required:
+                                    - key
+                                    - operator
+                                  properties:
+                                    key:
+                                      description: The label.
+                                      type: string
+                                      maxLength: 317
+                                    operator:
+                                      description: How the label is compared.
+                                      type: string
+                                      enum:
+                                        - In
+                                        - NotIn
+                                        - Exists
+                                        - DoesNotExist
+                                    values:
+                                      description: For In and NotIn.
+                                      type: array
+                                      maxItems: 100
+                                      items:
+                                        type: string
+                                        maxLength: 63
+                          ipBlock:
+                            description: An address range.
+                            type: object
+                            required:
+                              - cidr
+                            properties:
+                              cidr:
+                                description: Such as 10.0.0.0/8.
+                                type: string
+                                minLength: 1
+                                maxLength: 49
+                              except:
+                                description: Ranges to leave out.
+                                type: array
+                                maxItems: 100
+                                items:
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 49
             status:
               description: What the operator has made of it.
               type: object

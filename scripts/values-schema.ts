@@ -42,6 +42,8 @@ export function valuesSchema(clusterSpec: JsonSchema): JsonSchema {
       }),
       imagePullSecrets: { type: 'array', items: fields({ name: text }) },
       watchNamespaces: { type: 'array', items: name, uniqueItems: true },
+      userIds: { enum: ['auto', 'fixed', 'platform'] },
+      aggregatedRoles: fields({ enabled: truth }),
       operator: fields({
         replicas: count,
         resources: open,
@@ -51,13 +53,21 @@ export function valuesSchema(clusterSpec: JsonSchema): JsonSchema {
         nodeSelector: texts,
         tolerations: { type: 'array', items: open },
         affinity: open,
+        podSecurityContext: open,
       }),
       cluster: {
         ...cluster,
         properties: { enabled: truth, name: clusterName, namespace: name, ...cluster.properties },
       },
       crds: fields({ upgrade: truth }),
-      apiPriority: fields({ enabled: truth, concurrencyShares: count }),
+      apiPriority: fields({
+        enabled: truth,
+        concurrencyShares: count,
+        clusters: {
+          type: 'array',
+          items: { ...fields({ name: clusterName, namespace: name }), required: ['name', 'namespace'] },
+        },
+      }),
       metadataGuard: fields({ enabled: truth }),
       monitoring: fields({
         podMonitor: fields({
@@ -65,7 +75,11 @@ export function valuesSchema(clusterSpec: JsonSchema): JsonSchema {
           interval: { type: 'string', pattern: '^[0-9]+(ms|s|m|h)$' },
           labels: texts,
         }),
-        alerts: fields({ enabled: truth, labels: texts }),
+        alerts: fields({
+          enabled: truth,
+          runbookUrl: { type: 'string', pattern: '^(https?://[^\\s#{}]+)?$' },
+          labels: texts,
+        }),
         dashboards: fields({ enabled: truth, labels: texts, annotations: texts }),
       }),
     }),

@@ -1,5 +1,6 @@
 # The image of the operator and, where a Cluster names none, of the brokers.
 image:
+  # This name is not published and is never pulled, whatever pullPolicy says. Load the image onto the nodes, or name your own repository.
   repository: docker.io/ottla/ottla
   # Default: the chart's appVersion.
   tag: ''
@@ -14,6 +15,14 @@ imagePullSecrets: []
 # topicNamespaces are always among them.
 watchNamespaces: []
 
+# The user and group ids of all pods. fixed: 65532. platform: none are set, so that the platform can assign them.
+# auto: platform on OpenShift, fixed elsewhere.
+userIds: auto
+
+# Lets the built-in role view read Ottla's resources, and edit and admin write Topics, ClientQuotas and GroupConfigs.
+aggregatedRoles:
+  enabled: true
+
 operator:
   # One works, the others stand by.
   replicas: 2
@@ -26,6 +35,8 @@ operator:
   nodeSelector: {}
   tolerations: []
   affinity: {}
+  # Overrides fields of the securityContext of the operator and hook pods. For brokers: cluster.template.spec.securityContext.
+  podSecurityContext: {}
 
 # A first Cluster. Besides these three, all fields are those of a Cluster's spec, verbatim: kubectl explain cluster.spec
 cluster:
@@ -33,7 +44,8 @@ cluster:
   name: ottla
   # Made if it isn't there, and never deleted. The operator is better off in another one: see docs/kubernetes.md.
   namespace: kafka
-  brokers: 3
+  # Leave it unset if you use kubectl scale.
+  # brokers: 3
   storage:
     size: 10Gi
 
@@ -46,6 +58,8 @@ apiPriority:
   enabled: true
   # Of the API server's seats, next to 20 to 100 of other priority levels.
   concurrencyShares: 20
+  # Clusters besides the chart's own, so that their brokers' Leases get the priority too: [{name: ..., namespace: ...}]
+  clusters: []
 
 # Refuses to let people delete what knows where the data is (PartitionSlices, Brokers and the ClusterState), unless they say so first.
 metadataGuard:
@@ -60,6 +74,8 @@ monitoring:
     labels: {}
   alerts:
     enabled: false
+    # Where you host docs/monitoring.md. Each alert then has a runbook_url that links to its section.
+    runbookUrl: ''
     labels: {}
   # ConfigMaps that Grafana's sidecar finds by their label.
   dashboards:

@@ -12,7 +12,7 @@ import { isMap, parseYamlMap, scalar, scalarMap } from '../yaml-file.ts'
 export const BROKER_USAGE = `Usage: ottla broker --config FILE --data-dir FOLDER [options]
 
 Runs one broker of a cluster on Kubernetes. The operator starts it in a pod of a StatefulSet, whose ordinal is the broker's
-id, with POD_NAME, POD_NAMESPACE and POD_UID in the environment.
+id, with POD_NAME, POD_NAMESPACE and POD_UID in the environment. With OTTLA_CLUSTER_DOMAIN it advertises a fully qualified name.
 
   --config FILE      YAML: listeners, topicNamespaces and config; read again when it changes
   --data-dir FOLDER  where the logs are kept
@@ -25,6 +25,7 @@ export interface BrokerCommandOptions {
   readonly dataDir: string
   readonly logLevel: LogLevel
   readonly brokerId: number
+  readonly clusterDomain?: string
   readonly pod: { readonly name: string; readonly namespace: string; readonly uid: string }
 }
 
@@ -47,7 +48,7 @@ export function parseBrokerOptions(
   if (configFile === undefined || dataDir === undefined || dataDir === '') {
     throw new UsageError(`'ottla broker' needs --config and --data-dir (see ottla broker --help)`)
   }
-  const { POD_NAME: name, POD_NAMESPACE: namespace, POD_UID: uid } = environment
+  const { POD_NAME: name, POD_NAMESPACE: namespace, POD_UID: uid, OTTLA_CLUSTER_DOMAIN: clusterDomain } = environment
   if (!name || !namespace || !uid) {
     throw new UsageError(
       `'ottla broker' runs in a pod, with POD_NAME, POD_NAMESPACE and POD_UID in the environment; elsewhere use ottla start`,
@@ -58,7 +59,14 @@ export function parseBrokerOptions(
     throw new UsageError(`the pod ${name} has no ordinal at the end of its name: brokers run in a StatefulSet`)
   }
   const pod = { name, namespace, uid }
-  return { configFile, dataDir, logLevel: parseLogLevel(logLevel), brokerId: Number(ordinal), pod }
+  return {
+    configFile,
+    dataDir,
+    logLevel: parseLogLevel(logLevel),
+    brokerId: Number(ordinal),
+    pod,
+    ...(clusterDomain && { clusterDomain }),
+  }
 }
 
 /** `path`: for the messages. Errors: {@link UsageError}. */

@@ -13,7 +13,7 @@ import { systemRandom } from '../../common/random.ts'
 import type { Timers } from '../../common/timers.ts'
 import { TimingWheel } from '../../common/timing-wheel.ts'
 import { clusterStateRef, type ClusterState } from '../../crds/cluster-state.ts'
-import type { TopicNamespace } from '../../crds/cluster.ts'
+import { serviceHost, type TopicNamespace } from '../../crds/cluster.ts'
 import type { LiveConfig } from '../../crds/config/live-config.ts'
 import { BrokerConfig } from '../../crds/config/resolve.ts'
 import type { ResourceStore } from '../../store/resource-store.ts'
@@ -77,7 +77,7 @@ export async function runBroker(
 
   const folder = join(dataDir, `broker-${brokerId}`)
   // The Service of this broker, whose address stays when the pod's changes.
-  const advertisedHost = `${pod.name}.${pod.namespace}.svc`
+  const advertisedHost = serviceHost(pod, options.clusterDomain)
   const config = new BrokerConfig({ staticBroker: file.config })
   const server = new BrokerServer(
     {

@@ -1,14 +1,18 @@
 import type {
+  BrokerServiceOverride,
+  ClusterNetworkPolicy,
   ClusterSpec,
   ClusterStatus,
   ClusterStorage,
   ContainerResources,
   ExternalListener,
   PodTemplate,
+  ServiceOverride,
   TopicNamespace,
 } from '../cluster.ts'
 import { BROKER_CONFIGS } from '../config/broker-configs.ts'
 import { MAX_TOPIC_NAME_LENGTH } from '../topic.ts'
+import { cidrs, networkPeers } from './network-peer.ts'
 import { conditions, configMap } from './parts.ts'
 import { integer, integerOrText, list, map, object, oneOf, open, optional, text, truth } from './schema.ts'
 
@@ -45,6 +49,11 @@ const storage = object<ClusterStorage>(
   },
 )
 
+const serviceOverride = {
+  annotations: optional(texts("Merged over the listener's annotations, such as a DNS name or a fixed address.")),
+  nodePort: optional(integer('A fixed node port. Default: Kubernetes assigns one.', { min: 1, max: 65_535 })),
+}
+
 const listener = object<ExternalListener>('', {
   name: text("The name that Kafka's tools show, such as EXTERNAL; in lower case a part of the Services' names.", {
     minSize: 1,
@@ -76,6 +85,25 @@ const listener = object<ExternalListener>('', {
     ),
   ),
   annotations: optional(texts("Of the listener's Services; load balancers are often set up by these.")),
+  bootstrap: optional(object<ServiceOverride>('Settings for the bootstrap Service.', serviceOverride)),
+  brokers: optional(
+    list(
+      'Settings for the Services of single brokers.',
+      object<BrokerServiceOverride>('', {
+        broker: integer('The broker id.', { min: 0, max: MAX_BROKERS - 1 }),
+        ...serviceOverride,
+      }),
+      { maxSize: MAX_BROKERS, uniqueBy: 'broker' },
+    ),
+  ),
+  externalTrafficPolicy: optional(
+    oneOf("As in a Service. Local preserves the client's address.", ['Cluster', 'Local']),
+  ),
+  loadBalancerClass: optional(
+    text('As in a Service, where it is immutable. LoadBalancer only.', { minSize: 1, maxSize: 317 }),
+  ),
+  loadBalancerSourceRanges: optional(cidrs('The client address ranges that load balancers admit. LoadBalancer only.')),
+  networkPolicyPeers: optional(networkPeers("Who may reach this listener's port, besides brokers.")),
 })
 
 const resources = (description: string) => map(description, integerOrText(undefined, { maxSize: 32 }), { maxSize: 20 })
@@ -154,9 +182,17 @@ const spec = object<ClusterSpec>('What you want of the cluster.', {
       },
     ),
   ),
+  clusterDomain: optional(
+    text(
+      "The DNS domain of the Kubernetes cluster, such as cluster.local. With it, brokers advertise fully qualified names, for clients without a pod's DNS search list.",
+      { maxSize: 120, pattern: /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*$/ },
+    ),
+  ),
   networkPolicy: optional(
-    object<NonNullable<ClusterSpec['networkPolicy']>>('Who can reach the brokers.', {
-      enabled: truth('Whether a NetworkPolicy is made.'),
+    object<ClusterNetworkPolicy>('Who can reach the brokers.', {
+      enabled: optional(truth('Whether the operator creates a NetworkPolicy. Default: true.')),
+      kafkaPeers: optional(networkPeers('Who may reach port 9092, besides brokers and the operator.')),
+      httpPeers: optional(networkPeers('Who may reach port 8080 (metrics and the console), besides brokers.')),
     }),
   ),
 })

@@ -1,8 +1,9 @@
 /** The chart's manifests, for some values. */
 import assert from 'node:assert/strict'
+import { cpSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseAllDocuments } from 'yaml'
-import { rootFolder } from '../lib/paths.ts'
+import { makeRunFolder, rootFolder } from '../lib/paths.ts'
 import { runProgramOk } from '../lib/process.ts'
 import { helmProgram } from './tools.ts'
 
@@ -36,14 +37,15 @@ export interface PodSpec {
   readonly containers: readonly {
     readonly securityContext: object
     readonly resources: object
+    readonly imagePullPolicy?: string
     readonly env?: readonly { readonly name: string; readonly value?: string }[]
   }[]
 }
 
 /** `values`: `path=JSON` each. The namespace of a release is called like it, and `-system`. */
-export function templateArgs(values: readonly string[], release = 'ottla'): string[] {
+export function templateArgs(values: readonly string[], release = 'ottla', chart = CHART): string[] {
   return [
-    ...['template', release, CHART, '--namespace', `${release}-system`, '--kube-version', KUBERNETES],
+    ...['template', release, chart, '--namespace', `${release}-system`, '--kube-version', KUBERNETES],
     ...values.flatMap((value) => ['--set-json', value]),
   ]
 }
@@ -52,8 +54,26 @@ export function manifests(...values: readonly string[]): Promise<readonly Manife
   return manifestsOf('ottla', values)
 }
 
-export async function manifestsOf(release: string, values: readonly string[]): Promise<readonly Manifest[]> {
-  const { stdout } = await runProgramOk(helmProgram(), templateArgs(values, release))
+export function manifestsOf(release: string, values: readonly string[]): Promise<readonly Manifest[]> {
+  return manifestsFor(templateArgs(values, release))
+}
+
+/** `helm template` does not print NOTES.txt, so a copy of the chart includes it in a manifest. */
+export async function notes(...values: readonly string[]): Promise<string> {
+  const chart = makeRunFolder('notes')
+  try {
+    cpSync(CHART, chart, { recursive: true })
+    const file = 'templates/shown.yaml'
+    writeFileSync(join(chart, file), 'data: { text: {{ include "ottla/templates/NOTES.txt" . | toJson }} }')
+    const [shown] = await manifestsFor([...templateArgs(values, 'ottla', chart), '--show-only', file])
+    return shown?.data?.['text'] ?? assert.fail('no notes')
+  } finally {
+    rmSync(chart, { recursive: true })
+  }
+}
+
+export async function manifestsFor(args: readonly string[]): Promise<readonly Manifest[]> {
+  const { stdout } = await runProgramOk(helmProgram(), args)
   return parseAllDocuments(stdout).flatMap((document) => {
     assert.deepEqual(document.errors, [])
     const manifest = document.toJS() as Manifest | null

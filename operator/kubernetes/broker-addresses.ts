@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/clock.ts'
 import { authority } from '../../crds/authority.ts'
 import type { Broker, Endpoint } from '../../crds/broker.ts'
-import type { Cluster } from '../../crds/cluster.ts'
+import { serviceHost, type Cluster } from '../../crds/cluster.ts'
 import { apiPath, type ApiClient } from '../../store/kubernetes/api-client.ts'
 import { refOf } from '../../crds/resource.ts'
 import { StoreError, type PatchOperation, type ResourceStore } from '../../store/resource-store.ts'
@@ -54,8 +54,8 @@ export class BrokerAddresses {
 
   /** Where clients find the cluster first, by listener. Errors: StoreError. */
   async bootstrapServers({ cluster, pods }: ClusterView): Promise<{ name: string; bootstrapServers: string }[]> {
-    const { name, namespace } = cluster.metadata
-    const found = [{ name: 'PLAINTEXT', bootstrapServers: `${name}.${namespace}.svc:${KAFKA_PORT}` }]
+    const host = serviceHost(cluster.metadata, cluster.spec.clusterDomain)
+    const found = [{ name: 'PLAINTEXT', bootstrapServers: `${host}:${KAFKA_PORT}` }]
     const nodeNames = new Set([...pods.values()].flatMap(({ spec }) => spec.nodeName ?? []))
     const nodes = (await Promise.all([...nodeNames].map((each) => this.#node(each)))).filter(
       (node) => node !== undefined,

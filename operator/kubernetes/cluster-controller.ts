@@ -10,6 +10,7 @@ import type { ClusterSize } from '../planner/cluster-size.ts'
 import type { RollStep } from '../planner/rolling.ts'
 import { clusterObjects } from '../resources/cluster-objects.ts'
 import { clusterProblem, type ClusterProblem } from '../resources/cluster-problem.ts'
+import { withInstallation, type Installation } from '../resources/installation.ts'
 import type { KubernetesObject } from '../resources/kubernetes-object.ts'
 import { CLUSTER_LABEL } from '../resources/names.ts'
 import { podTemplate } from '../resources/pod-template.ts'
@@ -22,8 +23,10 @@ import { clusterStatus, type ClusterFindings } from './cluster-status.ts'
 import { readCluster, type ClusterView } from './cluster-view.ts'
 import type { Events } from './events.ts'
 import { applyObject, RefusedObjectError, removeOthers } from './object-applier.ts'
-import { refreshConfigFiles, setReadinessGates } from './pod-marks.ts'
+import { refreshConfigFiles, setBootstrapLabels, setReadinessGates } from './pod-marks.ts'
+import { warnOfSharedNodes } from './shared-nodes.ts'
 import { namespacesBeyondReach, removeGrants, withinReach } from './topic-grants.ts'
+import { protectVolumes } from './volume-protection.ts'
 import { growVolumes, makeWay, withFeasibleClaims } from './volumes.ts'
 
 /**
@@ -31,7 +34,7 @@ import { growVolumes, makeWay, withFeasibleClaims } from './volumes.ts'
  * are, takes the steps that are due, and says in `status` how it is.
  *
  *  1. The ClusterState, with the cluster id, comes before the first broker. What is left of a deleted Cluster goes before that.
- *  2. The readiness gates come before all that can fail: without them no pod gets ready.
+ *  2. The readiness gates and bootstrap labels come before all that can fail: without them no pod gets ready, or clients.
  *  3. How many brokers there are to be now (`planner/cluster-size.ts`), and who is drained.
  *  4. The objects of the cluster, by server-side apply, where they differ.
  *  5. One step of a rolling restart, if pods are due (`planner/rolling.ts`).
@@ -50,6 +53,7 @@ export interface ClusterControllerOptions {
   readonly namespaces: readonly string[] | undefined
   /** Of brokers whose Cluster names none. */
   readonly defaultImage: string
+  readonly installation?: Installation | undefined
 }
 
 /** Of these, objects are removed that a Cluster wants no more. */
@@ -75,12 +79,14 @@ export class ClusterController {
     const found = await api.get(CLUSTER, ref)
     if (found?.metadata.uid !== ref.uid || found.metadata.deletionTimestamp !== undefined) return 'done'
     this.#tellOfReach(found)
-    const cluster = withinReach(found, namespaces)
+    const cluster = withInstallation(withinReach(found, namespaces), this.#options.installation)
     const state = await this.#ensureState(cluster)
     if (isOfDeleted(state, cluster) && (await removeDeletedData(api, store.namespace))) return 'waiting'
     await noteDeletionPolicy(api, cluster, state)
     const view = await readCluster(api, store, cluster)
     await setReadinessGates(api, view, clock)
+    await setBootstrapLabels(api, view)
+    warnOfSharedNodes(this.#options.events, view)
     const steps = await this.#carryOut(view)
     const isRefused = steps.size === undefined
     await this.#addresses.update(view, isRefused)
@@ -89,6 +95,7 @@ export class ClusterController {
     await this.#ensureSize(state, steps.size)
     const listeners = isRefused ? cluster.status?.listeners : await this.#addresses.bootstrapServers(view)
     await this.#writeStatus(cluster, { view, clusterId: state.spec.clusterId, listeners, ...steps })
+    await protectVolumes(api, cluster)
     const isWaiting =
       steps.roll?.type !== 'done' || (steps.size !== undefined && steps.size.drainFrom < steps.size.brokers)
     return isWaiting ? 'waiting' : 'done'

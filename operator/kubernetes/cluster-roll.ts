@@ -21,7 +21,8 @@ export function nextRollStep(view: ClusterView, template: PodTemplateObject): Ro
 /**
  * Takes the next step of a rolling restart, and tells its reason; answers the step, or what it waits for. `view` was read right
  * before, as who is in sync may change at any time. The pod goes through the Eviction API, so that the PodDisruptionBudget is the
- * one lock, also beside `kubectl drain` and another operator. Only a broker that serves nobody is deleted outright, as it was read.
+ * one lock, also beside `kubectl drain` and another operator. A broker that serves nobody is deleted outright, as it was read.
+ * So is an unready pod that the stop gate lets go: the budget already counts it as down, and two of them would block each other.
  */
 export async function rollCluster(
   api: ApiClient,
@@ -38,7 +39,7 @@ export async function rollCluster(
   // The pod that follows is made from what the StatefulSet's controller has seen.
   if (pod === undefined || (statefulSet?.status?.observedGeneration ?? 0) < (generation ?? 0)) return held
   const { uid, resourceVersion } = pod.metadata
-  if (step.isIdle) await api.delete(POD, refOf(pod), { preconditions: { uid, resourceVersion } })
+  if (step.isIdle || !isPodReady(pod)) await api.delete(POD, refOf(pod), { preconditions: { uid, resourceVersion } })
   else {
     const outcome = await evict(api, pod)
     if (outcome !== 'evicted') return outcome === 'held' ? held : { ...held, cause: 'SeveralBudgets' }

@@ -5,7 +5,7 @@ import { refOf } from '../../crds/resource.ts'
 import { StoreError } from '../../store/resource-store.ts'
 import { isLagDangerous } from '../planner/stop-gate.ts'
 import { configHash } from '../resources/config-map.ts'
-import { CONFIG_HASH_ANNOTATION, IN_SYNC_GATE } from '../resources/names.ts'
+import { BOOTSTRAP_LABEL, CONFIG_HASH_ANNOTATION, IN_SYNC_GATE } from '../resources/names.ts'
 import { POD, podCondition, type Pod } from './api.ts'
 import type { ClusterView } from './cluster-view.ts'
 
@@ -14,6 +14,27 @@ export async function setReadinessGates(api: ApiClient, view: ClusterView, clock
   await onEachPod(view, async (pod, brokerId) => {
     const status = isLagDangerous(brokerId, view.entries, view) ? 'False' : 'True'
     if (podCondition(pod, IN_SYNC_GATE)?.status !== status) await setGate(api, pod, status, clock)
+  })
+}
+
+/**
+ * Labels the pods that bootstrap Services route to: those whose broker serves, or all if none does. Readiness would not do: a pod on
+ * a dead node stays ready for most of a minute, and the in-sync gate can be False on all brokers while they serve. Errors: StoreError.
+ */
+export async function setBootstrapLabels(api: ApiClient, view: ClusterView): Promise<void> {
+  const isServing = (brokerId: number, pod: Pod): boolean =>
+    view.isLive(brokerId) &&
+    view.brokers.get(brokerId)?.status?.podUid === pod.metadata.uid &&
+    pod.metadata.deletionTimestamp === undefined &&
+    podCondition(pod, 'ContainersReady')?.status !== 'False'
+  const isAnyServing = [...view.pods].some(([brokerId, pod]) => isServing(brokerId, pod))
+  await markPods([...view.pods], async (pod, brokerId) => {
+    const value = String(!isAnyServing || isServing(brokerId, pod))
+    if (pod.metadata.labels?.[BOOTSTRAP_LABEL] === value) return
+    await api.patch(POD, refOf(pod), [
+      { op: 'test', path: '/metadata/uid', value: pod.metadata.uid },
+      { op: 'add', path: `/metadata/labels/${BOOTSTRAP_LABEL.replace('/', '~1')}`, value },
+    ])
   })
 }
 
@@ -47,11 +68,17 @@ async function setGate(api: ApiClient, pod: Pod, status: 'True' | 'False', clock
 
 const GONE: ReadonlySet<string> = new Set(['NotFound', 'Conflict', 'Invalid'])
 
-/** A pod may go at any time; its successor is another one. */
-async function onEachPod({ pods }: ClusterView, mark: (pod: Pod, brokerId: number) => Promise<void>): Promise<void> {
+type Mark = (pod: Pod, brokerId: number) => Promise<void>
+
+async function onEachPod({ pods }: ClusterView, mark: Mark): Promise<void> {
   const staying = [...pods].filter(([, { metadata }]) => metadata.deletionTimestamp === undefined)
+  await markPods(staying, mark)
+}
+
+/** A pod may go at any time; its successor is another one. */
+async function markPods(pods: readonly (readonly [number, Pod])[], mark: Mark): Promise<void> {
   await Promise.all(
-    staying.map(async ([brokerId, pod]) => {
+    pods.map(async ([brokerId, pod]) => {
       try {
         await mark(pod, brokerId)
       } catch (error) {

@@ -1,6 +1,7 @@
 import type { V1PolicyRule, V1Role, V1RoleBinding, V1ServiceAccount } from '@kubernetes/client-node'
 import type { Cluster } from '../../crds/cluster.ts'
 import { API_GROUP } from '../../crds/resource.ts'
+import { withPruneProtection } from './argo-cd.ts'
 import type { Json, KubernetesObject, OwnerReference } from './kubernetes-object.ts'
 import { brokerAccountName, CLUSTER_NAMESPACE_LABEL, labelsOf, ownerOf } from './names.ts'
 
@@ -59,6 +60,7 @@ export function topicNamespaceAccess(cluster: Cluster): KubernetesObject[] {
       name: `${brokerAccountName(cluster)}-${own}`,
       namespace,
       labels: { ...labelsOf(cluster), [CLUSTER_NAMESPACE_LABEL]: own },
+      annotations: withPruneProtection(),
     }
     return [role(metadata, TOPIC_NAMESPACE_RULES), binding(cluster, metadata)]
   })

@@ -18,7 +18,7 @@ export function clusterObjects(
     ...topicNamespaceAccess(cluster),
     configMap(cluster),
     ...services(cluster, brokers),
-    disruptionBudget(cluster),
+    disruptionBudget(cluster, brokers),
     ...(cluster.spec.networkPolicy?.enabled === false ? [] : [networkPolicy(cluster)]),
     statefulSet(cluster, image, brokers),
   ]

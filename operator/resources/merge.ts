@@ -30,6 +30,6 @@ function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-function isNamedList(value: unknown): value is readonly NamedItem[] {
+export function isNamedList(value: unknown): value is readonly NamedItem[] {
   return Array.isArray(value) && value.every((item) => isObject(item) && typeof item['name'] === 'string')
 }

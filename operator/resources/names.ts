@@ -15,6 +15,8 @@ export const DATA_VOLUME = 'data'
 
 /** The readiness gate of the brokers' pods; see `planner/stop-gate.ts`. */
 export const IN_SYNC_GATE = `${API_GROUP}/in-sync`
+/** Of the pods: `true` on those that bootstrap Services route to. */
+export const BOOTSTRAP_LABEL = `${API_GROUP}/bootstrap`
 /** Of the pod template: all that a running broker can't take over. Pods with another value are restarted. */
 export const POD_HASH_ANNOTATION = `${API_GROUP}/pod-hash`
 /** The part of it that comes from the Cluster's config and listeners. */

@@ -1,10 +1,11 @@
 import type { V1Container, V1PodSpec, V1ResourceRequirements } from '@kubernetes/client-node'
 import type { Cluster } from '../../crds/cluster.ts'
+import { withPruneProtection } from './argo-cd.ts'
 import { CONFIG_FILE, startConfigHash } from './config-map.ts'
 import { hashOf } from './hash.ts'
 import type { Json } from './kubernetes-object.ts'
 import { listenersOf } from './listeners.ts'
-import { merged } from './merge.ts'
+import { isNamedList, merged } from './merge.ts'
 import {
   BROKER_CONTAINER,
   brokerAccountName,
@@ -28,6 +29,8 @@ const GRACE_PERIOD_SECONDS = 120
 const HEAP_PART = 0.5
 /** A start only waits for the port: no recovery is too long. */
 const STARTUP_SECONDS = 300
+/** The chart's default repository. It is not published, so whatever Docker Hub serves under that name is someone else's image. */
+const UNPUBLISHED_IMAGE = /^((index\.|registry-1\.)?docker\.io\/)?ottla\/ottla([:@]|$)/
 
 export interface PodTemplateObject {
   readonly metadata: { readonly labels: Readonly<Record<string, string>>; readonly annotations: Record<string, string> }
@@ -40,14 +43,27 @@ export interface PodTemplateObject {
  */
 export function podTemplate(cluster: Cluster, image: string): PodTemplateObject {
   const { template } = cluster.spec
-  const spec = merged(podSpec(cluster, image), template?.spec ?? {}) as Json<V1PodSpec>
+  const spec = withPullPolicy(merged(podSpec(cluster, image), template?.spec ?? {}) as Json<V1PodSpec>)
   const labels = { ...template?.metadata?.labels, ...labelsOf(cluster) }
-  const annotations = { ...template?.metadata?.annotations, [START_CONFIG_ANNOTATION]: startConfigHash(cluster) }
+  const annotations = {
+    ...withPruneProtection(template?.metadata?.annotations),
+    [START_CONFIG_ANNOTATION]: startConfigHash(cluster),
+  }
   const hash = hashOf({ spec, labels, annotations })
   return { metadata: { labels, annotations: { ...annotations, [POD_HASH_ANNOTATION]: hash } }, spec }
 }
 
+/** Applied after the template, which may name another image. A malformed template is left for the API server to refuse. */
+function withPullPolicy(spec: Json<V1PodSpec>): Json<V1PodSpec> {
+  if (!isNamedList(spec.containers)) return spec
+  const containers = spec.containers.map((each) =>
+    UNPUBLISHED_IMAGE.test(each.image ?? '') ? { ...each, imagePullPolicy: 'Never' } : each,
+  )
+  return { ...spec, containers }
+}
+
 function podSpec(cluster: Cluster, image: string): Json<V1PodSpec> {
+  const labelSelector = { matchLabels: selectorLabels(cluster) }
   return {
     serviceAccountName: brokerAccountName(cluster),
     terminationGracePeriodSeconds: GRACE_PERIOD_SECONDS,
@@ -63,14 +79,21 @@ function podSpec(cluster: Cluster, image: string): Json<V1PodSpec> {
     readinessGates: [{ conditionType: IN_SYNC_GATE }],
     // Only preferred: a pod whose volume is bound to a node must be able to go back there, whoever runs there meanwhile.
     topologySpreadConstraints: [
-      cluster.spec.rack?.topologyKey ?? 'topology.kubernetes.io/zone',
-      'kubernetes.io/hostname',
-    ].map((topologyKey) => ({
-      topologyKey,
-      maxSkew: 1,
-      whenUnsatisfiable: 'ScheduleAnyway',
-      labelSelector: { matchLabels: selectorLabels(cluster) },
-    })),
+      {
+        topologyKey: cluster.spec.rack?.topologyKey ?? 'topology.kubernetes.io/zone',
+        maxSkew: 1,
+        whenUnsatisfiable: 'ScheduleAnyway',
+        labelSelector,
+      },
+    ],
+    // Not a second spread constraint: the scheduler ignores all of those on a node that lacks the label of one.
+    affinity: {
+      podAntiAffinity: {
+        preferredDuringSchedulingIgnoredDuringExecution: [
+          { weight: 100, podAffinityTerm: { topologyKey: 'kubernetes.io/hostname', labelSelector } },
+        ],
+      },
+    },
     containers: [container(cluster, image)],
     volumes: [
       { name: 'config', configMap: { name: cluster.metadata.name } },
@@ -81,6 +104,7 @@ function podSpec(cluster: Cluster, image: string): Json<V1PodSpec> {
 
 function container(cluster: Cluster, image: string): Json<V1Container> {
   const { resources } = cluster.spec
+  const { clusterDomain } = cluster.spec
   const ports = [
     { name: 'kafka', containerPort: KAFKA_PORT },
     { name: 'http', containerPort: HTTP_PORT },
@@ -94,6 +118,7 @@ function container(cluster: Cluster, image: string): Json<V1Container> {
       { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
       { name: 'POD_NAMESPACE', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } },
       { name: 'POD_UID', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } },
+      ...(clusterDomain === undefined ? [] : [{ name: 'OTTLA_CLUSTER_DOMAIN', value: clusterDomain }]),
       ...heapOption(resources?.limits?.['memory']),
     ],
     ports: ports.map((port) => ({ ...port, protocol: 'TCP' })),

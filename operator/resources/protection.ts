@@ -1,37 +1,48 @@
-import type { V1NetworkPolicy, V1PodDisruptionBudget } from '@kubernetes/client-node'
+import type { V1NetworkPolicy, V1NetworkPolicyIngressRule, V1PodDisruptionBudget } from '@kubernetes/client-node'
 import type { Cluster } from '../../crds/cluster.ts'
-import type { KubernetesObject } from './kubernetes-object.ts'
+import type { NetworkPeer } from '../../crds/network-peer.ts'
+import type { Json, KubernetesObject } from './kubernetes-object.ts'
 import { listenersOf } from './listeners.ts'
 import { HTTP_PORT, KAFKA_PORT, labelsOf, ownerOf, selectorLabels } from './names.ts'
 
 /**
- * One broker at a time may be evicted, and none while another isn't ready: `kubectl drain` waits for that. Who isn't ready may always
- * be, as several that can't get ready would keep each other from being mended.
+ * One broker at a time may be evicted, and none while another isn't ready: `kubectl drain` waits for that. That holds for unready
+ * pods too: a broker that lags in one partition may be needed by others. A single broker is exempt, or it could never go while unready.
  */
-export function disruptionBudget(cluster: Cluster): KubernetesObject<V1PodDisruptionBudget> {
+export function disruptionBudget(cluster: Cluster, brokers: number): KubernetesObject<V1PodDisruptionBudget> {
   return {
     apiVersion: 'policy/v1',
     kind: 'PodDisruptionBudget',
     metadata: metadataOf(cluster),
     spec: {
       maxUnavailable: 1,
-      unhealthyPodEvictionPolicy: 'AlwaysAllow',
+      unhealthyPodEvictionPolicy: brokers > 1 ? 'IfHealthyBudget' : 'AlwaysAllow',
       selector: { matchLabels: selectorLabels(cluster) },
     },
   }
 }
 
-/** Lets everybody reach the brokers' ports, and nothing else of them. */
+/** Admits to each port of the brokers its listed peers, or every source where there is no list. */
 export function networkPolicy(cluster: Cluster): KubernetesObject<V1NetworkPolicy> {
-  const ports = [KAFKA_PORT, HTTP_PORT, ...listenersOf(cluster).map(({ port }) => port)]
+  const { kafkaPeers, httpPeers } = cluster.spec.networkPolicy ?? {}
+  const podSelector = { matchLabels: selectorLabels(cluster) }
+  // With the brokers in it, `from` is never empty, which would admit every source.
+  const rule = (port: number, peers: readonly NetworkPeer[] | undefined): Json<V1NetworkPolicyIngressRule> => ({
+    ports: [{ port, protocol: 'TCP' }],
+    ...(peers !== undefined && { from: [{ podSelector }, ...peers] }),
+  })
   return {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',
     metadata: metadataOf(cluster),
     spec: {
-      podSelector: { matchLabels: selectorLabels(cluster) },
+      podSelector,
       policyTypes: ['Ingress'],
-      ingress: [{ ports: ports.map((port) => ({ port, protocol: 'TCP' })) }],
+      ingress: [
+        rule(KAFKA_PORT, kafkaPeers),
+        rule(HTTP_PORT, httpPeers),
+        ...listenersOf(cluster).map(({ port, networkPolicyPeers }) => rule(port, networkPolicyPeers)),
+      ],
     },
   }
 }

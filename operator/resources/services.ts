@@ -3,6 +3,7 @@ import type { Cluster } from '../../crds/cluster.ts'
 import type { Json, KubernetesObject } from './kubernetes-object.ts'
 import { listenersOf, type PlacedListener } from './listeners.ts'
 import {
+  BOOTSTRAP_LABEL,
   brokersServiceName,
   HTTP_PORT,
   KAFKA_PORT,
@@ -13,12 +14,17 @@ import {
   selectorLabels,
 } from './names.ts'
 
-/** All Services of brokers also show those that aren't ready: what they lead is served by nobody else. */
+/** No Service goes by readiness, since an unready broker may lead partitions. Bootstrap Services go by {@link BOOTSTRAP_LABEL}. */
 export function services(cluster: Cluster, brokers: number): KubernetesObject<V1Service>[] {
   const ordinals = Array.from({ length: brokers }, (_, ordinal) => ordinal)
   return [
     service(cluster, brokersServiceName(cluster), { clusterIP: 'None', ports: INTERNAL_PORTS }),
-    service(cluster, cluster.metadata.name, { type: 'ClusterIP', ports: INTERNAL_PORTS }),
+    service(
+      cluster,
+      cluster.metadata.name,
+      { type: 'ClusterIP', ports: INTERNAL_PORTS },
+      { selector: BOOTSTRAP_SELECTOR },
+    ),
     // Clients keep the address of a name for half a minute: that of a pod would be a dead one after each restart.
     ...ordinals.map((ordinal) => {
       const spec = { type: 'ClusterIP', ports: INTERNAL_PORTS }
@@ -37,6 +43,8 @@ export function externalServiceName(cluster: Cluster, listener: string, ordinal:
   return `${prefix}-${listenerSlug(listener)}`
 }
 
+const BOOTSTRAP_SELECTOR = { [BOOTSTRAP_LABEL]: 'true' }
+
 const INTERNAL_PORTS = [
   { name: 'kafka', port: KAFKA_PORT, targetPort: 'kafka', protocol: 'TCP' },
   { name: 'http', port: HTTP_PORT, targetPort: 'http', protocol: 'TCP' },
@@ -44,12 +52,23 @@ const INTERNAL_PORTS = [
 
 function external(
   cluster: Cluster,
-  { name, type, port, annotations }: PlacedListener,
+  listener: PlacedListener,
   ordinal: number | undefined,
 ): KubernetesObject<V1Service> {
-  const selector = ordinal === undefined ? {} : podSelector(cluster, ordinal)
-  const ports = [{ name: 'kafka', port, targetPort: port, protocol: 'TCP' }]
-  return service(cluster, externalServiceName(cluster, name, ordinal), { type, ports }, { annotations, selector })
+  const { name, type, port, externalTrafficPolicy, loadBalancerClass, loadBalancerSourceRanges } = listener
+  const own = ordinal === undefined ? listener.bootstrap : listener.brokers?.find(({ broker }) => broker === ordinal)
+  const nodePort = own?.nodePort
+  const spec = {
+    type,
+    ports: [{ name: 'kafka', port, targetPort: port, protocol: 'TCP', ...(nodePort !== undefined && { nodePort }) }],
+    ...(externalTrafficPolicy !== undefined && { externalTrafficPolicy }),
+    ...(loadBalancerClass !== undefined && { loadBalancerClass }),
+    ...(loadBalancerSourceRanges !== undefined && { loadBalancerSourceRanges }),
+  }
+  return service(cluster, externalServiceName(cluster, name, ordinal), spec, {
+    annotations: { ...listener.annotations, ...own?.annotations },
+    selector: ordinal === undefined ? BOOTSTRAP_SELECTOR : podSelector(cluster, ordinal),
+  })
 }
 
 function podSelector(cluster: Cluster, ordinal: number): Readonly<Record<string, string>> {

@@ -1,5 +1,6 @@
 /** The topics that the broker itself keeps its state in: which they are, how they are made, and that clients leave them alone. */
 import type { BrokerConfig } from '../../../crds/config/resolve.ts'
+import { configuredReplicationFactor } from '../../../crds/internal-topic-replicas.ts'
 import { GROUP_METADATA_TOPIC, isInternalTopic } from '../../../crds/topic.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { BrokerContext } from './broker-context.ts'
@@ -28,9 +29,9 @@ export function topicToCreate({ config, metadata }: BrokerContext, name: string)
   const defaults = { name, partitions: -1, replicationFactor: -1, assignments: undefined, configs: {} }
   if (!isInternalTopic(name)) return defaults
   if (name !== GROUP_METADATA_TOPIC) return { ...defaults, configs: { 'cleanup.policy': 'compact' } }
-  // Those that are down, or were not up yet, count as well: the topic keeps its number of replicas for good.
+  // Those that are down, or were not up yet, count as well. The operator adds replicas as more brokers join.
   const brokerCount = Math.max(metadata.cluster?.spec.brokers ?? 1, metadata.brokers().length)
-  const wanted = config.get('offsets.topic.replication.factor')
+  const wanted = configuredReplicationFactor(name, config)
   return {
     ...defaults,
     partitions: config.get('offsets.topic.num.partitions'),

@@ -35,6 +35,18 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- end -}}
 {{- end -}}
 
+{{- /*
+Non-empty for the default repository. It is not published, so whatever Docker Hub serves under that name is someone else's image.
+This goes by the name, not by a default value, because `--reuse-values` carries over the defaults of older charts.
+*/ -}}
+{{- define "ottla.isImageUnpublished" -}}
+{{- regexFind `^((index\.|registry-1\.)?docker\.io/)?ottla/ottla[:@]` (include "ottla.image" .) -}}
+{{- end -}}
+
+{{- define "ottla.pullPolicy" -}}
+{{- if include "ottla.isImageUnpublished" . }}Never{{ else }}{{ .Values.image.pullPolicy }}{{ end -}}
+{{- end -}}
+
 {{- /* Where the operator works, comma-separated; empty: everywhere. */ -}}
 {{- define "ottla.watchNamespaces" -}}
 {{- $namespaces := .Values.watchNamespaces -}}
@@ -47,11 +59,35 @@ helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
 {{- $namespaces | uniq | sortAlpha | join "," -}}
 {{- end -}}
 
+{{- /* `fixed` or `platform`. */ -}}
+{{- define "ottla.userIds" -}}
+{{- if eq (.Values.userIds | default "auto") "auto" -}}
+{{- .Capabilities.APIVersions.Has "security.openshift.io/v1" | ternary "platform" "fixed" -}}
+{{- else -}}
+{{- .Values.userIds -}}
+{{- end -}}
+{{- end -}}
+
 {{- define "ottla.podSecurity" -}}
-runAsNonRoot: true
-runAsUser: 65532
-runAsGroup: 65532
-seccompProfile: { type: RuntimeDefault }
+{{- $context := dict "runAsNonRoot" true "seccompProfile" (dict "type" "RuntimeDefault") -}}
+{{- if eq (include "ottla.userIds" .) "fixed" -}}
+{{- $context = merge $context (dict "runAsUser" 65532 "runAsGroup" 65532) -}}
+{{- end -}}
+{{- range $field, $value := .Values.operator.podSecurityContext -}}
+{{- $_ := set $context $field $value -}}
+{{- end -}}
+{{- toYaml $context -}}
+{{- end -}}
+
+{{- /* Not a second spread constraint: the scheduler ignores all of those on a node that lacks the label of one. */ -}}
+{{- define "ottla.operatorAffinity" -}}
+podAntiAffinity:
+  preferredDuringSchedulingIgnoredDuringExecution:
+    - weight: 100
+      podAffinityTerm:
+        topologyKey: kubernetes.io/hostname
+        labelSelector:
+          matchLabels: {{- include "ottla.selector" . | nindent 12 }}
 {{- end -}}
 
 {{- define "ottla.containerSecurity" -}}
@@ -85,7 +121,7 @@ spec:
         app.kubernetes.io/component: hook
     spec:
       restartPolicy: Never
-      serviceAccountName: {{ .name }}
+      serviceAccountName: {{ .account }}
       securityContext: {{- include "ottla.podSecurity" $root | nindent 8 }}
       {{- with $root.Values.imagePullSecrets }}
       imagePullSecrets: {{- toYaml . | nindent 8 }}
@@ -99,7 +135,7 @@ spec:
       containers:
         - name: hook
           image: {{ include "ottla.image" $root }}
-          imagePullPolicy: {{ $root.Values.image.pullPolicy }}
+          imagePullPolicy: {{ include "ottla.pullPolicy" $root }}
           {{- if eq .event "pre-upgrade" }}
           args: [hook, pre-upgrade, /crds]
           volumeMounts:

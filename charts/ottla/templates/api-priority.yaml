@@ -25,12 +25,13 @@ spec:
   matchingPrecedence: 500
   distinguisherMethod: { type: ByUser }
   rules:
+    # What failover needs, for the brokers of any Cluster. Topics are left out: GitOps tools write them in bulk.
     - subjects:
         - kind: Group
           group: { name: system:serviceaccounts }
       resourceRules:
         - apiGroups: [ottla.dev]
-          resources: ['*']
+          resources: [partitionslices, brokers, brokers/status, clusterstates]
           verbs: ['*']
           namespaces: ['*']
     - subjects:
@@ -40,9 +41,20 @@ spec:
         - kind: ServiceAccount
           serviceAccount: { name: {{ .Values.cluster.name }}-broker, namespace: {{ .Values.cluster.namespace | quote }} }
         {{- end }}
+        {{- range .Values.apiPriority.clusters }}
+        - kind: ServiceAccount
+          serviceAccount: { name: {{ .name }}-broker, namespace: {{ .namespace | quote }} }
+        {{- end }}
+      # clusterScope matches lists and watches across all namespaces.
       resourceRules:
+        - apiGroups: [ottla.dev]
+          resources: ['*']
+          verbs: ['*']
+          namespaces: ['*']
+          clusterScope: true
         - apiGroups: [coordination.k8s.io]
           resources: [leases]
           verbs: ['*']
           namespaces: ['*']
+          clusterScope: true
 {{- end }}

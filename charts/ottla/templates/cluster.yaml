@@ -13,14 +13,22 @@ metadata:
   annotations:
     # It holds the data.
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
 ---
 {{- end }}
 {{- if .Values.cluster.enabled }}
+{{- $brokers := include "ottla.brokers" . | fromYaml }}
+{{- $spec := omit .Values.cluster "enabled" "name" "namespace" "brokers" }}
+{{- if and (ne $brokers.value "unset") (not $brokers.scaledTo) }}
+{{- $_ := set $spec "brokers" (int $brokers.value) }}
+{{- end }}
 apiVersion: ottla.dev/v1alpha1
 kind: Cluster
 metadata:
   name: {{ .Values.cluster.name }}
   namespace: {{ $namespace | quote }}
   labels: {{- include "ottla.labels" . | nindent 4 }}
-spec: {{- omit .Values.cluster "enabled" "name" "namespace" | toYaml | nindent 2 }}
+  annotations:
+    ottla.dev/helm-brokers: {{ $brokers.value | quote }}
+spec: {{- toYaml $spec | nindent 2 }}
 {{- end }}

@@ -17,26 +17,32 @@ stops and lets go of all Topics, which otherwise could never be deleted again.
 {{- $crdEvents = "pre-install,pre-upgrade" -}}
 {{- end -}}
 {{- end -}}
-{{- $events := ternary (printf "%s,pre-delete" $crdEvents) "pre-delete" .Values.crds.upgrade -}}
+{{- /* Each job has its own account: some Argo CD versions leave an object out of a sync if it is also a delete hook. */ -}}
+{{- $eventsBySuffix := dict "" "pre-delete" -}}
+{{- if .Values.crds.upgrade -}}
+{{- $_ := set $eventsBySuffix "-crds" $crdEvents -}}
+{{- end -}}
+{{- range $suffix, $events := $eventsBySuffix }}
 apiVersion: v1
 kind: ServiceAccount
 metadata:
-  name: {{ $name }}
-  namespace: {{ .Release.Namespace | quote }}
-  labels: {{- include "ottla.labels" . | nindent 4 }}
+  name: {{ $name }}{{ $suffix }}
+  namespace: {{ $.Release.Namespace | quote }}
+  labels: {{- include "ottla.labels" $ | nindent 4 }}
   annotations: {{- include "ottla.hook" (list $events -10) | nindent 4 }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  name: {{ $globalName }}
-  labels: {{- include "ottla.labels" . | nindent 4 }}
+  name: {{ $globalName }}{{ $suffix }}
+  labels: {{- include "ottla.labels" $ | nindent 4 }}
   annotations: {{- include "ottla.hook" (list $events -10) | nindent 4 }}
 rules:
+  {{- if eq $events "pre-delete" }}
   - apiGroups: [ottla.dev]
     resources: [topics]
     verbs: [list, patch]
-  {{- if .Values.crds.upgrade }}
+  {{- else }}
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
     verbs: [create]
@@ -49,13 +55,14 @@ rules:
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:
-  name: {{ $globalName }}
-  labels: {{- include "ottla.labels" . | nindent 4 }}
+  name: {{ $globalName }}{{ $suffix }}
+  labels: {{- include "ottla.labels" $ | nindent 4 }}
   annotations: {{- include "ottla.hook" (list $events -9) | nindent 4 }}
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $globalName }} }
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: {{ $globalName }}{{ $suffix }} }
 subjects:
-  - { kind: ServiceAccount, name: {{ $name }}, namespace: {{ .Release.Namespace | quote }} }
+  - { kind: ServiceAccount, name: {{ $name }}{{ $suffix }}, namespace: {{ $.Release.Namespace | quote }} }
 ---
+{{- end }}
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -96,7 +103,7 @@ data:
   {{ $crd }}.yaml: {{ $text | toJson }}
   {{- end }}
 ---
-{{- include "ottla.hookJob" (dict "root" . "event" "pre-upgrade" "events" $crdEvents "name" $name) }}
+{{- include "ottla.hookJob" (dict "root" . "event" "pre-upgrade" "events" $crdEvents "name" $name "account" (print $name "-crds")) }}
 ---
 {{- end }}
-{{- include "ottla.hookJob" (dict "root" . "event" "pre-delete" "events" "pre-delete" "name" $name) }}
+{{- include "ottla.hookJob" (dict "root" . "event" "pre-delete" "events" "pre-delete" "name" $name "account" $name) }}

@@ -45,7 +45,15 @@ metadata:
   name: {{ $name }}
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- merge (include "ottla.labels" . | fromYaml) $monitoring.alerts.labels | toYaml | nindent 4 }}
-spec: {{- .Files.Get "monitoring/alerts.yaml" | nindent 2 }}
+{{- $alerts := .Files.Get "monitoring/alerts.yaml" | fromYaml }}
+{{- with $url := $monitoring.alerts.runbookUrl }}
+{{- range $alerts.groups }}
+{{- range .rules }}
+{{- $_ := set .annotations "runbook_url" (printf "%s#%s" $url (lower .alert)) }}
+{{- end }}
+{{- end }}
+{{- end }}
+spec: {{- toYaml $alerts | nindent 2 }}
 {{- end }}
 {{- if $monitoring.dashboards.enabled }}
 {{- range $path, $_ := .Files.Glob "monitoring/dashboards/*.json" }}

@@ -39,9 +39,7 @@ spec:
       {{- with .Values.operator.nodeSelector }}
       nodeSelector: {{- toYaml . | nindent 8 }}
       {{- end }}
-      {{- with .Values.operator.affinity }}
-      affinity: {{- toYaml . | nindent 8 }}
-      {{- end }}
+      affinity: {{- mergeOverwrite (include "ottla.operatorAffinity" . | fromYaml) (.Values.operator.affinity | default dict) | toYaml | nindent 8 }}
       tolerations:
         # A standby on a dead node is replaced after ten seconds rather than five minutes.
         - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 10 }
@@ -50,17 +48,15 @@ spec:
         {{- toYaml . | nindent 8 }}
         {{- end }}
       topologySpreadConstraints:
-        {{- range list "kubernetes.io/hostname" "topology.kubernetes.io/zone" }}
-        - topologyKey: {{ . }}
+        - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: {{- include "ottla.selector" $ | nindent 14 }}
-        {{- end }}
+            matchLabels: {{- include "ottla.selector" . | nindent 14 }}
       containers:
         - name: operator
           image: {{ include "ottla.image" . }}
-          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          imagePullPolicy: {{ include "ottla.pullPolicy" . }}
           args: [operator]
           env:
             - name: POD_NAME
@@ -69,6 +65,8 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: OTTLA_IMAGE
               value: {{ include "ottla.image" . }}
+            - name: OTTLA_USER_IDS
+              value: {{ include "ottla.userIds" . }}
             - name: OTTLA_WATCH_NAMESPACES
               value: {{ include "ottla.watchNamespaces" . | quote }}
             # There may be other releases in this namespace.

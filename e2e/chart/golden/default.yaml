@@ -7,6 +7,7 @@ metadata:
   annotations:
     # It holds the data.
     helm.sh/resource-policy: keep
+    argocd.argoproj.io/sync-options: Prune=false,Delete=false
 ---
 # Source: ottla/templates/operator.yaml
 apiVersion: policy/v1
@@ -109,6 +110,36 @@ rules:
     resources: [nodes, namespaces]
     verbs: [get, list, watch]
 ---
+# Source: ottla/templates/user-roles.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: ottla-ottla-system-view
+  labels:
+    app.kubernetes.io/name: ottla
+    app.kubernetes.io/instance: ottla
+    app.kubernetes.io/managed-by: Helm
+    rbac.authorization.k8s.io/aggregate-to-view: 'true'
+rules:
+  - apiGroups: [ottla.dev]
+    resources: [clusters, topics, brokers, partitionslices, clusterstates, clientquotas, groupconfigs]
+    verbs: [get, list, watch]
+---
+# Source: ottla/templates/user-roles.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: ottla-ottla-system-edit
+  labels:
+    app.kubernetes.io/name: ottla
+    app.kubernetes.io/instance: ottla
+    app.kubernetes.io/managed-by: Helm
+    rbac.authorization.k8s.io/aggregate-to-edit: 'true'
+rules:
+  - apiGroups: [ottla.dev]
+    resources: [topics, clientquotas, groupconfigs]
+    verbs: [create, update, patch, delete]
+---
 # Source: ottla/templates/rbac.yaml
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -192,23 +223,27 @@ spec:
     spec:
       serviceAccountName: ottla-operator
       securityContext:
+        runAsGroup: 65532
         runAsNonRoot: true
         runAsUser: 65532
-        runAsGroup: 65532
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+          - podAffinityTerm:
+              labelSelector:
+                matchLabels:
+                  app.kubernetes.io/component: operator
+                  app.kubernetes.io/instance: ottla
+                  app.kubernetes.io/name: ottla
+              topologyKey: kubernetes.io/hostname
+            weight: 100
       tolerations:
         # A standby on a dead node is replaced after ten seconds rather than five minutes.
         - { key: node.kubernetes.io/not-ready, operator: Exists, effect: NoExecute, tolerationSeconds: 10 }
         - { key: node.kubernetes.io/unreachable, operator: Exists, effect: NoExecute, tolerationSeconds: 10 }
       topologySpreadConstraints:
-        - topologyKey: kubernetes.io/hostname
-          maxSkew: 1
-          whenUnsatisfiable: ScheduleAnyway
-          labelSelector:
-            matchLabels:
-              app.kubernetes.io/name: ottla
-              app.kubernetes.io/instance: ottla
-              app.kubernetes.io/component: operator
         - topologyKey: topology.kubernetes.io/zone
           maxSkew: 1
           whenUnsatisfiable: ScheduleAnyway
@@ -220,7 +255,7 @@ spec:
       containers:
         - name: operator
           image: docker.io/ottla/ottla:0.1.0
-          imagePullPolicy: IfNotPresent
+          imagePullPolicy: Never
           args: [operator]
           env:
             - name: POD_NAME
@@ -229,6 +264,8 @@ spec:
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: OTTLA_IMAGE
               value: docker.io/ottla/ottla:0.1.0
+            - name: OTTLA_USER_IDS
+              value: fixed
             - name: OTTLA_WATCH_NAMESPACES
               value: ""
             # There may be other releases in this namespace.
@@ -274,8 +311,9 @@ metadata:
     app.kubernetes.io/name: ottla
     app.kubernetes.io/instance: ottla
     app.kubernetes.io/managed-by: Helm
+  annotations:
+    ottla.dev/helm-brokers: "unset"
 spec:
-  brokers: 3
   storage:
     size: 10Gi
 ---
@@ -294,12 +332,13 @@ spec:
   matchingPrecedence: 500
   distinguisherMethod: { type: ByUser }
   rules:
+    # What failover needs, for the brokers of any Cluster. Topics are left out: GitOps tools write them in bulk.
     - subjects:
         - kind: Group
           group: { name: system:serviceaccounts }
       resourceRules:
         - apiGroups: [ottla.dev]
-          resources: ['*']
+          resources: [partitionslices, brokers, brokers/status, clusterstates]
           verbs: ['*']
           namespaces: ['*']
     - subjects:
@@ -307,11 +346,18 @@ spec:
           serviceAccount: { name: ottla-operator, namespace: "ottla-system" }
         - kind: ServiceAccount
           serviceAccount: { name: ottla-broker, namespace: "kafka" }
+      # clusterScope matches lists and watches across all namespaces.
       resourceRules:
+        - apiGroups: [ottla.dev]
+          resources: ['*']
+          verbs: ['*']
+          namespaces: ['*']
+          clusterScope: true
         - apiGroups: [coordination.k8s.io]
           resources: [leases]
           verbs: ['*']
           namespaces: ['*']
+          clusterScope: true
 ---
 # Source: ottla/templates/api-priority.yaml
 apiVersion: flowcontrol.apiserver.k8s.io/v1
@@ -388,7 +434,22 @@ metadata:
     app.kubernetes.io/instance: ottla
     app.kubernetes.io/managed-by: Helm
   annotations:
-    helm.sh/hook: pre-upgrade,pre-delete
+    helm.sh/hook: pre-delete
+    helm.sh/hook-weight: "-10"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+---
+# Source: ottla/templates/hooks.yaml
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: ottla-hook-crds
+  namespace: "ottla-system"
+  labels:
+    app.kubernetes.io/name: ottla
+    app.kubernetes.io/instance: ottla
+    app.kubernetes.io/managed-by: Helm
+  annotations:
+    helm.sh/hook: pre-upgrade
     helm.sh/hook-weight: "-10"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 ---
@@ -425,13 +486,28 @@ metadata:
     app.kubernetes.io/instance: ottla
     app.kubernetes.io/managed-by: Helm
   annotations:
-    helm.sh/hook: pre-upgrade,pre-delete
+    helm.sh/hook: pre-delete
     helm.sh/hook-weight: "-10"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 rules:
   - apiGroups: [ottla.dev]
     resources: [topics]
     verbs: [list, patch]
+---
+# Source: ottla/templates/hooks.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: ottla-ottla-system-hook-crds
+  labels:
+    app.kubernetes.io/name: ottla
+    app.kubernetes.io/instance: ottla
+    app.kubernetes.io/managed-by: Helm
+  annotations:
+    helm.sh/hook: pre-upgrade
+    helm.sh/hook-weight: "-10"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+rules:
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
     verbs: [create]
@@ -457,12 +533,29 @@ metadata:
     app.kubernetes.io/instance: ottla
     app.kubernetes.io/managed-by: Helm
   annotations:
-    helm.sh/hook: pre-upgrade,pre-delete
+    helm.sh/hook: pre-delete
     helm.sh/hook-weight: "-9"
     helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: ottla-ottla-system-hook }
 subjects:
   - { kind: ServiceAccount, name: ottla-hook, namespace: "ottla-system" }
+---
+# Source: ottla/templates/hooks.yaml
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: ottla-ottla-system-hook-crds
+  labels:
+    app.kubernetes.io/name: ottla
+    app.kubernetes.io/instance: ottla
+    app.kubernetes.io/managed-by: Helm
+  annotations:
+    helm.sh/hook: pre-upgrade
+    helm.sh/hook-weight: "-9"
+    helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: ottla-ottla-system-hook-crds }
+subjects:
+  - { kind: ServiceAccount, name: ottla-hook-crds, namespace: "ottla-system" }
 ---
 # Source: ottla/templates/hooks.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -529,16 +622,17 @@ spec:
         app.kubernetes.io/component: hook
     spec:
       restartPolicy: Never
-      serviceAccountName: ottla-hook
+      serviceAccountName: ottla-hook-crds
       securityContext:
+        runAsGroup: 65532
         runAsNonRoot: true
         runAsUser: 65532
-        runAsGroup: 65532
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: hook
           image: docker.io/ottla/ottla:0.1.0
-          imagePullPolicy: IfNotPresent
+          imagePullPolicy: Never
           args: [hook, pre-upgrade, /crds]
           volumeMounts:
             - { name: crds, mountPath: /crds }
@@ -577,14 +671,15 @@ spec:
       restartPolicy: Never
       serviceAccountName: ottla-hook
       securityContext:
+        runAsGroup: 65532
         runAsNonRoot: true
         runAsUser: 65532
-        runAsGroup: 65532
-        seccompProfile: { type: RuntimeDefault }
+        seccompProfile:
+          type: RuntimeDefault
       containers:
         - name: hook
           image: docker.io/ottla/ottla:0.1.0
-          imagePullPolicy: IfNotPresent
+          imagePullPolicy: Never
           args:
             - hook
             - pre-delete

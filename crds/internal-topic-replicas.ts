@@ -1,0 +1,9 @@
+import type { BrokerConfig } from './config/resolve.ts'
+import { GROUP_METADATA_TOPIC } from './topic.ts'
+
+/** The replication factor that an internal topic has once the cluster has enough brokers. */
+export function configuredReplicationFactor(topicName: string, config: BrokerConfig): number {
+  return config.get(
+    topicName === GROUP_METADATA_TOPIC ? 'offsets.topic.replication.factor' : 'default.replication.factor',
+  )
+}

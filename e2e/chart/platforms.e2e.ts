@@ -1,0 +1,109 @@
+/** What the chart does for different registries, platforms and deployment tools. */
+import assert from 'node:assert/strict'
+import { manifests as render, manifestsFor, notes, templateArgs, type Manifest, type PodSpec } from './render.ts'
+
+const podsOf = (manifests: readonly Manifest[]): PodSpec[] =>
+  manifests.flatMap(({ spec }) => spec?.template?.spec ?? [])
+
+async function renderOne(kind: string, ...values: readonly string[]): Promise<Manifest> {
+  const manifest = (await render(...values)).find((each) => each.kind === kind)
+  assert.ok(manifest, kind)
+  return manifest
+}
+
+describe('the chart on different platforms', () => {
+  for (const [policy, ...values] of [
+    ['Never'],
+    ['Never', 'image.pullPolicy="Always"', 'image.tag="latest"'],
+    ['Never', 'image.repository="ottla/ottla"'],
+    ['IfNotPresent', 'image.repository="registry.example/ottla/ottla"'],
+    ['Always', 'image.repository="docker.io/acme/ottla"', 'image.pullPolicy="Always"'],
+  ] as const) {
+    it(`uses the pull policy ${policy} with [${values.join(' ')}]`, async () => {
+      const policies = podsOf(await render(...values)).map(({ containers }) => containers[0]?.imagePullPolicy)
+      assert.deepEqual(policies, [policy, policy, policy])
+    })
+  }
+
+  it('warns of the unpublished image and of wide defaults, until they are changed', async () => {
+    const text = await notes('cluster.listeners=[{"name":"A","type":"NodePort"}]')
+    assert.match(text, /kind load docker-image docker.io\/ottla\/ottla:\d/)
+    assert.match(text, /'watchNamespaces=\{kafka\}'/)
+    assert.match(text, /kafkaPeers, .*httpPeers, cluster.listeners\[0\].networkPolicyPeers/)
+    const confined = ['image.repository="registry.example/ottla"', 'watchNamespaces=["kafka"]']
+    for (const policy of ['{"kafkaPeers":[{"podSelector":{}}],"httpPeers":[]}', '{"enabled":false}']) {
+      assert.doesNotMatch(await notes(...confined, `cluster.networkPolicy=${policy}`), /WARNING|NOTE/)
+    }
+  })
+
+  it('renders the same without the values that --reuse-values of an older release lacks', async () => {
+    const added = ['userIds', 'aggregatedRoles', 'operator.podSecurityContext', 'apiPriority.clusters']
+    assert.deepEqual(await render(...added.map((path) => `${path}=null`)), await render())
+  })
+
+  it('leaves the number of brokers to kubectl scale unless it is set', async () => {
+    assert.ok(!('brokers' in ((await renderOne('Cluster')).spec ?? {})))
+    assert.partialDeepStrictEqual(await renderOne('Cluster', 'cluster.brokers=5'), { spec: { brokers: 5 } })
+  })
+
+  it('leaves user ids to OpenShift, unless told otherwise', async () => {
+    const onOpenShift = async (...values: readonly string[]): Promise<PodSpec[]> =>
+      podsOf(await manifestsFor([...templateArgs(values), '--api-versions', 'security.openshift.io/v1']))
+    const pods = await onOpenShift()
+    const restricted = { runAsNonRoot: true, seccompProfile: { type: 'RuntimeDefault' } }
+    assert.deepEqual(
+      pods.map(({ securityContext }) => securityContext),
+      [restricted, restricted, restricted],
+    )
+    assert.partialDeepStrictEqual(pods[0]?.containers[0]?.env, [{ name: 'OTTLA_USER_IDS', value: 'platform' }])
+    const [fixed] = await onOpenShift('userIds="fixed"', 'operator.podSecurityContext.runAsGroup=0')
+    assert.deepEqual(fixed?.securityContext, { ...restricted, runAsUser: 65_532, runAsGroup: 0 })
+  })
+
+  it("spreads operators over nodes without zone labels, beside the user's affinity", async () => {
+    const nodeAffinity = { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 1 }] }
+    const [pod] = podsOf(await render(`operator.affinity=${JSON.stringify({ nodeAffinity })}`))
+    const terms = [{ podAffinityTerm: { topologyKey: 'kubernetes.io/hostname' } }]
+    const podAntiAffinity = { preferredDuringSchedulingIgnoredDuringExecution: terms }
+    assert.partialDeepStrictEqual(pod, { affinity: { nodeAffinity, podAntiAffinity } })
+  })
+
+  it('keeps Argo CD from pruning the namespace of the data', async () => {
+    const { metadata } = await renderOne('Namespace')
+    assert.equal(metadata.annotations?.['argocd.argoproj.io/sync-options'], 'Prune=false,Delete=false')
+  })
+
+  it('gives each hook job an account that belongs to its hook alone', async () => {
+    const rendered = await render()
+    for (const hook of ['pre-upgrade', 'pre-delete']) {
+      const own = rendered.filter(({ metadata }) => metadata.annotations?.['helm.sh/hook'] === hook)
+      const find = (kind: string): Manifest => own.find((each) => each.kind === kind) ?? assert.fail(`${hook}: ${kind}`)
+      const { name } = find('ServiceAccount').metadata
+      assert.partialDeepStrictEqual(podsOf(own), [{ serviceAccountName: name }])
+      const roleRef = { name: find('ClusterRole').metadata.name }
+      assert.partialDeepStrictEqual(find('ClusterRoleBinding'), { roleRef, subjects: [{ name }] })
+    }
+  })
+
+  it('gives API priority to all-namespace requests and to the Leases of listed Clusters', async () => {
+    const { spec } = await renderOne('FlowSchema', 'apiPriority.clusters=[{"name":"pay","namespace":"shop"}]')
+    const ofAnyAccount = { resourceRules: [{ resources: ['partitionslices', 'brokers'] }] }
+    const subjects = [{ serviceAccount: { name: 'pay-broker', namespace: 'shop' } }]
+    const resourceRules = ['*', 'leases'].map((resource) => ({ resources: [resource], clusterScope: true }))
+    assert.partialDeepStrictEqual(spec, { rules: [ofAnyAccount, { subjects, resourceRules }] })
+  })
+
+  it('can leave the built-in roles alone', async () => {
+    assert.match(JSON.stringify(await render()), /aggregate-to-edit/)
+    assert.doesNotMatch(JSON.stringify(await render('aggregatedRoles.enabled=false')), /aggregate-to/)
+  })
+
+  it('links alerts to their runbooks', async () => {
+    const { spec } = await renderOne(
+      'PrometheusRule',
+      'monitoring.alerts={"enabled":true,"runbookUrl":"https://docs.example/m"}',
+    )
+    const annotations = { runbook_url: 'https://docs.example/m#ottlaunderminisr' }
+    assert.partialDeepStrictEqual(spec, { groups: [{ rules: [{ alert: 'OttlaUnderMinIsr', annotations }] }] })
+  })
+})

@@ -1,0 +1,38 @@
+import type { Cluster, ClusterNetworkPolicy, PodTemplate } from '../../crds/cluster.ts'
+
+/** What applies to all Clusters of one operator. */
+export interface Installation {
+  /** Of the operator's pods; undefined when it runs outside Kubernetes. */
+  readonly namespace: string | undefined
+  /** `platform`: pods name no user or group ids, because admission assigns them, as on OpenShift. */
+  readonly userIds: 'fixed' | 'platform'
+}
+
+/** The Cluster with what the installation adds to its spec. Pure. */
+export function withInstallation(cluster: Cluster, installation: Installation | undefined): Cluster {
+  const { namespace, userIds } = installation ?? {}
+  const { template, networkPolicy } = cluster.spec
+  const spec = {
+    ...cluster.spec,
+    ...(userIds === 'platform' && { template: withoutDefaultIds(template) }),
+    ...(namespace !== undefined && { networkPolicy: withOperatorPeer(namespace, networkPolicy) }),
+  }
+  return { ...cluster, spec }
+}
+
+/** In a template, null removes a default. Ids that the user sets stay. */
+function withoutDefaultIds(template: PodTemplate = {}): PodTemplate {
+  const own = template.spec?.['securityContext'] as object | null | undefined
+  if (own === null) return template
+  const securityContext = { runAsUser: null, runAsGroup: null, fsGroup: null, ...own }
+  return { ...template, spec: { ...template.spec, securityContext } }
+}
+
+/** The operator holds a connection to each broker, to notice at once when its process ends. */
+function withOperatorPeer(namespace: string, policy: ClusterNetworkPolicy = {}): ClusterNetworkPolicy {
+  const operator = {
+    namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
+    podSelector: { matchLabels: { 'app.kubernetes.io/name': 'ottla', 'app.kubernetes.io/component': 'operator' } },
+  }
+  return policy.kafkaPeers === undefined ? policy : { ...policy, kafkaPeers: [...policy.kafkaPeers, operator] }
+}
