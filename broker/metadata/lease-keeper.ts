@@ -50,6 +50,7 @@ export class LeaseKeeper {
   #timer: TimerHandle | undefined
   #renewing: Promise<void> | undefined
   #renewedMs = 0
+  #contactMs: number
   #isHeld = false
   #isStopped = false
   #isFailing = false
@@ -59,6 +60,12 @@ export class LeaseKeeper {
   constructor(options: LeaseKeeperOptions) {
     this.#options = options
     this.#ref = { namespace: options.namespace, name: leaseName(options.brokerId) }
+    this.#contactMs = options.clock.monotonicMs()
+  }
+
+  /** Time since the store last accepted a write of the Lease. An unhealthy broker writes it too. */
+  get contactAgeMs(): number {
+    return this.#options.clock.monotonicMs() - this.#contactMs
   }
 
   /** Takes the Lease, whoever holds it, and renews it from now on. Errors: StoreError. */
@@ -66,6 +73,7 @@ export class LeaseKeeper {
     // Someone else may write it meanwhile; it is read again then.
     while (!(await this.#take()));
     this.#isHeld = true
+    this.#contactMs = this.#options.clock.monotonicMs()
     this.#scheduleNext(this.#options.heartbeatIntervalMs)
   }
 
@@ -211,6 +219,7 @@ export class LeaseKeeper {
     try {
       const test = { op: 'test', path: '/spec/holderIdentity', value: incarnation } as const
       await store.patch('Lease', this.#ref, [test, ...operations])
+      this.#contactMs = this.#options.clock.monotonicMs()
     } catch (error) {
       if (!(error instanceof StoreError) || !isDecidedByOthers(error)) throw error
       await this.#explain(error)

@@ -50,11 +50,14 @@ export class LivenessController {
   readonly #health: HealthController
   readonly #intervalMs: number
   readonly #maxGapMs: number
+  /** The verdicts being written, by broker id. */
+  readonly #writes = new Map<number, Promise<unknown>>()
   #timer: TimerHandle | undefined
   #running: Promise<void> | undefined
   #isLeading = false
   #isClosed = false
   #isFailing = false
+  #areWritesFailing = false
 
   constructor(options: LivenessOptions) {
     this.#options = options
@@ -87,6 +90,7 @@ export class LivenessController {
     this.#isClosed = true
     this.#timer?.cancel()
     await this.#running
+    await Promise.all(this.#writes.values())
     await this.#health.close()
   }
 
@@ -152,14 +156,28 @@ export class LivenessController {
     // Fencing goes first: both writes test the same resourceVersion.
     this.#health.observe(startMs, observed, (id) => mayWrite && !verdicts.some(({ brokerId }) => brokerId === id))
     if (!this.#isLeading) return
-    await Promise.all(
-      verdicts.map(async (verdict) => {
-        const broker = brokers.find(({ spec }) => spec.brokerId === verdict.brokerId)
-        // Whatever was read long ago says nothing about now.
-        const isFresh = clock.monotonicMs() - startMs <= this.#maxGapMs
-        if (broker !== undefined && isFresh) await this.#say(broker, verdict)
-      }),
-    )
+    // Whatever was read long ago says nothing about now.
+    if (clock.monotonicMs() - startMs > this.#maxGapMs) return
+    for (const verdict of verdicts) {
+      const broker = brokers.find(({ spec }) => spec.brokerId === verdict.brokerId)
+      if (broker !== undefined) this.#writeInBackground(broker, verdict)
+    }
+  }
+
+  /** Reads do not wait for the write: a slow one would look like an outage of the store, after which all Leases age anew. */
+  #writeInBackground(broker: Broker, verdict: Verdict): void {
+    const { brokerId } = verdict
+    if (this.#writes.has(brokerId)) return
+    const write = this.#say(broker, verdict)
+      .then(() => (this.#areWritesFailing = false))
+      .catch((error: unknown) => {
+        if (!(error instanceof StoreError)) throw error
+        if (this.#areWritesFailing) return
+        this.#areWritesFailing = true
+        this.#options.logger.warn({ err: error, brokerId }, "a broker's Fenced condition could not be written")
+      })
+      .finally(() => this.#writes.delete(brokerId))
+    this.#writes.set(brokerId, write)
   }
 
   /** Writes a verdict; false where the Broker has changed meanwhile: it is to be judged anew. Errors: StoreError. */
