@@ -13,6 +13,7 @@ import type { Endpoint, ReplicaLogEnd } from '../crds/broker.ts'
 import { LiveConfig } from '../crds/config/live-config.ts'
 import type { BrokerConfig } from '../crds/config/resolve.ts'
 import { clusterStateRef, configLayersOf } from '../crds/cluster-state.ts'
+import { GROUP_METADATA_TOPIC } from '../crds/topic.ts'
 import type { ResourceStore } from '../store/resource-store.ts'
 import { GroupCoordinator } from './coordinator/group/group-coordinator.ts'
 import { mainLoopProbe, type HealthProbe } from './metadata/health-probe.ts'
@@ -42,6 +43,9 @@ import { RequestMetrics } from './network/request-metrics.ts'
 import { RequestProcessor } from './network/request-processor.ts'
 import { TopicAdmin } from './admin/topic-admin.ts'
 import { TopicCommander } from './admin/topic-commander.ts'
+import { restoreOffsetsTopic } from './admin/restore-offsets-topic.ts'
+import { topicToCreate } from './handlers/support/internal-topics.ts'
+import { DataReclaimer } from './lifecycle/data-reclaimer.ts'
 
 export interface BrokerOptions {
   readonly brokerId: number
@@ -88,6 +92,7 @@ export class Broker {
   readonly logs: LogManager
   readonly replicas: ReplicaManager
   readonly replication: Replication
+  readonly reclaimer: DataReclaimer
   readonly groups: GroupCoordinator
   /** What the lag of groups is told by. */
   readonly ends: PartitionEnds
@@ -216,6 +221,10 @@ export class Broker {
       if (clusterChanged || brokersChanged) this.#takeDynamicConfigs()
     })
     configs.subscribe(() => this.replicas.updateConfigs())
+    this.reclaimer = new DataReclaimer({
+      ...{ brokerId, store, metadata, logs, disk, timers, logger },
+      restoreInternalTopics: () => restoreOffsetsTopic(store, metadata, topicToCreate(context, GROUP_METADATA_TOPIC)),
+    })
     this.handlers = createHandlers(context)
     this.processor = new RequestProcessor(this.handlers, this.requests, clock, logger, this.quotas)
   }
@@ -253,6 +262,7 @@ export class Broker {
     await this.replicas.start(this.#brokerEpoch)
     this.#incarnation = incarnation
     void this.#producerIds.prepare()
+    this.reclaimer.start(incarnation)
     this.#offlineReporter = this.#reportOffline(incarnation)
   }
 
@@ -273,6 +283,7 @@ export class Broker {
   /** Stops in order; safe at any time after construction. */
   async close(): Promise<void> {
     await this.#offlineReporter?.close()
+    await this.reclaimer.close()
     this.groups.close()
     this.ends.close()
     this.replication.close()

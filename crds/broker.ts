@@ -1,4 +1,5 @@
 import type { Condition, Resource } from './resource.ts'
+import type { BrokerStorage } from './broker-storage.ts'
 
 export interface BrokerSpec {
   /** The ordinal; fixed for the life of the cluster. */
@@ -49,6 +50,8 @@ export interface BrokerStatus {
   readonly lost?: { readonly tails: readonly string[]; readonly logs: readonly string[] }
   /** From the broker: the highest producer id in its logs; blocks of new ids start above it. */
   readonly highestProducerId?: number
+  /** From the broker, soon after it has joined. */
+  readonly storage?: BrokerStorage
   /** From the operator: the incarnation it has acknowledged, and the epoch it gave to it. */
   readonly acknowledged?: { readonly incarnation: string; readonly brokerEpoch: number }
   /** From the operator: {@link FENCED_CONDITION} and others. */

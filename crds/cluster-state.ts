@@ -1,5 +1,6 @@
 import type { BrokerConfigLayers } from './config/resolve.ts'
 import type { ObjectRef, Resource } from './resource.ts'
+import type { Deletions } from './deletions.ts'
 
 /**
  * What the brokers of a cluster share and change themselves. What users want of a cluster stands elsewhere, so that nobody
@@ -14,6 +15,7 @@ export interface ClusterStateSpec {
   readonly config: Readonly<Record<string, string>>
   /** The first producer id not yet handed out in a block; compare-and-swapped by brokers that take a block. */
   readonly nextProducerId: number
+  readonly deletions?: Deletions
 }
 
 export type ClusterState = Resource<'ClusterState', ClusterStateSpec, never>

@@ -13,6 +13,8 @@ export interface TopicSpec {
   /** Kafka topic configs, verbatim: dotted key to value as text. Only what the user set; defaults are never written here. */
   readonly config: Readonly<Record<string, string>>
   readonly deletionPolicy?: 'Delete' | 'Retain'
+  /** `ReadOnly`: Kafka clients cannot change or delete this Topic. */
+  readonly adminAccess?: 'ReadWrite' | 'ReadOnly'
   /** Explicit replicas by partition index (CreateTopics and CreatePartitions with assignments); partitions beyond it, and those with none, are placed by the planner. */
   readonly assignments?: readonly (readonly number[])[]
 }
@@ -41,7 +43,7 @@ export interface PartitionStatus {
 
 export type Topic = Resource<'Topic', TopicSpec, TopicStatus>
 
-/** Holds a deleted Topic until the operator has removed its entries and the brokers its data. */
+/** Holds a deleted Topic until the operator has removed its entries and recorded the deletion. */
 export const TOPIC_FINALIZER = 'ottla.dev/topic-data'
 export const INTERNAL_LABEL = 'ottla.dev/internal'
 

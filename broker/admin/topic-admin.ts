@@ -26,7 +26,7 @@ import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 import { failureOutcome, outcomeOf, SUCCESS, VISIBLE_TIMEOUT_MS, type AdminOutcome } from './admin-outcome.ts'
 import { duplicatesOf } from './duplicates.ts'
-import { checkIsOwn } from './own-topic.ts'
+import { checkIsDeletable, checkIsOwn, checkIsWritable } from './own-topic.ts'
 import { replicasProblem } from './replica-assignment.ts'
 import { againOnRaces } from './store-races.ts'
 
@@ -98,6 +98,7 @@ export class TopicAdmin {
     return outcomeOf(async () => {
       const { store, metadata, timers } = this.#dependencies
       const topic = await this.#readTopic(name)
+      checkIsDeletable(topic)
       const topicId = metadata.topic(name)?.topicId
       const isRetained = topic.spec.deletionPolicy === 'Retain'
       charge?.(topic.spec.partitions)
@@ -362,6 +363,7 @@ export class TopicAdmin {
       throw new KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, message)
     }
     checkIsOwn(topic, store)
+    checkIsWritable(topic)
     return topic
   }
 }

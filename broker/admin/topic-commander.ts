@@ -20,7 +20,7 @@ import {
 import type { Topic } from '../../crds/topic.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
-import { checkIsOwn } from './own-topic.ts'
+import { checkIsOwn, checkIsWritable } from './own-topic.ts'
 import { againOnRaces } from './store-races.ts'
 
 export interface TopicCommanderDependencies {
@@ -108,6 +108,8 @@ export class TopicCommander {
       if (topic === undefined) throw new KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
       checkIsOwn(topic, store)
       const { name, text } = command(topic)
+      // A reassignment can change `spec.replicas`; an election changes nothing that a manifest declares.
+      if (name === REASSIGN_ANNOTATION) checkIsWritable(topic)
       const { annotations, resourceVersion } = topic.metadata
       return await store.patch('Topic', refOf(topic), [
         { op: 'test', path: '/metadata/resourceVersion', value: resourceVersion },

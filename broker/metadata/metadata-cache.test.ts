@@ -5,6 +5,7 @@ import type { PartitionEntry, PartitionSlice } from '../../crds/partition-slice.
 import type { Kind, ResourceStore, WatchEvent } from '../../store/resource-store.ts'
 import type { Topic } from '../../crds/topic.ts'
 import { MetadataCache, type MetadataDelta } from './metadata-cache.ts'
+import type { ClusterState } from '../../crds/cluster-state.ts'
 
 /** A store of which only the watches are used, fed by the test. */
 class FedStore {
@@ -142,28 +143,26 @@ describe('MetadataCache', () => {
     assert.equal(cache.topicNameById('Z'), undefined)
   })
 
-  it('remembers deletions that it saw, and takes absence for none', async () => {
+  it('takes neither a terminating nor an absent Topic for a deletion', async () => {
     const { fed, cache } = await started()
-    fed.send('Topic', { type: 'put', object: topic('a', { topicId: 'X' }) })
-    fed.send('Topic', { type: 'put', object: topic('b', { topicId: 'Y' }) })
-    fed.send('Topic', {
-      type: 'put',
-      object: topic('a', { topicId: 'X', deletionTimestamp: 'now', resourceVersion: '2' }),
-    })
+    fed.send('Topic', { type: 'put', object: topic('a', { topicId: 'X', deletionTimestamp: 'now' }) })
     fed.send('Topic', { type: 'sync', items: [] })
-    assert.equal(cache.topicResource('a'), undefined)
-    assert.equal(cache.wasDeleted('X'), true)
-    assert.equal(cache.wasDeleted('Y'), false)
+    assert.deepEqual([cache.wasDeleted('X'), cache.isDeletionOrdered('X')], [false, false])
   })
 
-  it('takes data that is retained, or was taken up again, for deleted no more', async () => {
-    const { fed, cache } = await started()
-    const deleted = topic('t', { topicId: 'X', deletionTimestamp: '2026-01-01T00:00:00Z' })
-    fed.send('Topic', { type: 'put', object: { ...deleted, spec: { ...deleted.spec, deletionPolicy: 'Retain' } } })
-    assert.equal(cache.wasDeleted('X'), false)
-    fed.send('Topic', { type: 'put', object: { ...deleted, metadata: { ...deleted.metadata, resourceVersion: '2' } } })
-    assert.equal(cache.wasDeleted('X'), true)
-    fed.send('Topic', { type: 'put', object: topic('t', { topicId: 'X', resourceVersion: '3' }) })
+  it('follows deletion records, except restored ones', async () => {
+    const { fed, cache, deltas } = await started()
+    const record = (stateUid: string, topics: Record<string, string>): boolean[] => {
+      const spec = { clusterId: 'c', brokers: 1, config: {}, nextProducerId: 0, deletions: { stateUid, topics } }
+      const object: ClusterState = { apiVersion: '', kind: 'ClusterState', metadata: metadata('ottla'), spec }
+      fed.send('ClusterState', { type: 'put', object })
+      return [cache.wasDeleted('X'), cache.isDeletionOrdered('X')]
+    }
+    assert.deepEqual(record('uid-before-the-restore', { X: 't' }), [false, false])
+    assert.deepEqual(record('uid-ottla', { X: 't' }), [true, true])
+    assert.deepEqual(deltas.at(-1)?.topics, new Set(['t']))
+    assert.deepEqual(record('uid-ottla', {}), [true, false])
+    fed.send('Topic', { type: 'put', object: topic('t', { topicId: 'X' }) })
     assert.equal(cache.wasDeleted('X'), false)
   })
 

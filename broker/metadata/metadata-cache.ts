@@ -19,6 +19,7 @@ import type { Topic } from '../../crds/topic.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { Timers } from '../../common/timers.ts'
 import { TopicResources } from './topic-resources.ts'
+import { DeletedTopics } from './deleted-topics.ts'
 
 export interface BrokerImage {
   readonly brokerId: number
@@ -40,7 +41,7 @@ export interface TopicImage {
 export interface MetadataDelta {
   /** Keys of entries that appeared, changed or vanished. */
   readonly partitions: ReadonlySet<string>
-  /** Names of topics whose Topic resource appeared, changed or vanished. */
+  /** Names of topics whose Topic resource appeared, changed or vanished, or whose deletion was recorded. */
   readonly topics: ReadonlySet<string>
   readonly brokersChanged: boolean
   /** The ClusterState resource changed. */
@@ -49,9 +50,6 @@ export interface MetadataDelta {
   /** Ids of groups whose configs changed. */
   readonly groups: ReadonlySet<string>
 }
-
-/** Topic ids whose deletion is remembered; far more than can be on their way through the watches at once. */
-const MAX_REMEMBERED_DELETIONS = 100_000
 
 interface KnownEntry {
   readonly entry: PartitionEntry
@@ -76,7 +74,7 @@ export class MetadataCache {
   readonly #topicNamesById = new Map<string, string>()
   readonly #resources = new TopicResources()
   readonly #topicsByMetricName = new Map<string, string>()
-  readonly #deletedTopicIds = new Set<string>()
+  readonly #deleted = new DeletedTopics()
   readonly #brokers = new Map<number, Broker>()
   readonly #quotas = new Map<string, ClientQuota>()
   readonly #groupConfigs = new Map<string, GroupConfig>()
@@ -215,9 +213,19 @@ export class MetadataCache {
     return topic.partitions.size < spec.partitions && (status.summary?.partitions ?? 0) === 0
   }
 
-  /** Whether the deletion of the topic with this id was seen: a Topic with a deletionTimestamp, never mere absence. */
+  /** Whether a deletion record for this topic id was seen, now or earlier. */
   wasDeleted(topicId: string): boolean {
-    return this.#deletedTopicIds.has(topicId)
+    return this.#deleted.wasRecorded(topicId)
+  }
+
+  /** Whether the logs of this topic id are to be erased: a deletion record is in force, and the topic has no entries. */
+  isDeletionOrdered(topicId: string): boolean {
+    return this.#deleted.records.has(topicId) && !this.#topicNamesById.has(topicId)
+  }
+
+  /** The topic ids for which {@link isDeletionOrdered} holds, sorted. */
+  orderedDeletions(): string[] {
+    return [...this.#deleted.records.keys()].filter((topicId) => this.isDeletionOrdered(topicId)).sort()
   }
 
   /** An existing topic whose name differs from `name` only in '.' against '_'. */
@@ -308,7 +316,8 @@ export class MetadataCache {
   #onCluster(event: WatchEvent<'ClusterState'>): void {
     if (event.type === 'sync') this.#cluster = event.items[0]
     else if (event.type === 'put') this.#cluster = event.object
-    this.#changed('ClusterState', event.type === 'sync', { clusterChanged: true })
+    const topics = this.#deleted.update(event.type === 'delete' ? undefined : this.#cluster)
+    this.#changed('ClusterState', event.type === 'sync', { clusterChanged: true, topics })
   }
 
   #onQuotas(event: WatchEvent<'ClientQuota'>): void {
@@ -341,24 +350,11 @@ export class MetadataCache {
   #onTopics(event: WatchEvent<'Topic'>): void {
     const names = this.#resources.apply(event)
     for (const name of names) {
-      const { metadata, spec, status } = this.#resources.get(name) ?? {}
-      if (status?.topicId === undefined) continue
-      const isDeletion = metadata?.deletionTimestamp !== undefined && spec?.deletionPolicy !== 'Retain'
-      if (isDeletion) this.#rememberDeletion(status.topicId)
-      // Data that was left behind may have been taken up again.
-      else this.#deletedTopicIds.delete(status.topicId)
+      const { metadata, status } = this.#resources.get(name) ?? {}
+      if (status?.topicId !== undefined && metadata?.deletionTimestamp === undefined)
+        this.#deleted.forget(status.topicId)
     }
     this.#changed('Topic', event.type === 'sync', { topics: names })
-  }
-
-  #rememberDeletion(topicId: string): void {
-    this.#deletedTopicIds.add(topicId)
-    if (this.#deletedTopicIds.size > MAX_REMEMBERED_DELETIONS) {
-      for (const oldest of this.#deletedTopicIds) {
-        this.#deletedTopicIds.delete(oldest)
-        break
-      }
-    }
   }
 
   #onSlices(event: WatchEvent<'PartitionSlice'>): void {

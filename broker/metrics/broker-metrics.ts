@@ -26,6 +26,7 @@ export function createBrokerMetrics(sources: MetricsSources): Registry {
   addReplicaMetrics(registry, sources)
   addClusterMetrics(registry, sources)
   addLogMetrics(registry, sources)
+  addOrphanedDataMetrics(registry, sources)
   addCleanerMetrics(registry, sources)
   addRequestMetrics(registry, sources)
   addServerMetrics(registry, sources)
@@ -137,6 +138,29 @@ function addClusterMetrics(registry: Registry, { broker: { metadata } }: Metrics
     `${prefix}fencedbrokercount`,
     'Brokers that are fenced',
     () => metadata.brokers().filter(({ isFenced }) => isFenced).length,
+  )
+}
+
+function addOrphanedDataMetrics(registry: Registry, { broker: { reclaimer, metadata } }: MetricsSources): void {
+  gauge(
+    registry,
+    'ottla_stray_partitions',
+    'Partition directories that no metadata refers to',
+    () => reclaimer.totals.strayPartitions,
+  )
+  gauge(registry, 'ottla_stray_bytes', 'Size of the stray directories', () => reclaimer.totals.strayBytes)
+  gauge(
+    registry,
+    'ottla_retained_partitions',
+    'Replicas of topics without a Topic',
+    () => reclaimer.totals.retainedPartitions,
+  )
+  gauge(registry, 'ottla_retained_bytes', 'Size of the retained replicas', () => reclaimer.totals.retainedBytes)
+  gauge(
+    registry,
+    'ottla_pending_topic_deletions',
+    'Deletions that not every broker has confirmed',
+    () => metadata.orderedDeletions().length,
   )
 }
 

@@ -98,7 +98,6 @@ export class ReplicaManager {
     for (const key of metadata.keys()) this.#dirty.add(key)
     this.#applyDirty()
     await this.whenSettled([...metadata.keys()])
-    if (!this.#isClosed) await this.#unassigned.setAsideUnknownLogs()
     this.#isStarted = true
   }
 
@@ -272,7 +271,6 @@ export class ReplicaManager {
 
   #onMetadata(delta: MetadataDelta): void {
     for (const key of delta.partitions) this.#dirty.add(key)
-    if (delta.topics.size > 0) for (const key of this.#unassigned.takeUndecided()) this.#dirty.add(key)
     this.#applyDirty()
     for (const topicName of delta.topics) {
       this.#updateConfig(topicName)

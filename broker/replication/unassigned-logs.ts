@@ -1,15 +1,15 @@
 /**
  * Decides what happens to a log that is not assigned to this broker.
  *
- * What no entry names any more is stopped at once. Its folder is deleted only when the topic's deletion was seen;
- * absence alone sets it aside, and a person decides (replication review 1.6). A replica that was moved to other brokers is
+ * What no entry names any more is stopped at once. Its directory stays in place until a deletion record orders otherwise
+ * (`lifecycle/data-reclaimer.ts`), and is set aside only when another topic needs its name. A replica that was moved to other brokers is
  * deleted once a consistent read says that they hold all without it; and, unless it was seen on its way, once their leader says so
  * too, since the metadata may be older than the replica.
  */
 import type { Logger } from '../../common/logger.ts'
 import type { Timers } from '../../common/timers.ts'
 import { effectiveMinIsr } from '../../crds/in-sync-replicas.ts'
-import { partitionKey, type PartitionEntry } from '../../crds/partition-slice.ts'
+import type { PartitionEntry } from '../../crds/partition-slice.ts'
 import { StoreError } from '../../store/resource-store.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import type { LogManager } from '../storage/log-manager.ts'
@@ -41,8 +41,6 @@ const REMOVAL_RETRY_MS = 5000
 export class UnassignedLogs {
   readonly #dependencies: UnassignedLogsDependencies
   readonly #host: ReplicaHost
-  /** Keys of logs whose entry is gone while nothing says that the topic was deleted. */
-  readonly #undecided = new Set<string>()
   /** Keys of replicas that were on their way from here, or to here, when an entry came that does not name this broker any more. */
   readonly #movedAway = new Set<string>()
 
@@ -60,39 +58,16 @@ export class UnassignedLogs {
     this.#movedAway.delete(key)
   }
 
-  /** Returns and forgets the keys that have to be decided again after a Topic has changed. */
-  takeUndecided(): string[] {
-    const keys = [...this.#undecided]
-    this.#undecided.clear()
-    return keys
-  }
-
   /** Deletes, sets aside or keeps a log that its entry does not assign to this broker. */
   async dispose(key: string, log: UnifiedLog): Promise<void> {
     const { logs, metadata, logger } = this.#dependencies
     const { topicName, partitionIndex: partition } = log
     const before = metadata.entry(key)
-    if (metadata.wasDeleted(log.topicId)) await logs.deleteLog(topicName, partition)
-    else if (before?.topicId === log.topicId) await this.#deleteMoved(key, log)
+    if (before?.topicId === log.topicId) await this.#deleteMoved(key, log)
+    else if (metadata.isDeletionOrdered(log.topicId)) await logs.deleteLog(topicName, partition)
     else if (before !== undefined) {
       logger.warn({ partition: key, topicId: log.topicId }, 'setting a log aside: its partition entry names another')
       await logs.setAside(topicName, partition)
-    } else {
-      // The deletion may be on its way through another watch; until it is seen, the log stays where it is, unserved.
-      logger.info({ partition: key, topicId: log.topicId }, 'no entry names this log any more')
-      this.#undecided.add(key)
-    }
-  }
-
-  async setAsideUnknownLogs(): Promise<void> {
-    const { logs, metadata, logger } = this.#dependencies
-    for (const log of logs.logs()) {
-      const key = partitionKey(log.topicName, log.partitionIndex)
-      const entry = metadata.entry(key)
-      // One that was moved to others is looked at again later.
-      if (entry?.topicId === log.topicId) continue
-      logger.warn({ partition: key, topicId: log.topicId }, 'setting a log aside: no partition entry names it')
-      await logs.setAside(log.topicName, log.partitionIndex)
     }
   }
 

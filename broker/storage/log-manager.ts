@@ -6,7 +6,7 @@
  * - A log that `createLog` returned is durable with its folder and topic id.
  * - One failed write or fsync of any log takes the whole data dir offline: no log of it takes appends any more. A log
  *   that can't be opened at start fails alone: it can't be had, its folder and its checkpointed offsets stay as they are.
- * - Folders are deleted only by `deleteLog`, in two steps: renamed, and removed after `file.delete.delay.ms`. (Segments
+ * - The folder of an open log is deleted only by `deleteLog`, in two steps: renamed, and removed after `file.delete.delay.ms`. (Segments
  *   that retention deletes go at once; see `UnifiedLog`.)
  */
 import { isNoSpace } from '../../common/disk.ts'
@@ -280,13 +280,43 @@ export class LogManager {
     })
   }
 
-  /** Takes a log away for good: at once for everybody, from the disk after `file.delete.delay.ms`. */
-  async deleteLog(topicName: string, partitionIndex: number): Promise<void> {
+  /** Takes a log away for good: at once for everybody, from the disk after `file.delete.delay.ms`. False if there is none. */
+  async deleteLog(topicName: string, partitionIndex: number): Promise<boolean> {
     const log = this.getLog(topicName, partitionIndex)
     const delayMs = log?.config.fileDeleteDelayMs ?? 0
     const folder = await this.#moveAway(`${topicName}-${partitionIndex}`, '-delete')
-    if (folder === undefined) return
-    this.#tasks.later(delayMs, () => this.#removeFolder(folder))
+    if (folder !== undefined) this.#tasks.later(delayMs, () => this.#removeFolder(folder))
+    return folder !== undefined
+  }
+
+  /** Erases a directory that is set aside or could not be opened, at once. False if `name` is neither. */
+  async deleteUnopened(name: string): Promise<boolean> {
+    return await this.#change(name, async () => {
+      if (this.#failedLogs.delete(name)) this.#unreadable.add(name)
+      const isSetAside = folderSuffixOf(name) === '-stray'
+      if (!isSetAside) {
+        if (!this.#unreadable.has(name)) return false
+        for (const checkpoint of [
+          this.#recoveryPoints,
+          this.#logStartOffsets,
+          this.#highWatermarks,
+          this.#cleanerCheckpoints,
+        ])
+          await checkpoint.run()
+      }
+      // Renamed first, so that a crash cannot leave half a directory without its topic id.
+      const path = this.#asidePath(isSetAside ? name.slice(0, name.lastIndexOf('.')) : name, '-delete')
+      await this.#dependencies.disk.rename(`${this.folder}/${name}`, path)
+      this.#unreadable.delete(name)
+      await this.#folderSync.run()
+      await this.#removeFolder(path)
+      return true
+    })
+  }
+
+  /** Waits for the creations, deletions and renames that are under way. */
+  async whenChangesDone(): Promise<void> {
+    await Promise.allSettled(this.#changing.values())
   }
 
   /** Takes a log away and keeps its folder under another name, until a person decides. */

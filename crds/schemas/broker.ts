@@ -2,6 +2,7 @@ import type { BrokerSpec, BrokerStatus, Endpoint, ReplicaLogEnd } from '../broke
 import { BROKER_CONFIGS } from '../config/broker-configs.ts'
 import { conditions, configMap, immutable, MAX_INT } from './parts.ts'
 import { integer, list, map, object, optional, text, truth } from './schema.ts'
+import { brokerStorage } from './deletion.ts'
 
 const endpoints = (description: string) =>
   map(
@@ -73,6 +74,7 @@ const status = object<BrokerStatus>('What the broker says of itself, and the ope
     }),
   ),
   highestProducerId: optional(integer('In its logs.')),
+  storage: optional(brokerStorage),
   acknowledged: optional(
     object<NonNullable<BrokerStatus['acknowledged']>>('The incarnation that the operator lets work.', {
       incarnation: text(),

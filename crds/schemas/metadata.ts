@@ -12,6 +12,7 @@ import { type GroupConfigSpec } from '../group-config.ts'
 import type { LeaseSpec } from '../lease.ts'
 import { configMap, immutable, MAX_INT, neverSmaller } from './parts.ts'
 import { integer, list, map, number, object, oneOf, optional, text } from './schema.ts'
+import { deletions } from './deletion.ts'
 
 /** The kinds that people hardly ever look at. */
 export const clusterStateSchema = {
@@ -24,6 +25,7 @@ export const clusterStateSchema = {
         "Kafka's broker configs for all brokers, as set by Kafka's tools while they run.",
         BROKER_CONFIGS,
       ),
+      deletions: optional(deletions),
       nextProducerId: integer('The first that no broker has taken yet.', { min: 0, max: Number.MAX_SAFE_INTEGER }),
     },
     { rules: [...immutable<ClusterStateSpec>('clusterId'), neverSmaller('nextProducerId')] },

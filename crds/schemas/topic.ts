@@ -59,6 +59,12 @@ const spec = object<TopicSpec>(
     deletionPolicy: optional(
       oneOf('What becomes of the data when the Topic is deleted. Default: Delete.', ['Delete', 'Retain']),
     ),
+    adminAccess: optional(
+      oneOf(
+        'With ReadOnly, Kafka clients cannot delete the topic or change its configs, partitions or replicas. They can still produce and consume. Default: ReadWrite.',
+        ['ReadWrite', 'ReadOnly'],
+      ),
+    ),
     assignments: optional(
       list(
         'The brokers of each partition, the preferred leader first. Partitions that are not here are placed by the operator.',

@@ -3,7 +3,7 @@ import type { Logger } from '../../common/logger.ts'
 import type { Random } from '../../common/random.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { Broker, BrokerStatus } from '../../crds/broker.ts'
-import { configLayersOf } from '../../crds/cluster-state.ts'
+import { configLayersOf, type ClusterState } from '../../crds/cluster-state.ts'
 import { LiveConfig } from '../../crds/config/live-config.ts'
 import type { BrokerConfig } from '../../crds/config/resolve.ts'
 import type { PartitionSlice } from '../../crds/partition-slice.ts'
@@ -11,14 +11,17 @@ import type { Kind, ResourceStore, WatchEvent } from '../../store/resource-store
 import { topicObjectName, type Topic } from '../../crds/topic.ts'
 import { BrokerController } from './broker-controller.ts'
 import { BrokerFacts } from './broker-facts.ts'
+import { deletionPruner } from './deletion-records.ts'
 import { DrainController } from './drain-controller.ts'
 import { FillController } from './fill-controller.ts'
 import { LeaderBalanceController } from './leader-balance-controller.ts'
 import { LivenessController } from './liveness-controller.ts'
 import type { Notices } from './notices.ts'
+import type { Repetition } from './repetition.ts'
 import { SettlementController } from './settlement-controller.ts'
 import { SliceView } from './slice-view.ts'
 import { TopicController } from './topic-controller.ts'
+import type { TeardownCheck } from './topic-deletion.ts'
 import { topicKey, TopicView } from './topic-view.ts'
 import { WorkQueue, type Outcome, type WorkObserver } from './work-queue.ts'
 
@@ -38,6 +41,7 @@ export interface ControllerOptions {
   readonly observer?: WorkObserver | undefined
   /** Told of Topics that can't be as they are wanted. */
   readonly notices?: Notices | undefined
+  readonly findTeardown?: TeardownCheck | undefined
 }
 
 export interface Controllers {
@@ -84,6 +88,7 @@ class ControllerManager implements StandbyControllers {
   readonly #leaderBalance: LeaderBalanceController
   readonly #drain: DrainController
   readonly #fill: FillController
+  readonly #deletionPruner: Repetition
   readonly #topicQueue: WorkQueue
   readonly #brokerQueue: WorkQueue
   /** Of its own: a failover does not wait for the acknowledgement of another broker, which may take long, or fail. */
@@ -100,6 +105,7 @@ class ControllerManager implements StandbyControllers {
   readonly #touchedTopics = new Set<string>()
   #topicTimer: TimerHandle | undefined
   #facts = new BrokerFacts([])
+  #state: ClusterState | undefined
   #isLeading = false
 
   constructor(options: ControllerOptions) {
@@ -117,6 +123,10 @@ class ControllerManager implements StandbyControllers {
     this.#leaderBalance = new LeaderBalanceController(shared)
     this.#drain = new DrainController({ ...shared, brokers: () => this.#brokers.values() })
     this.#fill = new FillController({ ...shared, brokers: () => this.#brokers.values() })
+    this.#deletionPruner = deletionPruner({
+      ...shared,
+      watched: () => ({ state: this.#state, brokers: [...this.#brokers.values()], slices: this.#slices }),
+    })
     this.#topicQueue = new WorkQueue({
       name: 'topics',
       maxBatch: TOPICS_AT_ONCE,
@@ -162,6 +172,7 @@ class ControllerManager implements StandbyControllers {
     this.#leaderBalance.start()
     this.#drain.start()
     this.#fill.start()
+    this.#deletionPruner.start()
     this.#scheduleRecheck()
     this.#lookAtAll()
   }
@@ -186,11 +197,13 @@ class ControllerManager implements StandbyControllers {
       this.#leaderBalance.close(),
       this.#drain.close(),
       this.#fill.close(),
+      this.#deletionPruner.close(),
     ])
   }
 
   #onCluster(event: WatchEvent<'ClusterState'>): void {
     const cluster = event.type === 'sync' ? event.items[0] : event.type === 'put' ? event.object : undefined
+    this.#state = cluster
     if (event.type !== 'delete') this.#config.update(configLayersOf(cluster))
     this.#onSynced('ClusterState')
   }

@@ -14,8 +14,9 @@ import type { Notice, Notices } from './notices.ts'
 import { tellOfRecoveries } from './recovery-log.ts'
 import { HANDOVERS_PER_PASS, outcomeOf, SliceEdits } from './slice-edits.ts'
 import { SliceView, type LocatedEntry } from './slice-view.ts'
+import { decideErasures, orderErasures, type TeardownCheck } from './topic-deletion.ts'
 import { addEdits } from './topic-edits.ts'
-import { hasCommand, isRetained, mayTakeEntries, ownEntries, recordOf, sameRecord } from './topic-entries.ts'
+import { hasCommand, mayTakeEntries, ownEntries, recordOf, sameRecord } from './topic-entries.ts'
 import { TopicPlanner, type TopicPlan } from './topic-planner.ts'
 import { topicStatus } from './topic-status.ts'
 import type { TopicView } from './topic-view.ts'
@@ -34,8 +35,9 @@ import type { Outcome } from './work-queue.ts'
  *  3. Change entries, testing them, and add those that no slice has, testing `allocationEpoch`; but only for Topics that stood as
  *     they were after the slices had been read: a write of step 2 has shown that, or the Topic is read now.
  *  4. Say in `Topic.status` how it is.
- * A deletion: entries go, by topic id, only for a Topic that was read with our finalizer and a deletionTimestamp; when a
- * consistent read shows none, the finalizer goes. Recorded slices in which a partition was never born move on as well, so
+ * A deletion: entries go, by topic id, only for a Topic that was read with our finalizer and a deletionTimestamp, and that
+ * was deleted on purpose (`topic-deletion.ts`). When a consistent read shows none, the deletion is recorded for the brokers, and
+ * then the finalizer goes. Recorded slices in which a partition was never born move on as well, so
  * that no birth lands after the deletion. That a Topic is absent says nothing: its entries are left alone.
  */
 export interface TopicControllerOptions {
@@ -47,6 +49,7 @@ export interface TopicControllerOptions {
   readonly logger: Logger
   readonly config: LiveConfig
   readonly notices?: Notices | undefined
+  readonly findTeardown?: TeardownCheck | undefined
   /**
    * They also tell which places in slices are recorded, but not taken yet; a slice that gets too many refuses them, and others are
    * recorded.
@@ -80,7 +83,10 @@ export class TopicController {
     const plans = this.#planner.plan(present, listed, view, brokers)
     await Promise.all(plans.map((plan) => this.#hold(plan)))
     await Promise.all(plans.map((plan) => this.#record(plan)))
+    const deletion = { ...this.#options, warn: this.#tell.bind(this) }
+    await decideErasures(plans, deletion)
     await this.#edit(plans, view, brokers)
+    await orderErasures(plans, view, deletion)
     await Promise.all(plans.map((plan) => this.#finish(plan, view)))
     return new Map(plans.map((plan) => [plan.key, plan.outcome]))
   }
@@ -147,7 +153,8 @@ export class TopicController {
    * later raises the `allocationEpoch` that births test, and one that was over by then would not.
    */
   async #confirm(plan: TopicPlan, view: SliceView): Promise<void> {
-    if (plan.outcome !== 'done' || plan.isConfirmed || addEdits(plan, view, new SliceEdits()).size === 0) return
+    if (plan.outcome !== 'done' || plan.isConfirmed) return
+    if (plan.erasesData !== true && addEdits(plan, view, new SliceEdits()).size === 0) return
     plan.outcome = await this.#compare(plan)
     plan.isConfirmed = plan.outcome === 'done'
   }
@@ -182,8 +189,7 @@ export class TopicController {
     if (plan.outcome !== 'done') return
     const located = view.topic(plan.topicName)
     if (plan.isDeletion) {
-      if (isRetained(plan.topic) || ownEntries(located, plan.topicId).length === 0) await this.#removeFinalizer(plan)
-      else plan.outcome = 'again'
+      await this.#removeFinalizer(plan)
       return
     }
     const entries = ownEntries(located, plan.topicId, plan.topic.status)
@@ -273,7 +279,10 @@ export class TopicController {
         },
       ])
       this.#wrote(plan, released)
-      this.#options.logger.info({ topic: plan.topicName, topicId: plan.topicId }, 'topic deleted')
+      this.#options.logger.info(
+        { topic: plan.topicName, topicId: plan.topicId, erasesData: plan.erasesData === true },
+        'topic deleted',
+      )
     } catch (error) {
       plan.outcome = outcomeOf(error)
     }

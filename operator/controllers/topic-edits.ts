@@ -1,9 +1,8 @@
 import { withInSyncReplicas } from '../../crds/in-sync-replicas.ts'
 import { NO_LEADER } from '../../crds/partition-slice.ts'
-import { TOPIC_FINALIZER } from '../../crds/topic.ts'
 import { SliceEdits } from './slice-edits.ts'
 import { SliceView } from './slice-view.ts'
-import { isRetained, ownEntries, slicesByPartition } from './topic-entries.ts'
+import { ownEntries, slicesByPartition } from './topic-entries.ts'
 import type { TopicPlan } from './topic-planner.ts'
 
 /** Adds what a plan wants to the edits, against the slices as they are now; answers the names of the slices it touches. */
@@ -15,8 +14,7 @@ export function addEdits(plan: TopicPlan, view: SliceView, edits: SliceEdits): S
     return edits.of(slice)
   }
   if (plan.isDeletion) {
-    const isOurs = plan.topic.metadata.finalizers?.includes(TOPIC_FINALIZER) === true
-    if (!isOurs || isRetained(plan.topic) || plan.topicId === undefined) return touched
+    if (plan.erasesData !== true) return touched
     const own = located.filter(({ entry }) => entry.topicId === plan.topicId)
     for (const { slice, key, entry } of own) of(slice).removals.set(key, entry.topicId)
     // A birth whose outcome is unknown must not land once the topic is gone: its slice moves on, or exists already.

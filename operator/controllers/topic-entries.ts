@@ -25,10 +25,6 @@ export function hasCommand({ metadata: { annotations } }: Topic): boolean {
   return annotations?.[REASSIGN_ANNOTATION] !== undefined || annotations?.[ELECT_ANNOTATION] !== undefined
 }
 
-export function isRetained(topic: Topic): boolean {
-  return topic.spec.deletionPolicy === 'Retain'
-}
-
 /** The entries of a topic id, one a partition: where there are two, the one that the record names. */
 export function ownEntries(
   located: readonly LocatedEntry[],

@@ -31,6 +31,8 @@ export interface TopicPlan {
   readonly topicName: string
   readonly topicId: string | undefined
   readonly isDeletion: boolean
+  /** Set for a deletion that removes the entries and erases the records (`topic-deletion.ts`). */
+  erasesData?: boolean
   readonly problem: TopicProblem | undefined
   readonly slices: Readonly<Record<string, readonly number[]>> | undefined
   readonly births: readonly Birth[]

@@ -95,9 +95,10 @@ export async function unlessEnding(api: ApiClient, namespace: string, work: () =
   }
 }
 
-async function isEnding(api: ApiClient, name: string): Promise<boolean> {
+/** Whether a cluster-scoped object, by default a namespace, is terminating or gone. Errors: StoreError. */
+export async function isEnding(api: ApiClient, name: string, collection = '/api/v1/namespaces'): Promise<boolean> {
   try {
-    const found = await api.request({ method: 'GET', path: `/api/v1/namespaces/${name}`, objectName: name })
+    const found = await api.request({ method: 'GET', path: `${collection}/${name}`, objectName: name })
     return (found as LiveObject).metadata.deletionTimestamp !== undefined
   } catch (error) {
     if (error instanceof ApiError && error.reason === 'NotFound') return true

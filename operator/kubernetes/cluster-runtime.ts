@@ -21,6 +21,7 @@ import { ClusterController } from './cluster-controller.ts'
 import { concernOf } from './cluster-view.ts'
 import type { Events } from './events.ts'
 import { BrokerConnections, endedIn, hasBrokenOff } from './process-end.ts'
+import { teardownCheck } from './teardown.ts'
 
 /** The store of a cluster, on the Kubernetes API. */
 export interface ClusterStore {
@@ -115,6 +116,7 @@ export class ClusterRuntime {
       config: configOf(cluster),
       observer,
       notices: events,
+      findTeardown: teardownCheck(api, cluster),
     })
     this.#queue = new WorkQueue({ name: 'clusters', process: () => this.#process(), timers, random, logger, observer })
     this.#connections = new BrokerConnections({

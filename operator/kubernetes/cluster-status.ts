@@ -11,6 +11,7 @@ import { BROKER_CONTAINER, podName, selectorLabels, selectorText } from '../reso
 import { isPodReady, podCondition, type Pod } from './api.ts'
 import { namesOf } from './cluster-roll.ts'
 import type { ClusterView } from './cluster-view.ts'
+import { orphanedData } from './orphaned-data.ts'
 
 /** Of what kubelets say: an image's name is within. */
 const MAX_QUOTE_LENGTH = 200
@@ -36,6 +37,7 @@ export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock
   const told: readonly (readonly [string, Told])[] = [
     ['Ready', readiness(cluster, findings)],
     ['Progressing', progress(cluster, findings)],
+    ['OrphanedData', orphanedData([...(view?.brokers.values() ?? [])])],
   ]
   let { conditions } = cluster.status ?? {}
   for (const [type, condition] of told) {

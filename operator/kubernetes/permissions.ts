@@ -30,9 +30,10 @@ export const OPERATOR_RULES: readonly PolicyRule[] = [
   { apiGroups: ['events.k8s.io'], resources: ['events'], verbs: ['create'] },
 ]
 
-/** In all namespaces: the zones of nodes, and whether a namespace is being deleted. */
+/** In all namespaces: the zones of nodes, and whether a namespace or the Topic CRD is being deleted. */
 export const OPERATOR_CLUSTER_RULES: readonly PolicyRule[] = [
   { apiGroups: [''], resources: ['nodes', 'namespaces'], verbs: ['get'] },
+  { apiGroups: ['apiextensions.k8s.io'], resources: ['customresourcedefinitions'], verbs: ['get'] },
 ]
 
 /**

@@ -160,11 +160,15 @@ export function formatPartitionMetadata(topicId: string): string {
   return `version: 0\ntopic_id: ${topicId}`
 }
 
+/** The topic id; undefined if the file is missing or malformed. */
+export function parsePartitionMetadata(content: Buffer | undefined): string | undefined {
+  return /^version: 0\ntopic_id: ([A-Za-z0-9_-]{22})\n?$/.exec(content?.toString('latin1') ?? '')?.[1]
+}
+
 async function readTopicId(input: LoadInput, { pool }: UnifiedLogDependencies): Promise<string> {
-  const content = await pool.disk.readFile(`${input.folder}/${PARTITION_METADATA}`)
-  const match = /^version: 0\ntopic_id: ([A-Za-z0-9_-]{22})\n?$/.exec(content?.toString('latin1') ?? '')
-  if (match?.[1] === undefined) throw new NoLogError(`${input.folder}/${PARTITION_METADATA} is missing or malformed`)
-  return match[1]
+  const topicId = parsePartitionMetadata(await pool.disk.readFile(`${input.folder}/${PARTITION_METADATA}`))
+  if (topicId === undefined) throw new NoLogError(`${input.folder}/${PARTITION_METADATA} is missing or malformed`)
+  return topicId
 }
 
 /** Removes what no restart needs: temporary files, files marked as deleted, indexes without a segment. */

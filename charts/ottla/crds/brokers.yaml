@@ -5,7 +5,7 @@ metadata:
   name: brokers.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: cc5ba8a65b088d92
+    ottla.dev/definition: 930204235ddd8989
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -217,6 +217,76 @@ spec:
                   description: In its logs.
                   type: integer
                   format: int64
+                storage:
+                  description: Data on the volume that is deleted, or that no Topic owns.
+                  type: object
+                  required:
+                    - deletedTopicIds
+                    - stray
+                    - strayCount
+                    - strayBytes
+                    - retainedTopics
+                  properties:
+                    deletedTopicIds:
+                      description: The current deletion records that the broker has carried out.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      maxItems: 2000
+                      items:
+                        type: string
+                    stray:
+                      description: Partition directories that no PartitionSlice refers to, by topic; the first 500.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      maxItems: 500
+                      items:
+                        type: object
+                        required:
+                          - id
+                          - topicName
+                          - isSetAside
+                          - partitions
+                          - bytes
+                        properties:
+                          id:
+                            description: Put it in the Broker's `ottla.dev/delete-stray` annotation to erase these directories.
+                            type: string
+                          topicName:
+                            description: The topic name.
+                            type: string
+                          topicId:
+                            description: The topic id, if it is readable.
+                            type: string
+                          isSetAside:
+                            description: Whether the directories were renamed to `*-stray`.
+                            type: boolean
+                          partitions:
+                            description: The number of directories.
+                            type: integer
+                            format: int64
+                          bytes:
+                            description: Their size.
+                            type: integer
+                            format: int64
+                            minimum: 0
+                            maximum: 9007199254740991
+                    strayCount:
+                      description: The number of stray items, listed or not.
+                      type: integer
+                      format: int64
+                    strayBytes:
+                      description: The size of all stray data.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                    retainedTopics:
+                      description: Topics that are still served but have no Topic; the first 100.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      maxItems: 100
+                      items:
+                        type: string
                 acknowledged:
                   description: The incarnation that the operator lets work.
                   type: object

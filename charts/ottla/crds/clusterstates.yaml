@@ -5,7 +5,7 @@ metadata:
   name: clusterstates.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: ff72146fa2a5c230
+    ottla.dev/definition: 5cc345a76468a54d
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -70,6 +70,25 @@ spec:
                     - rule: self.all(name, !(name in ['auto.create.topics.enable', 'auto.leader.rebalance.enable', 'controlled.shutdown.enable', 'delete.topic.enable', 'log.cleaner.enable', 'log.preallocate', 'ottla.web.records.enable', 'unclean.leader.election.enable']) || self[name].matches('^\\s*([tT][rR][uU][eE]|[fF][aA][lL][sS][eE])\\s*$'))
                       message: must be true or false
                       messageExpression: "self.filter(name, !(!(name in ['auto.create.topics.enable', 'auto.leader.rebalance.enable', 'controlled.shutdown.enable', 'delete.topic.enable', 'log.cleaner.enable', 'log.preallocate', 'ottla.web.records.enable', 'unclean.leader.election.enable']) || self[name].matches('^\\\\s*([tT][rR][uU][eE]|[fF][aA][lL][sS][eE])\\\\s*$')))[0] + ': must be true or false'"
+                deletions:
+                  description: 'Written by the operator: deleted topics that not every broker has erased yet.'
+                  type: object
+                  required:
+                    - stateUid
+                    - topics
+                  properties:
+                    stateUid:
+                      description: The uid of this object. Records restored under another uid are ignored.
+                      type: string
+                      maxLength: 253
+                    topics:
+                      description: Topic names by topic id.
+                      type: object
+                      x-kubernetes-map-type: atomic
+                      maxProperties: 2000
+                      additionalProperties:
+                        type: string
+                        maxLength: 249
                 nextProducerId:
                   description: The first that no broker has taken yet.
                   type: integer

@@ -5,7 +5,7 @@ metadata:
   name: topics.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 66974f87f1ff3c1a
+    ottla.dev/definition: e6ff5be537df5389
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -91,6 +91,12 @@ spec:
                   enum:
                     - Delete
                     - Retain
+                adminAccess:
+                  description: 'With ReadOnly, Kafka clients cannot delete the topic or change its configs, partitions or replicas. They can still produce and consume. Default: ReadWrite.'
+                  type: string
+                  enum:
+                    - ReadWrite
+                    - ReadOnly
                 assignments:
                   description: The brokers of each partition, the preferred leader first. Partitions that are not here are placed by the operator.
                   type: array

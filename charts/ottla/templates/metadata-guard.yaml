@@ -11,9 +11,13 @@ spec:
     resourceRules:
       - apiGroups: [ottla.dev]
         apiVersions: ['*']
-        resources: [partitionslices, clusterstates, brokers]
+        resources: [partitionslices, clusterstates, brokers, topics]
         operations: [DELETE]
   matchConditions:
+    - name: metadata-or-internal-topic
+      expression: >-
+        request.resource.resource != 'topics' ||
+        oldObject.?spec.?topicName.orValue('') in ['__consumer_offsets', '__transaction_state']
     - name: by-people
       expression: >-
         !request.userInfo.username.startsWith('system:serviceaccount:kube-system:') &&
@@ -25,7 +29,7 @@ spec:
         namespaceObject.status.phase == 'Terminating' ||
         oldObject.metadata.?annotations[?'ottla.dev/allow-deletion'].orValue('') == 'true'
       message: >-
-        This object knows where the data of topics is, and can't be made again. If it has to go, annotate it first with
+        This object holds the cluster's metadata or an internal topic. To delete it anyway, annotate it first with
         ottla.dev/allow-deletion=true.
       reason: Forbidden
 ---

@@ -143,6 +143,11 @@ rules:
   - apiGroups: ['']
     resources: [nodes, namespaces]
     verbs: [get, list, watch]
+  # Topics that are deleted with their CRD keep their data.
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    resourceNames: [topics.ottla.dev]
+    verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

@@ -109,6 +109,11 @@ rules:
   - apiGroups: ['']
     resources: [nodes, namespaces]
     verbs: [get, list, watch]
+  # Topics that are deleted with their CRD keep their data.
+  - apiGroups: [apiextensions.k8s.io]
+    resources: [customresourcedefinitions]
+    resourceNames: [topics.ottla.dev]
+    verbs: [get]
 ---
 # Source: ottla/templates/user-roles.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -392,9 +397,13 @@ spec:
     resourceRules:
       - apiGroups: [ottla.dev]
         apiVersions: ['*']
-        resources: [partitionslices, clusterstates, brokers]
+        resources: [partitionslices, clusterstates, brokers, topics]
         operations: [DELETE]
   matchConditions:
+    - name: metadata-or-internal-topic
+      expression: >-
+        request.resource.resource != 'topics' ||
+        oldObject.?spec.?topicName.orValue('') in ['__consumer_offsets', '__transaction_state']
     - name: by-people
       expression: >-
         !request.userInfo.username.startsWith('system:serviceaccount:kube-system:') &&
@@ -406,7 +415,7 @@ spec:
         namespaceObject.status.phase == 'Terminating' ||
         oldObject.metadata.?annotations[?'ottla.dev/allow-deletion'].orValue('') == 'true'
       message: >-
-        This object knows where the data of topics is, and can't be made again. If it has to go, annotate it first with
+        This object holds the cluster's metadata or an internal topic. To delete it anyway, annotate it first with
         ottla.dev/allow-deletion=true.
       reason: Forbidden
 ---
