@@ -5,6 +5,7 @@ import { MemoryDisk, type DiskCall, type DiskFault, type MemoryDiskOptions } fro
 import { BrokerConfig } from '../crds/config/resolve.ts'
 import { Broker } from '../broker/broker.ts'
 import { InlineKernel } from '../broker/storage/log-cleaner/kernel-host.ts'
+import type { TeardownCheck } from '../operator/controllers/topic-deletion.ts'
 import { endpointOf, LISTENER, type SimNetwork } from './network.ts'
 import { FaultyStore, type StoreFaults } from './faulty-store.ts'
 import { SimProcess } from './sim-process.ts'
@@ -20,6 +21,7 @@ export interface World {
   readonly diskFaults: DiskFaults
   readonly config: Readonly<Record<string, string>>
   readonly loggerOf: (name: string) => Logger
+  readonly findTeardown?: TeardownCheck
 }
 
 export interface DiskFaults {
@@ -64,6 +66,10 @@ export class BrokerNode {
   /** The broker, once it is part of the cluster and while its process lives. */
   get broker(): Broker | undefined {
     return this.#isJoined ? this.#broker : undefined
+  }
+
+  get disk(): MemoryDisk {
+    return this.#disk
   }
 
   get isStarted(): boolean {

@@ -26,10 +26,14 @@ registerHooks({
 })
 
 const { simulate } = await import('./simulation.ts')
+const { runDeletionDrill } = await import('./deletion-drills.ts')
 if (applied.length === 0) throw new Error(`${mutation.file} was not loaded`)
 let found: { seed: number; violation: string } | undefined
 for (let seed = 1; seed <= mutation.seeds && found === undefined; seed++) {
-  const { violation } = await simulate({ seed, brokers: mutation.brokers, cut: mutation.cut })
+  const { violation } =
+    mutation.deletion !== undefined
+      ? await runDeletionDrill(mutation.deletion, seed, mutation.brokers)
+      : await simulate({ seed, brokers: mutation.brokers, cut: mutation.cut })
   if (violation !== undefined) found = { seed, violation: violation.message.slice(0, 200) }
 }
 console.log(JSON.stringify(found ?? null))

@@ -3,6 +3,7 @@
  * which has to be there exactly once. `mutated-run.ts` loads the code with it; nothing of this is in production code.
  */
 import type { Cut } from './cut-drill.ts'
+import type { DeletionDrill } from './deletion-drills.ts'
 
 export interface Mutation {
   readonly name: string
@@ -16,6 +17,8 @@ export interface Mutation {
   readonly seeds: number
   /** The cut drill that has to find it, in place of random faults. */
   readonly cut?: Cut
+  /** The deletion drill that has to find it, in place of random faults. */
+  readonly deletion?: DeletionDrill
 }
 
 export const MUTATIONS: readonly Mutation[] = [
@@ -174,5 +177,68 @@ export const MUTATIONS: readonly Mutation[] = [
     brokers: 3,
     seeds: 3,
     cut: 'intermittent',
+  },
+  {
+    name: 'a Topic that is deleted with its CRD is erased',
+    file: 'operator/controllers/topic-deletion.ts',
+    find: 'await findTeardown?.(namespace)',
+    replace: 'undefined',
+    brokers: 3,
+    deletion: 'teardown',
+    seeds: 20,
+  },
+  {
+    name: 'a broker erases a log because its entry is missing',
+    file: 'broker/replication/unassigned-logs.ts',
+    find: 'metadata.isDeletionOrdered(log.topicId)',
+    replace: 'before === undefined',
+    brokers: 3,
+    deletion: 'teardown',
+    seeds: 20,
+  },
+  {
+    name: 'a deletion record is removed after the first confirmation',
+    file: 'operator/controllers/deletion-records.ts',
+    find: 'confirmations.every(',
+    replace: 'confirmations.some(',
+    brokers: 3,
+    deletion: 'brokerDown',
+    seeds: 5,
+  },
+  {
+    name: 'a Topic is released although its deletion was not recorded',
+    file: 'operator/controllers/topic-deletion.ts',
+    find: 'for (const { plan } of due) plan.outcome = outcomeOf(error)',
+    replace: '',
+    brokers: 3,
+    deletion: 'brokerDown',
+    seeds: 60,
+  },
+  {
+    name: 'a deletion record from a backup is obeyed',
+    file: 'crds/deletions.ts',
+    find: 'state?.spec.deletions?.stateUid === state?.metadata.uid',
+    replace: 'true',
+    brokers: 3,
+    deletion: 'restoredRecord',
+    seeds: 2,
+  },
+  {
+    name: 'a request to erase some stray data erases all of it',
+    file: 'broker/lifecycle/data-reclaimer.ts',
+    find: 'groups.filter(({ data }) => ids.has(data.id))',
+    replace: 'groups',
+    brokers: 3,
+    deletion: 'strayRemoval',
+    seeds: 2,
+  },
+  {
+    name: 'an internal topic is erased like any other',
+    file: 'operator/controllers/topic-deletion.ts',
+    find: 'isProtected(plan.topic)',
+    replace: 'false',
+    brokers: 3,
+    deletion: 'internalTopic',
+    seeds: 2,
   },
 ]

@@ -30,6 +30,7 @@ export class OperatorNode {
       timers: this.#process,
       random,
       logger: loggerOf(this.name),
+      findTeardown: this.#world.findTeardown,
       config: new BrokerConfig({ staticBroker: config }),
     })
   }
