@@ -14,6 +14,7 @@ import { BrokerFacts } from './broker-facts.ts'
 import { deletionPruner } from './deletion-records.ts'
 import { DrainController } from './drain-controller.ts'
 import { FillController } from './fill-controller.ts'
+import { InternalTopicController } from './internal-topic-controller.ts'
 import { LeaderBalanceController } from './leader-balance-controller.ts'
 import { LivenessController } from './liveness-controller.ts'
 import type { Notices } from './notices.ts'
@@ -88,6 +89,7 @@ class ControllerManager implements StandbyControllers {
   readonly #leaderBalance: LeaderBalanceController
   readonly #drain: DrainController
   readonly #fill: FillController
+  readonly #internalTopics: InternalTopicController
   readonly #deletionPruner: Repetition
   readonly #topicQueue: WorkQueue
   readonly #brokerQueue: WorkQueue
@@ -126,6 +128,13 @@ class ControllerManager implements StandbyControllers {
     this.#deletionPruner = deletionPruner({
       ...shared,
       watched: () => ({ state: this.#state, brokers: [...this.#brokers.values()], slices: this.#slices }),
+    })
+    this.#internalTopics = new InternalTopicController({
+      ...shared,
+      topics: this.#topics,
+      slices: this.#slices,
+      brokers: () => this.#facts,
+      isActing: () => this.#isActing(),
     })
     this.#topicQueue = new WorkQueue({
       name: 'topics',
@@ -172,6 +181,7 @@ class ControllerManager implements StandbyControllers {
     this.#leaderBalance.start()
     this.#drain.start()
     this.#fill.start()
+    this.#internalTopics.start()
     this.#deletionPruner.start()
     this.#scheduleRecheck()
     this.#lookAtAll()
@@ -197,6 +207,7 @@ class ControllerManager implements StandbyControllers {
       this.#leaderBalance.close(),
       this.#drain.close(),
       this.#fill.close(),
+      this.#internalTopics.close(),
       this.#deletionPruner.close(),
     ])
   }
