@@ -33,6 +33,7 @@ Makes the Clusters of a Kubernetes cluster, and looks after them. Finds the API 
 
 Environment:
   OTTLA_IMAGE             what brokers run whose Cluster names no image
+  OTTLA_USER_IDS          fixed (default): brokers run as 65532; platform: their pods name no ids, as OpenShift requires
   OTTLA_WATCH_NAMESPACES  namespaces whose Clusters and Topics to look after, with commas; default: all
   POD_NAME, POD_NAMESPACE who this is, and where the Lease is by which one replica leads
   OTTLA_LEASE             the name of that Lease (default ottla-operator); each installation in a namespace has its own
@@ -46,6 +47,7 @@ export interface OperatorCommandOptions {
   readonly port: number
   readonly logLevel: LogLevel
   readonly image: string
+  readonly userIds: 'fixed' | 'platform'
   /** Undefined: all. */
   readonly namespaces: readonly string[] | undefined
   readonly podName: string
@@ -77,6 +79,10 @@ export function parseOperatorOptions(
   if (level === undefined) throw new UsageError(`--log-level takes ${LOG_LEVELS.join(', ')}, not '${logLevel}'`)
   const { OTTLA_IMAGE: image = '', OTTLA_WATCH_NAMESPACES = '', OTTLA_LEASE, POD_NAME, POD_NAMESPACE } = environment
   if (image === '') throw new UsageError('OTTLA_IMAGE has to name the image that brokers run')
+  const { OTTLA_USER_IDS: userIds = 'fixed' } = environment
+  if (userIds !== 'fixed' && userIds !== 'platform') {
+    throw new UsageError(`OTTLA_USER_IDS takes fixed or platform, not '${userIds}'`)
+  }
   const namespaces = OTTLA_WATCH_NAMESPACES.split(',')
     .map((name) => name.trim())
     .filter((name) => name !== '')
@@ -84,6 +90,7 @@ export function parseOperatorOptions(
     port: Number(port),
     logLevel: level,
     image,
+    userIds,
     namespaces: namespaces.length === 0 ? undefined : namespaces,
     podName: POD_NAME ?? hostname(),
     podNamespace: POD_NAMESPACE,
@@ -160,6 +167,7 @@ function followAndLead(
       events: new Events({ ...shared, instance: options.podName }),
       observer: metrics,
       defaultImage: options.image,
+      installation: { namespace: options.podNamespace, userIds: options.userIds },
       namespaces: options.namespaces,
     })
     operator.start()

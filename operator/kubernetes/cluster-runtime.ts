@@ -15,6 +15,7 @@ import { WorkQueue, type Outcome, type WorkObserver } from '../controllers/work-
 import { clusterProblem } from '../resources/cluster-problem.ts'
 import { startConfig } from '../resources/config-map.ts'
 import { canonicalText } from '../resources/hash.ts'
+import type { Installation } from '../resources/installation.ts'
 import { ordinalOf, selectorLabels, selectorText } from '../resources/names.ts'
 import { POD, STATEFUL_SET, type ContainerStatus, type Pod } from './api.ts'
 import { ClusterController } from './cluster-controller.ts'
@@ -43,6 +44,7 @@ export interface RuntimeOptions {
   /** Of Clusters and Topics; undefined: all. */
   readonly namespaces: readonly string[] | undefined
   readonly defaultImage: string
+  readonly installation?: Installation
 }
 
 /** Changes that come together are looked at together. */
@@ -105,6 +107,7 @@ export class ClusterRuntime {
       random,
       events,
       defaultImage,
+      installation: options.installation,
       namespaces,
     })
     this.#controllers = standByControllers({
