@@ -103,6 +103,15 @@ const CASES: readonly Case[] = [
     silent: [9, 12, 41],
   },
   {
+    alert: 'OttlaNoBrokers',
+    series: {
+      'ottla_operator_clusters{namespace="kafka",ready="false"}': '1x60',
+      [`kafka_brokers{${OF_BROKER}}`]: '1x9 stale _x29 1x20',
+    },
+    fires: [13, 39],
+    silent: [9, 12, 41],
+  },
+  {
     alert: 'OttlaNotReady',
     series: {
       'ottla_operator_topics{namespace="shop",ready="false"}': '0x9 2x29 0x20',

@@ -158,6 +158,20 @@ groups:
             operator's pods: kubectl get pods -A -l app.kubernetes.io/name=ottla,app.kubernetes.io/component=operator.
           runbook: docs/monitoring.md#ottlanooperator
 
+      - alert: OttlaNoBrokers
+        # Pending pods are not scrape targets, so this starts from the operator's list of Clusters.
+        expr: >-
+          sum by (namespace) (ottla_operator_clusters{ready="false"}) > 0
+          unless on (namespace) kafka_brokers
+        for: 3m
+        labels: { severity: critical }
+        annotations:
+          summary: 'No broker in {{ $labels.namespace }} is running'
+          description: >-
+            The Cluster is not ready and no broker reports metrics, so the broker alerts cannot fire. Check why the pods are
+            pending or failing: kubectl describe pods -n {{ $labels.namespace }}.
+          runbook: docs/monitoring.md#ottlanobrokers
+
       - alert: OttlaNotReady
         expr: >-
           sum by (namespace) (ottla_operator_clusters{ready="false"}) > 0
