@@ -27,6 +27,8 @@ const USER_ID = 65_532
 const GRACE_PERIOD_SECONDS = 120
 /** Of the memory limit for the JavaScript heap: buffers of requests and the page cache need the rest. */
 const HEAP_PART = 0.5
+/** Keeps brokers out of the BestEffort class, which is evicted first, and still fits small nodes. */
+const DEFAULT_REQUESTS = { cpu: '100m', memory: '256Mi' }
 /** A start only waits for the port: no recovery is too long. */
 const STARTUP_SECONDS = 300
 /** The chart's default repository. It is not published, so whatever Docker Hub serves under that name is someone else's image. */
@@ -43,7 +45,9 @@ export interface PodTemplateObject {
  */
 export function podTemplate(cluster: Cluster, image: string): PodTemplateObject {
   const { template } = cluster.spec
-  const spec = withPullPolicy(merged(podSpec(cluster, image), template?.spec ?? {}) as Json<V1PodSpec>)
+  const spec = withDefaultRequests(
+    withPullPolicy(merged(podSpec(cluster, image), template?.spec ?? {}) as Json<V1PodSpec>),
+  )
   const labels = { ...template?.metadata?.labels, ...labelsOf(cluster) }
   const annotations = {
     ...withPruneProtection(template?.metadata?.annotations),
@@ -58,6 +62,15 @@ function withPullPolicy(spec: Json<V1PodSpec>): Json<V1PodSpec> {
   if (!isNamedList(spec.containers)) return spec
   const containers = spec.containers.map((each) =>
     UNPUBLISHED_IMAGE.test(each.image ?? '') ? { ...each, imagePullPolicy: 'Never' } : each,
+  )
+  return { ...spec, containers }
+}
+
+/** Only if neither the Cluster nor its template sets resources: a request above their limit would make the pod invalid. */
+function withDefaultRequests(spec: Json<V1PodSpec>): Json<V1PodSpec> {
+  if (!isNamedList(spec.containers) || spec.resources !== undefined) return spec
+  const containers = spec.containers.map((each) =>
+    each.name === BROKER_CONTAINER ? { resources: { requests: DEFAULT_REQUESTS }, ...each } : each,
   )
   return { ...spec, containers }
 }

@@ -139,6 +139,16 @@ describe('the pod of a broker', () => {
     assert.equal(startConfigOf({ resources: { limits: { cpu: 1 } } }), startConfigOf({}))
   })
 
+  it('has default requests unless the Cluster or its template sets resources', () => {
+    const resourcesOf = (spec: Partial<ClusterSpec>): unknown =>
+      podTemplate(testCluster(spec), IMAGE).spec.containers[0]?.resources
+    const resources = { limits: { memory: '200Mi' } }
+    assert.deepEqual(resourcesOf({}), { requests: { cpu: '100m', memory: '256Mi' } })
+    assert.deepEqual(resourcesOf({ resources: {} }), {})
+    assert.deepEqual(resourcesOf({ resources }), resources)
+    assert.deepEqual(resourcesOf({ template: { spec: { containers: [{ name: 'broker', resources }] } } }), resources)
+  })
+
   it('gives half of its memory to the heap', () => {
     const optionOf = (spec: Partial<ClusterSpec>): string | undefined =>
       containerOf(spec).env.find(({ name }) => name === 'NODE_OPTIONS')?.value
