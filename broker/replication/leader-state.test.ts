@@ -44,6 +44,15 @@ describe('leader state', () => {
     assert.equal(leader.lowWatermark(40), 40)
   })
 
+  it('keeps a follower that is always a few fetches behind, and drops one that falls ever further behind', () => {
+    const leader = leaderOf(entryOf())
+    for (let nowMs = 1000; nowMs <= 60_000; nowMs += 100) {
+      leader.fetched(B, at(nowMs - 500), nowMs, nowMs)
+      leader.fetched(C, at(nowMs / 4), nowMs, nowMs)
+    }
+    assert.deepEqual(leader.proposeShrink(60_000, 30_000, 60_000)?.to.isr, [A, B])
+  })
+
   it('commits what all of the ISR have flushed, and nothing while one of them is not known', () => {
     const leader = leaderOf(entryOf())
     assert.equal(leader.flushedByAll(120), -1)

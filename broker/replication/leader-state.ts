@@ -25,6 +25,12 @@ interface Follower {
   fetchedMs: number
   /** The leader's log end when it fetched last. */
   leaderEndOffset: number
+  /**
+   * An earlier log end of the leader, and its time, kept until the follower reaches it. Under load a follower may always be a few
+   * fetches behind, and yet only milliseconds.
+   */
+  targetOffset: number
+  targetMs: number
   /** Of the newest request that told this. */
   order: number
 }
@@ -96,6 +102,11 @@ export class LeaderState {
     if (flushedOffset >= leaderEndOffset) follower.caughtUpMs = nowMs
     else if (flushedOffset >= follower.leaderEndOffset)
       follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.fetchedMs)
+    if (flushedOffset >= follower.targetOffset) {
+      follower.caughtUpMs = Math.max(follower.caughtUpMs, follower.targetMs)
+      follower.targetOffset = leaderEndOffset
+      follower.targetMs = nowMs
+    }
     follower.flushedOffset = flushedOffset
     follower.logStartOffset = logStartOffset
     follower.fetchedMs = nowMs
@@ -211,6 +222,8 @@ export class LeaderState {
         caughtUpMs: nowMs,
         fetchedMs: nowMs,
         leaderEndOffset: Infinity,
+        targetOffset: UNKNOWN_OFFSET,
+        targetMs: nowMs,
         order: 0,
       })
     }
