@@ -55,6 +55,25 @@ describe('a broker with its ports', () => {
     await assert.rejects(fetch(url), TypeError)
   })
 
+  it('fails its liveness probe once its disk has failed, so that it is restarted', async () => {
+    const server = makeServer(new BrokerConfig())
+    const controllers = startControllers({ ...dependencies, config: new BrokerConfig() })
+    try {
+      await server.listen()
+      await server.join()
+      server.serve()
+      const liveness = async (): Promise<number> =>
+        (await fetch(`http://${HOST}:${server.httpPort}/livez`, { method: 'HEAD' })).status
+      assert.equal(await liveness(), 200)
+      dependencies.disk.space = () => Promise.reject(new Error('EIO'))
+      await waitFor('the failure', ANSWER_TIMEOUT_MS, () => server.broker.logs.isOffline || undefined)
+      assert.equal(await liveness(), 503)
+    } finally {
+      await server.close()
+      await controllers.close()
+    }
+  })
+
   it('does not wait for groups when it stops: members that wait for others are told to ask elsewhere', async () => {
     const server = makeServer(new BrokerConfig({ staticBroker: { 'group.initial.rebalance.delay.ms': '60000' } }))
     const controllers = startControllers({ ...dependencies, config: new BrokerConfig() })

@@ -7,7 +7,8 @@
  */
 import type { RequestListener } from 'node:http'
 import type { TimerHandle } from '../common/timers.ts'
-import { Broker, clientMemoryBytes, type BrokerDependencies, type BrokerOptions } from './broker.ts'
+import { Broker, type BrokerDependencies, type BrokerOptions } from './broker.ts'
+import { budgetSizesOf } from './network/budget-sizes.ts'
 import { MemoryBudget } from './network/memory-budget.ts'
 import { PeerClient } from './network/peer-client.ts'
 import { SocketServer, type Listener } from './network/socket-server.ts'
@@ -85,9 +86,9 @@ export class BrokerServer {
       { ...dependencies, peers, logger },
     )
     this.#broker = broker
-    const limitBytes = clientMemoryBytes(config)
-    const memory = new MemoryBudget(limitBytes, Math.max(limitBytes, config.get('socket.request.max.bytes')))
-    this.#server = new SocketServer(broker.processor, memory, clock, timers, logger, {
+    const { requestBytes, receiveBytes } = budgetSizesOf(config)
+    const memory = new MemoryBudget(requestBytes, receiveBytes, config.get('ottla.unreplicated.bytes.max'))
+    this.#server = new SocketServer(broker.processor, memory, clock, timers, broker.clientLogger, {
       host: options.host,
       listeners: [{ name: INTERNAL_LISTENER, port: options.port }, ...(options.externalListeners ?? [])],
       maxFrameBytes: config.get('socket.request.max.bytes'),
@@ -109,7 +110,7 @@ export class BrokerServer {
       server: this.#server,
       memory,
       clock,
-      logger,
+      logger: broker.clientLogger,
       isStarting: () => this.#state === 'starting',
       notReadyReason: () => this.#notReadyReason(),
       stuckReason: () => this.#stuckReason(),
@@ -187,6 +188,8 @@ export class BrokerServer {
 
   /** Nothing that depends on others: a restart would not help, and all brokers would restart at once. */
   #stuckReason(): string | undefined {
+    // Only the recovery at a start finds out what a disk holds after a failed write.
+    if (this.#broker.logs.isOffline) return 'the log directory is offline'
     const { loading } = this.#broker.logs
     const progress = loading && `${loading.loaded} ${this.#dependencies.disk.readCount ?? 0}`
     return this.#stalls.isStalled(progress) ? 'loading the logs makes no progress' : undefined

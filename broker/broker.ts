@@ -8,6 +8,7 @@ import type { Clock } from '../common/clock.ts'
 import type { Disk } from '../common/disk.ts'
 import type { Logger } from '../common/logger.ts'
 import { randomUuid, type Random } from '../common/random.ts'
+import { rateLimitedLogger } from '../common/rate-limited-logger.ts'
 import type { Timers } from '../common/timers.ts'
 import type { Endpoint, ReplicaLogEnd } from '../crds/broker.ts'
 import { LiveConfig } from '../crds/config/live-config.ts'
@@ -16,6 +17,7 @@ import { clusterStateRef, configLayersOf } from '../crds/cluster-state.ts'
 import { GROUP_METADATA_TOPIC } from '../crds/topic.ts'
 import type { ResourceStore } from '../store/resource-store.ts'
 import { GroupCoordinator } from './coordinator/group/group-coordinator.ts'
+import { budgetSizesOf } from './network/budget-sizes.ts'
 import { mainLoopProbe, type HealthProbe } from './metadata/health-probe.ts'
 import { LeaseKeeper } from './metadata/lease-keeper.ts'
 import { MetadataCache } from './metadata/metadata-cache.ts'
@@ -100,6 +102,8 @@ export class Broker {
   readonly requests = new RequestMetrics()
   readonly handlers: readonly ApiHandler[]
   readonly processor: RequestProcessor
+  /** For every part whose log lines a client can cause. */
+  readonly clientLogger: Logger
   readonly #options: BrokerOptions
   readonly #dependencies: BrokerDependencies
   readonly #producerIds: ProducerIdAllocator
@@ -113,6 +117,9 @@ export class Broker {
     const { store, peers, clock, timers, random, disk, logger, cleanerKernel } = dependencies
     this.#options = options
     this.#dependencies = dependencies
+    const clientLogger = rateLimitedLogger(logger, timers)
+    this.clientLogger = clientLogger
+    const { readBytes, tailCacheBytes, indexCacheBytes, maxDecompressedBytes } = budgetSizesOf(config)
     const metadata = new MetadataCache(logger)
     this.metadata = metadata
     const configs = new LiveConfig(config, logger)
@@ -124,7 +131,7 @@ export class Broker {
     const logConfigOf = (topicName: string): ReturnType<typeof logConfigFrom> => {
       const own = metadata.topicConfig(topicName)
       const topic = configs.current.topic(metadata.isOwnerKnown(topicName) ? own : { ...own, ...KEEP_ALL })
-      return logConfigFrom((key) => topic.text(key))
+      return { ...logConfigFrom((key) => topic.text(key)), maxDecompressedBytes }
     }
     const logs = new LogManager(
       { disk, clock, timers, random, logger },
@@ -136,6 +143,8 @@ export class Broker {
         recoveryPointIntervalMs: config.get('log.flush.offset.checkpoint.interval.ms'),
         logStartIntervalMs: config.get('log.flush.start.offset.checkpoint.interval.ms'),
         producerIdExpirationMs: config.get('producer.id.expiration.ms'),
+        tailCacheBytes,
+        indexCacheBytes,
         freeSpaceFloorBytes: config.get('ottla.disk.free.bytes.min'),
         logConfigOf,
         cleanerConfig: () => cleanerConfigFrom(configs.current),
@@ -151,6 +160,7 @@ export class Broker {
       brokerId,
       clusterId,
       listenerName: options.interBrokerListener,
+      freeBytes: () => logs.volume.freeBytes,
       peers,
       store,
       metadata,
@@ -166,7 +176,7 @@ export class Broker {
       clock,
       timers,
       logger,
-      maxReadBytes: clientMemoryBytes(config),
+      maxReadBytes: readBytes,
       logConfigOf,
       readEntry: this.replication.readEntry,
       askEpochEnd: this.replication.askEpochEnd,
@@ -180,14 +190,14 @@ export class Broker {
       clock,
       timers,
       random,
-      logger,
+      logger: clientLogger,
     })
     const { interBrokerListener: listenerName } = options
     this.ends = new PartitionEnds({ brokerId, listenerName, peers, metadata, replicas: this.replicas })
     this.fetchSessions = new FetchSessionCache(config.get('max.incremental.fetch.session.cache.slots'), clock, random)
     const cluster = clusterStateRef(store.namespace)
     this.#producerIds = new ProducerIdAllocator(store, cluster, () => this.#highestProducerId(), logger)
-    const topics = new TopicAdmin({ store, metadata, replicas: this.replicas, configs, timers, logger })
+    const topics = new TopicAdmin({ store, metadata, replicas: this.replicas, configs, timers, logger: clientLogger })
     const context: BrokerContext = {
       brokerId,
       clusterId,
@@ -215,7 +225,7 @@ export class Broker {
       hasSpaceForProducers: () => !logs.isBelowFloor,
       clock,
       timers,
-      logger,
+      logger: clientLogger,
     }
     metadata.subscribe(({ clusterChanged, brokersChanged }) => {
       if (clusterChanged || brokersChanged) this.#takeDynamicConfigs()
@@ -226,7 +236,7 @@ export class Broker {
       restoreInternalTopics: () => restoreOffsetsTopic(store, metadata, topicToCreate(context, GROUP_METADATA_TOPIC)),
     })
     this.handlers = createHandlers(context)
-    this.processor = new RequestProcessor(this.handlers, this.requests, clock, logger, this.quotas)
+    this.processor = new RequestProcessor(this.handlers, this.requests, clock, clientLogger, this.quotas)
   }
 
   /** Loads the data dir and becomes part of the cluster, reachable at `endpoints` (by listener). Errors: DataDirError, StoreError. */
@@ -372,10 +382,4 @@ function cleanerConfigFrom(config: BrokerConfig): CleanerConfig {
     maxBytesPerSecond: config.get('log.cleaner.io.max.bytes.per.second'),
     backoffMs: config.get('log.cleaner.backoff.ms'),
   }
-}
-
-/** What clients' requests, and what is read for them, may hold of the memory; each of the two. */
-export function clientMemoryBytes(config: BrokerConfig): number {
-  const limitBytes = config.get('queued.max.request.bytes')
-  return limitBytes < 0 ? Infinity : limitBytes
 }

@@ -37,6 +37,12 @@ export class BlockPool {
     return new Block(this, this.#free.pop() ?? Buffer.allocUnsafeSlow(this.blockBytes))
   }
 
+  /** As {@link take}, but allocates no whole block for a few bytes: a fetch may read a little from thousands of partitions. */
+  takeFitting(bytes: number): Block {
+    const isWasteful = this.#free.length === 0 && bytes < this.blockBytes / 2
+    return isWasteful ? new Block(undefined, Buffer.allocUnsafeSlow(bytes)) : this.take(bytes)
+  }
+
   /** Called by a block that nobody references any more. */
   returned(bytes: Buffer): void {
     if (this.#free.length < this.#maxFreeBlocks) this.#free.push(bytes)

@@ -29,6 +29,7 @@ import { duplicatesOf } from './duplicates.ts'
 import { checkIsDeletable, checkIsOwn, checkIsWritable } from './own-topic.ts'
 import { replicasProblem } from './replica-assignment.ts'
 import { againOnRaces } from './store-races.ts'
+import { TopicLimits } from './topic-limits.ts'
 
 /** -1 for `partitions` and `replicationFactor`: the broker's default. */
 export interface TopicToCreate {
@@ -67,9 +68,11 @@ const MAX_NEW_PARTITIONS_PER_REQUEST = 10_000
 
 export class TopicAdmin {
   readonly #dependencies: TopicAdminDependencies
+  readonly #limits: TopicLimits
 
   constructor(dependencies: TopicAdminDependencies) {
     this.#dependencies = dependencies
+    this.#limits = new TopicLimits(dependencies)
   }
 
   /** One outcome per topic, in order. */
@@ -123,15 +126,17 @@ export class TopicAdmin {
     return outcomeOf(async () => {
       const { metadata, timers } = this.#dependencies
       let isCharged = isValidateOnly
-      await this.#change(name, isValidateOnly, (topic) => {
+      const decide = (topic: Topic): PatchOperation[] => {
         checkNewPartitions([count - topic.spec.partitions])
         const operations = growth(topic.spec, count)
         if (assignments !== undefined) operations.push(this.#assignmentGrowth(topic.spec, count, assignments))
+        this.#limits.check(name, count)
         // Once, however often the change is tried.
         if (!isCharged) charge?.(count - topic.spec.partitions)
         isCharged = true
         return operations
-      })
+      }
+      await this.#change(name, isValidateOnly, decide, count)
       if (isValidateOnly) return
       const isThere = await metadata.waitFor(() => (metadata.topic(name)?.partitions.size ?? 0) >= count, {
         timers,
@@ -175,18 +180,21 @@ export class TopicAdmin {
     this.#checkName(topic.name)
     const spec = this.#specOf(topic)
     const outcome = { partitions: spec.partitions, replicationFactor: spec.replicas }
+    this.#limits.check(topic.name, spec.partitions)
     if (isValidateOnly) return { ...SUCCESS, ...outcome, topicId: undefined }
     charge?.(spec.partitions)
-    const created = await store.create({
-      kind: 'Topic',
-      metadata: {
-        namespace: store.namespace,
-        name: topicObjectName(topic.name),
-        finalizers: [TOPIC_FINALIZER],
-        ...(isInternalTopic(topic.name) && { labels: { [INTERNAL_LABEL]: 'true' } }),
-      },
-      spec,
-    })
+    const created = await this.#limits.reserve(topic.name, spec.partitions, () =>
+      store.create({
+        kind: 'Topic',
+        metadata: {
+          namespace: store.namespace,
+          name: topicObjectName(topic.name),
+          finalizers: [TOPIC_FINALIZER],
+          ...(isInternalTopic(topic.name) && { labels: { [INTERNAL_LABEL]: 'true' } }),
+        },
+        spec,
+      }),
+    )
     const isThere = await metadata.waitFor(
       () => {
         const image = metadata.topic(topic.name)
@@ -341,11 +349,13 @@ export class TopicAdmin {
     name: string,
     isValidateOnly: boolean,
     decide: (topic: Topic) => PatchOperation[],
+    growsToPartitions = 0,
   ): Promise<Topic | undefined> {
     const read = (): Promise<Topic> => this.#readTopic(name)
     return againOnRaces(read, async (topic) => {
       const operations = decide(topic)
-      return isValidateOnly ? undefined : this.#dependencies.store.patch('Topic', refOf(topic), operations)
+      const write = (): Promise<Topic> => this.#dependencies.store.patch('Topic', refOf(topic), operations)
+      return isValidateOnly ? undefined : this.#limits.reserve(name, growsToPartitions, write)
     })
   }
 

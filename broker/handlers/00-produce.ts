@@ -12,6 +12,8 @@ import {
   type ProduceResponseInput,
 } from '../protocol/messages/00-produce.ts'
 import * as recordBatch from '../protocol/records/record-batch.ts'
+import { AppendTracker } from '../replication/append-tracker.ts'
+import type { Partition } from '../replication/partition.ts'
 import { failedAppend, type PartitionAppendResult } from '../replication/delayed-produce.ts'
 import type { PartitionRecords } from '../replication/append-partitions.ts'
 import { defineApi, type ApiHandler, type RequestContext } from '../network/api-handler.ts'
@@ -21,6 +23,8 @@ import { currentLeader, nodeEndpoints } from './support/leader-hints.ts'
 const EMPTY = Buffer.alloc(0)
 
 export function produceHandler(broker: BrokerContext): ApiHandler {
+  const tracker = new AppendTracker(broker.timers)
+
   const handle = (request: ProduceRequest, context: RequestContext): Promise<ProduceResponseInput | null> => {
     const refusal = refusalOf(request, broker)
     if (refusal !== undefined) return Promise.resolve(answer(request, context, refuseAll(request, ...refusal)))
@@ -33,6 +37,8 @@ export function produceHandler(broker: BrokerContext): ApiHandler {
     broker.replicas.append(wanted, request.acks, Math.max(0, request.timeoutMs), context.apiVersion, (results) => {
       resolve(answer(request, context, results))
     })
+    const progress = context.trackAppend(detachRecords(request))
+    if (progress !== undefined) tracker.track(ledPartitions(broker, wanted), promise, progress)
     return promise
   }
 
@@ -62,6 +68,28 @@ export function produceHandler(broker: BrokerContext): ApiHandler {
     errorResponse: (request, error, message, context) =>
       response(broker, context, request, refuseAll(request, error, message)),
   })
+}
+
+/** Drops the request's views of its frame, which would keep it in memory until the response. Returns their size. */
+function detachRecords({
+  topicData,
+}: {
+  topicData: readonly { partitionData: readonly { records: Buffer | null }[] }[]
+}): number {
+  let bytes = 0
+  for (const { partitionData } of topicData) {
+    for (const data of partitionData) {
+      bytes += data.records?.length ?? 0
+      data.records = null
+    }
+  }
+  return bytes
+}
+
+function ledPartitions({ replicas }: BrokerContext, appended: readonly PartitionRecords[]): Partition[] {
+  return appended
+    .map(({ topicName, partition }) => replicas.findLeader(topicName, partition, -1))
+    .filter((found) => typeof found !== 'number')
 }
 
 /** Why the whole request is refused, if it is. */

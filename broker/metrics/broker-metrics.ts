@@ -287,6 +287,12 @@ function addServerMetrics(registry: Registry, { broker: { fetchSessions }, serve
   )
   gauge(
     registry,
+    'ottla_server_unreplicated_bytes',
+    'Produced bytes that wait for the disk or for followers',
+    () => memory.unreplicated.usedBytes,
+  )
+  gauge(
+    registry,
     'kafka_server_fetchsessioncache_numincrementalfetchsessions',
     'Incremental fetch sessions',
     () => fetchSessions.size,

@@ -1,6 +1,7 @@
 /** What a request handler is: one object per API key, its version range beside it. */
 import type { Decoded, Input, Message } from '../protocol/schema.ts'
 import type { Releasable } from '../../common/block-pool.ts'
+import type { AppendProgress } from '../replication/append-tracker.ts'
 import type { ClientSignal } from '../replication/client-signal.ts'
 import type { ErrorCode } from '../protocol/error-codes.ts'
 
@@ -19,6 +20,11 @@ export interface RequestContext {
   readonly signal: ClientSignal
   /** Closes the client's connection, with a log line that says why: for what no response can say. */
   readonly closeConnection: (reason: string) => void
+  /**
+   * Charges appended records to the connection's flow control; undefined if it has none. The handler calls this before it
+   * returns, and keeps no view of the request's frame.
+   */
+  readonly trackAppend: (recordBytes: number) => AppendProgress | undefined
   /** Keeps what the response refers to until it was sent, or can't be any more. */
   readonly releaseWhenSent: (held: readonly Releasable[]) => void
 }

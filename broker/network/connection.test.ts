@@ -10,6 +10,7 @@ import { encodeRequest, responseCorrelationId } from '../protocol/frame.ts'
 import { fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts'
 import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
 import { apiVersionsRequest, apiVersionsResponse } from '../protocol/messages/18-api-versions.ts'
+import type { AppendProgress } from '../replication/append-tracker.ts'
 import { defineApi, type ApiHandler } from './api-handler.ts'
 import { apiVersionsHandler } from '../handlers/18-api-versions.ts'
 import { Connection } from './connection.ts'
@@ -79,6 +80,7 @@ class FakeTimers implements Timers {
 class World {
   readonly socket = new FakeSocket()
   readonly produced: number[] = []
+  readonly appends: (AppendProgress | undefined)[] = []
   readonly fetched: number[] = []
   readonly warnings: string[] = []
   readonly memory: MemoryBudget
@@ -93,7 +95,14 @@ class World {
     maxInFlightRequests = 10,
     memory = new MemoryBudget(memoryBytes),
     requestMs = 0,
-  }: { memoryBytes?: number; maxInFlightRequests?: number; memory?: MemoryBudget; requestMs?: number } = {}) {
+    tracksRecords = false,
+  }: {
+    memoryBytes?: number
+    maxInFlightRequests?: number
+    memory?: MemoryBudget
+    requestMs?: number
+    tracksRecords?: boolean
+  } = {}) {
     this.memory = memory
     const clock: Clock = { wallMs: () => 0, monotonicMs: () => this.nowMs }
     const logger: Logger = {
@@ -113,8 +122,11 @@ class World {
         request: produceRequest,
         response: produceResponse,
         isPipelined: true,
-        handle: (request, { correlationId }) => {
+        handle: (request, { correlationId, trackAppend }) => {
           this.produced.push(correlationId)
+          this.appends.push(
+            trackAppend(tracksRecords ? (request.topicData[0]?.partitionData[0]?.records?.length ?? 0) : 0),
+          )
           this.nowMs += requestMs
           return request.acks === 0 ? null : wait(`produce ${correlationId}`)
         },
@@ -282,13 +294,44 @@ describe('Connection', () => {
 
   it('waits for memory, which other connections hold', async () => {
     const world = new World({ memoryBytes: 1000 })
-    world.memory.take(1000)
+    world.memory.take(1250)
     world.client(world.produce(1))
     await settle()
     assert.deepEqual(world.produced, [])
     world.memory.giveBack(1000)
     await settle()
     assert.deepEqual(world.produced, [1])
+  })
+
+  it('starts one small request per connection while memory is exhausted', () => {
+    const small = new World()
+    const large = new World({ memory: small.memory })
+    small.memory.take(small.memory.limitBytes)
+    small.client(small.produce(1), small.produce(2))
+    large.client(large.produceOf(20_000))
+    assert.deepEqual([small.produced, large.produced], [[1], []])
+  })
+
+  it('pauses a producer whose records are not replicated, and keeps pipelining for others', async () => {
+    const memory = new MemoryBudget(1e6, 1e6, 20_000)
+    const bulk = new World({ memory, tracksRecords: true })
+    const small = new World({ memory, tracksRecords: true })
+    bulk.client(...Array.from({ length: 5 }, () => bulk.produceOf(10_000)))
+    small.client(...Array.from({ length: 8 }, () => small.produceOf(100)))
+    assert.deepEqual([bulk.produced.length, small.produced.length], [2, 8])
+    assert.deepEqual([bulk.socket.isPaused(), small.socket.isPaused()], [true, false])
+    for (const append of bulk.appends) append?.written()
+    assert.ok(memory.usedBytes < 2000, 'written records hold no memory')
+    bulk.appends[0]?.replicated()
+    await settle()
+    assert.equal(bulk.produced.length, 3)
+  })
+
+  it('reads only to the end of a frame while waiting frames hold much memory', () => {
+    const world = new World({ memoryBytes: 100_000 })
+    assert.equal(world.connection.nextReadBytes, Infinity)
+    world.client(world.produceOf(50_000).subarray(0, -700))
+    assert.equal(world.connection.nextReadBytes, 700)
   })
 
   it('lets replicas fetch whatever memory is held: what holds it may wait for them', async () => {

@@ -6,15 +6,19 @@
  * waits for its acknowledgement. Responses always leave in the order of the requests.
  *
  * Back-pressure: reading stops while the client does not take its responses, while too many requests of the connection
- * are unanswered, while its client is over a quota, and while the process holds too much memory for clients. What not reading can't bound (frames that
+ * are unanswered, while its share of the produce window is full, while its client is over a quota,
+ * and while the process holds too much memory for clients. What not reading can't bound (frames that
  * never become whole, responses that nobody takes) costs a client its connection once memory is short. What breaks the
  * protocol closes the connection. Either way there is one log line.
  */
 import type { Socket } from 'node:net'
 import { type Releasable, releaseAll } from '../../common/block-pool.ts'
 import type { Clock } from '../../common/clock.ts'
+import { invariant } from '../../common/invariant.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
+import { ApiKey } from '../protocol/api-keys.ts'
+import type { AppendProgress } from '../replication/append-tracker.ts'
 import type { ClientSignal } from '../replication/client-signal.ts'
 import { FrameDecoder, FrameError } from './frame-decoder.ts'
 import type { MemoryBudget } from './memory-budget.ts'
@@ -29,6 +33,10 @@ const NOTHING_HELD: readonly Releasable[] = []
 const MAX_TURN_MS = 20
 /** What a frame that waits costs besides its bytes. */
 const WAITING_FRAME_OVERHEAD_BYTES = 128
+/** What tracking an append costs besides its records. */
+const APPEND_OVERHEAD_BYTES = 256
+/** How much is read of a new frame while memory for waiting frames is short. */
+const SHORT_READ_BYTES = 16 * 1024
 
 export interface ConnectionOptions {
   readonly listener: string
@@ -171,6 +179,28 @@ export class Connection implements ClientSignal, FrameHolder {
     })
   }
 
+  /** Records count as memory only until they are written, so a partition that can't commit holds none of it. */
+  trackAppend(recordBytes: number): AppendProgress {
+    const memory = this.#memory
+    const slot = this.#slots.at(-1)
+    invariant(slot !== undefined && slot.requestBytes >= recordBytes, 'an append is tracked while its request starts')
+    slot.requestBytes -= recordBytes
+    memory.unreplicated.take(this, recordBytes + APPEND_OVERHEAD_BYTES)
+    return {
+      written: () => memory.giveBack(recordBytes),
+      replicated: () => {
+        memory.unreplicated.release(this, recordBytes + APPEND_OVERHEAD_BYTES)
+        // The caller may be in the middle of updating a partition.
+        if (this.#isPaused) queueMicrotask(this.#resume)
+      },
+    }
+  }
+
+  /** The most bytes that the next read should take. */
+  get nextReadBytes(): number {
+    return this.#memory.received.isUnderPressure ? this.#decoder.missingBytes || SHORT_READ_BYTES : Infinity
+  }
+
   /** Takes bytes that came; they are not looked at again after the call. */
   receive(chunk: Buffer): void {
     if (this.#isClosed) return
@@ -262,13 +292,18 @@ export class Connection implements ClientSignal, FrameHolder {
     if (this.#isBusy || this.#isClosed || next === undefined || this.#throttleTimer !== undefined) return false
     if (this.#turnEndMs !== Infinity && this.#clock.monotonicMs() >= this.#turnEndMs) return false
     if (this.#slots.length >= this.#options.maxInFlightRequests) return false
-    if (this.#socket.writableNeedDrain) return false
-    // Produce requests hold memory until replicas have fetched what they brought.
-    if (this.#memory.isExhausted && !this.#processor.isReplicaFetch(next)) {
+    if (this.#socket.writableNeedDrain || this.#memory.unreplicated.isFullFor(this)) return false
+    if (this.#memory.isExhausted && !this.#hasPriority(next)) {
       this.#memory.whenFree(this.#resume)
       return false
     }
     return true
+  }
+
+  /** Replication goes first, and so does one small request per connection. A consumer's Fetch is small, but its response is not. */
+  #hasPriority(frame: Buffer): boolean {
+    if (frame.length >= 2 && frame.readInt16BE(0) === ApiKey.Fetch) return this.#processor.isReplicaFetch(frame)
+    return this.#slots.length === 0 && this.#memory.fitsReserve(frame.length)
   }
 
   #start(frame: Buffer): void {
@@ -335,7 +370,8 @@ export class Connection implements ClientSignal, FrameHolder {
   }
 
   #adjustReading(): void {
-    const shouldPause = this.#inbox.length > 0 && !this.#isClosed
+    const isWindowFull = !this.#isEnding && this.#memory.unreplicated.isFullFor(this)
+    const shouldPause = (this.#inbox.length > 0 || isWindowFull) && !this.#isClosed
     if (shouldPause === this.#isPaused) return
     this.#isPaused = shouldPause
     if (shouldPause) this.#socket.pause()

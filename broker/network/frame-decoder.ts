@@ -28,6 +28,11 @@ export class FrameDecoder {
     return this.#prefixBytes + this.#frame.length
   }
 
+  /** What the unfinished frame still lacks; 0 between frames. */
+  get missingBytes(): number {
+    return this.#frameBytes < 0 ? 0 : this.#frameBytes - this.#filledBytes
+  }
+
   /** Appends the frames that `chunk` completes, without their size prefix, to `frames`. Errors: {@link FrameError}; the stream can't go on after it. */
   push(chunk: Buffer, frames: Buffer[]): void {
     let position = 0

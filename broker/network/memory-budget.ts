@@ -1,4 +1,9 @@
+import { ProduceWindow } from './produce-window.ts'
 import { ReceiveBudget } from './receive-budget.ts'
+
+/** Beyond the limit, this part of it is reserved for small requests. */
+const RESERVE_PART = 1 / 4
+const SMALL_REQUEST_BYTES = 16 * 1024
 
 /**
  * Bytes that a broker holds for its clients: requests that are worked on, and responses that are not sent yet. Requests
@@ -12,11 +17,13 @@ export class MemoryBudget {
   readonly limitBytes: number
   /** Requests that are not admitted yet. */
   readonly received: ReceiveBudget
+  readonly unreplicated: ProduceWindow
   #usedBytes = 0
   #waiting = new Set<() => void>()
 
   /** `receiveLimitBytes`: for what is not admitted yet; no less than the largest request. */
-  constructor(limitBytes: number, receiveLimitBytes = limitBytes) {
+  constructor(limitBytes: number, receiveLimitBytes = limitBytes, unreplicatedLimitBytes = Infinity) {
+    this.unreplicated = new ProduceWindow(unreplicatedLimitBytes)
     this.limitBytes = limitBytes
     this.received = new ReceiveBudget(receiveLimitBytes)
   }
@@ -27,6 +34,11 @@ export class MemoryBudget {
 
   get isExhausted(): boolean {
     return this.#usedBytes >= this.limitBytes
+  }
+
+  /** Whether a request may start although the budget is exhausted: heartbeats must not queue behind bulk traffic. */
+  fitsReserve(requestBytes: number): boolean {
+    return requestBytes <= SMALL_REQUEST_BYTES && this.#usedBytes + requestBytes <= this.limitBytes * (1 + RESERVE_PART)
   }
 
   take(bytes: number): void {

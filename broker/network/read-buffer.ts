@@ -8,8 +8,8 @@
  */
 import { Socket, type SocketConstructorOpts } from 'node:net'
 
-/** Called with bytes that are valid only during the call. */
-export type BytesListener = (bytes: Buffer) => void
+/** Called with bytes that are valid only during the call. Returns the most bytes that the next read should take, at least 1. */
+export type BytesListener = (bytes: Buffer) => number
 
 type WithHandle = { _handle?: { readonly writeQueueSize?: number } | null }
 
@@ -25,15 +25,16 @@ export function readIntoBuffer(accepted: Socket, buffer: Buffer, onBytes: BytesL
     return accepted
   }
   ;(accepted as unknown as WithHandle)._handle = null
+  let maxBytes = Infinity
   const options = {
     handle,
     allowHalfOpen: true,
     readable: true,
     writable: true,
     onread: {
-      buffer,
+      buffer: () => (maxBytes < buffer.length ? buffer.subarray(0, maxBytes) : buffer),
       callback: (bytesRead: number) => {
-        onBytes(buffer.subarray(0, bytesRead))
+        maxBytes = onBytes(buffer.subarray(0, bytesRead))
         return true
       },
     },

@@ -24,6 +24,11 @@ export class ReceiveBudget {
     return this.#usedBytes
   }
 
+  /** Whether connections should stop reading ahead, so that paused ones hold next to nothing. */
+  get isUnderPressure(): boolean {
+    return this.#usedBytes > this.limitBytes / 8
+  }
+
   /** What `holder` holds now; `hasProgressed`: a frame of it was completed, so that it counts as young again. */
   set(holder: FrameHolder, bytes: number, hasProgressed: boolean): void {
     const before = this.#held.get(holder) ?? 0

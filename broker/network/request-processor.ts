@@ -12,6 +12,7 @@ import { decodeRequest, decodeRequestHeader, encodeResponse, type RequestHeader 
 import { apiVersionsResponse } from '../protocol/messages/18-api-versions.ts'
 import { includes } from '../protocol/schema.ts'
 import { EncodeError, ProtocolError } from '../protocol/wire/errors.ts'
+import type { AppendProgress } from '../replication/append-tracker.ts'
 import type { ClientSignal } from '../replication/client-signal.ts'
 import type { ApiHandler, RequestContext } from './api-handler.ts'
 import { legacyProduceResponse } from './legacy-produce.ts'
@@ -33,6 +34,8 @@ export interface ConnectionInfo extends ClientSignal {
   fail(reason: string): void
   /** Takes no further request for that time. */
   throttle(timeMs: number): void
+  /** See {@link RequestContext.trackAppend}. */
+  trackAppend?(recordBytes: number): AppendProgress
 }
 
 /** What is known of a request when it comes, and once its handler has first let go of it. */
@@ -118,6 +121,7 @@ export class RequestProcessor {
       remoteAddress: connection.remoteAddress,
       signal: connection,
       closeConnection: (reason) => connection.fail(reason),
+      trackAppend: (recordBytes) => connection.trackAppend?.(recordBytes),
       releaseWhenSent: (more) => held.push(...more),
     }
     const arrival = { startMs, bytes: frame.length, busyMs: 0 }

@@ -48,6 +48,8 @@ export interface FetcherOptions {
   readonly settings: () => FetcherSettings
   /** What is to be fetched here next is not kept waiting for long by what has nothing new. */
   readonly isCatchingUp: boolean
+  /** Whether the disk has room for more records of this replica. */
+  readonly hasSpaceFor: (partition: Partition) => boolean
   readonly throttle: ReplicationThrottle
   readonly timers: Timers
   readonly logger: Logger
@@ -354,6 +356,12 @@ export class ReplicaFetcher {
     }
     const { throttle, brokerId } = this.#options
     if (throttle.isThrottled(partition, brokerId)) throttle.charge(records.length)
+    if (!this.#options.hasSpaceFor(partition)) {
+      // Fetching goes on, slowly: it brings the leader's log start offset, and following that frees space.
+      this.#followOffsets(state, data.highWatermark)
+      this.#delay(state, 'the free disk space is below ottla.disk.free.bytes.min')
+      return
+    }
     const outcome = log.appendAsFollower(records, state.leaderEpoch)
     if (!outcome.ok) {
       // Of what it has the leader has nothing any more, nor an epoch that tells where the two parted.
@@ -375,16 +383,19 @@ export class ReplicaFetcher {
 
   /** The replica has, durably, all that the leader sent. */
   #flushed(state: FollowedPartition, highWatermark: number): void {
-    const { partition, leaderLogStartOffset } = state
-    const { log } = partition
     state.attempts = 0
+    this.#followOffsets(state, highWatermark)
+    if (state.partition.log.nextOffset >= highWatermark) this.#options.listener.caughtUp(state.partition)
+  }
+
+  #followOffsets({ partition, leaderLogStartOffset }: FollowedPartition, highWatermark: number): void {
+    const { log } = partition
     partition.updateFollowerHighWatermark(highWatermark)
     if (leaderLogStartOffset > log.logStartOffset && log.highWatermark > log.logStartOffset) {
       log.deleteRecordsBefore(leaderLogStartOffset).catch((error: unknown) => {
         this.#options.logger.warn({ partition: partition.key, err: error }, 'the log start could not follow the leader')
       })
     }
-    if (log.nextOffset >= highWatermark) this.#options.listener.caughtUp(partition)
   }
 
   #truncate(state: FollowedPartition, truncation: Truncation): void {

@@ -107,6 +107,7 @@ async function start() {
       isThrottled: ({ entry: { isr } }: Partition) => !isr.includes(FOLLOWER),
       charge: () => undefined,
     } as unknown as ReplicationThrottle,
+    hasSpaceFor: () => true,
     timers: time,
     logger: silentLogger,
     onTruncated: () => truncatedCount++,

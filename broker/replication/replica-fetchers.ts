@@ -23,6 +23,8 @@ export interface ReplicaFetchersOptions {
   readonly peers: PeerNetwork
   readonly metadata: MetadataCache
   readonly settings: () => FetcherSettings
+  /** Whether the disk has room for more records of this replica. */
+  readonly hasSpaceFor: (partition: Partition) => boolean
   readonly throttle: ReplicationThrottle
   readonly timers: Timers
   readonly logger: Logger

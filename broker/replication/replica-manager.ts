@@ -29,7 +29,7 @@ import { UnassignedLogs, type UnassignedLogsDependencies } from './unassigned-lo
 
 export interface ReplicaManagerDependencies extends UnassignedLogsDependencies {
   readonly clock: Clock
-  /** Bytes of records that fetches may hold together, from reading to sending. */
+  /** Bytes of records that consumers' fetches may hold together, from reading to sending; likewise followers'. */
   readonly maxReadBytes: number
   /** The effective log configuration of a topic. */
   readonly logConfigOf: (topicName: string) => LogConfig
@@ -52,6 +52,8 @@ const CONCURRENT_CHANGES = 64
 export class ReplicaManager {
   readonly #dependencies: ReplicaManagerDependencies
   readonly #readBudget: ReadBudget
+  /** Separate, so that consumers can't slow replication. */
+  readonly #followerReadBudget: ReadBudget
   readonly #partitions = new Map<string, Partition>()
   /** By topic: what replicas counted here that are gone, while the topic is there. */
   readonly #formerStats = new Map<string, PartitionStats>()
@@ -79,6 +81,7 @@ export class ReplicaManager {
 
   constructor(dependencies: ReplicaManagerDependencies) {
     this.#dependencies = dependencies
+    this.#followerReadBudget = new ReadBudget(dependencies.maxReadBytes)
     this.#readBudget = new ReadBudget(dependencies.maxReadBytes)
     this.#unassigned = new UnassignedLogs(dependencies, {
       isStarted: () => this.#isStarted,
@@ -220,9 +223,10 @@ export class ReplicaManager {
     done: (read: readonly Wanted[], results: readonly FetchPartitionResult[], held: readonly Releasable[]) => void,
   ): void {
     const find = (topicName: string, partition: number): Partition | number => this.find(topicName, partition)
+    const budget = params.follower === undefined ? this.#readBudget : this.#followerReadBudget
     const pass = (hasWaited: boolean, passed: (read: readonly Wanted[], pass: ReadPass) => void): void => {
       const wanted = source.next(this)
-      readPartitions(find, wanted, { ...params, hasWaited }, this.#readBudget, (read) => {
+      readPartitions(find, wanted, { ...params, hasWaited }, budget, (read) => {
         source.passed(wanted, read.results)
         passed(wanted, read)
       })

@@ -13,6 +13,7 @@ import {
   offsetForLeaderEpochRequest,
   offsetForLeaderEpochResponse,
 } from '../protocol/messages/23-offset-for-leader-epoch.ts'
+import { hasSpaceToFollow } from './follower-space.ts'
 import { IsrChanges, type IsrChange } from './isr-changes.ts'
 import { PeerMonitor, type Reachability } from './peer-monitor.ts'
 import type { PeerNetwork } from './peer-network.ts'
@@ -31,6 +32,8 @@ export interface ReplicationOptions {
   readonly store: ResourceStore
   readonly metadata: MetadataCache
   readonly config: () => BrokerConfig
+  /** Of the data volume. */
+  readonly freeBytes: () => number
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
@@ -89,10 +92,13 @@ export class Replication {
   /** Follows, as the incarnation that was acknowledged with `brokerEpoch`, whomever the replicas are to follow. */
   start(replicas: ReplicaManager, brokerEpoch: number): void {
     const { config, clock, timers } = this.#options
+    const floorBytes = config().get('ottla.disk.free.bytes.min')
     const fetchers = new ReplicaFetchers({
       ...this.#options,
       brokerEpoch,
       settings: () => fetcherSettings(config()),
+      hasSpaceFor: (partition) =>
+        hasSpaceToFollow(partition, this.#options.brokerId, this.#options.freeBytes(), floorBytes),
       throttle: this.#followerThrottle,
       onTruncated: (partition) => replicas.logTruncated(partition),
       onRegressed: (partition, reason) => replicas.partitionRegressed(partition, reason),

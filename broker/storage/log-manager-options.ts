@@ -68,10 +68,10 @@ export interface LogManagerListener extends LogListener {
   onBelowFloor?(isBelowFloor: boolean): void
 }
 
-const DEFAULT_SETTINGS = {
+export const DEFAULT_SETTINGS = {
   highWatermarkIntervalMs: 5000,
   flushCheckIntervalMs: 1000,
-  freeSpaceCheckIntervalMs: 5000,
+  freeSpaceCheckIntervalMs: 1000,
   checkpointBytes: 32 * 1024 * 1024,
   rewriteInPlaceBytes: 256 * 1024,
   tailCacheBytes: 16 * 1024 * 1024,

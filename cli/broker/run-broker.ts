@@ -24,6 +24,7 @@ import { WebServer } from '../../broker/web/web-server.ts'
 import { parseBrokerFile, type BrokerCommandOptions, type BrokerFile } from './broker-options.ts'
 import { takeDataDir } from '../data-dir.ts'
 import type { Closer } from '../service.ts'
+import { memoryLimitBytes } from '../memory-limit.ts'
 import { VERSION } from '../version.ts'
 import { watchFile } from './watched-file.ts'
 
@@ -78,7 +79,7 @@ export async function runBroker(
   const folder = join(dataDir, `broker-${brokerId}`)
   // The Service of this broker, whose address stays when the pod's changes.
   const advertisedHost = serviceHost(pod, options.clusterDomain)
-  const config = new BrokerConfig({ staticBroker: file.config })
+  const config = new BrokerConfig({ staticBroker: file.config, memoryLimitBytes: memoryLimitBytes() })
   const server = new BrokerServer(
     {
       ...{ brokerId, clusterId, folder, host, advertisedHost, port, httpPort, version: VERSION, config },

@@ -23,6 +23,7 @@ import { runService, type Closer } from '../service.ts'
 import { asUsageError } from '../start-errors.ts'
 import { Standalone } from './standalone.ts'
 import { parseStartOptions, START_USAGE, type StartOptions } from './start-options.ts'
+import { memoryLimitBytes } from '../memory-limit.ts'
 import { VERSION } from '../version.ts'
 
 const CLUSTER: ObjectRef = clusterStateRef(LOCAL_NAMESPACE)
@@ -54,7 +55,7 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
   const dependencies = { disk, clock: systemClock, timers, random: systemRandom, logger }
   const store = await openLocalStore({ ...dependencies, folder: join(dataDir, 'metadata') })
   closers.push(() => store.close())
-  const config = new BrokerConfig({ staticBroker: options.config })
+  const config = new BrokerConfig({ staticBroker: options.config, memoryLimitBytes: memoryLimitBytes() / brokerCount })
   const cluster = await ensureCluster(store, brokerCount)
   const controllers = startControllers({ ...dependencies, store, config })
   closers.push(() => controllers.close())

@@ -29,10 +29,13 @@ export interface BrokerConfigDef extends ConfigDef {
   readonly isOfWholeCluster?: true
   /** The default of a cluster that has a broker to spare, where it is another one. */
   readonly replicatedDefault?: string
+  /** The default is at most this part of the broker's memory limit. */
+  readonly memoryShare?: number
 }
 
 /** From so many brokers on, one may fail without anybody noticing. */
 const REPLICATED_BROKERS = 3
+const MIN_MEMORY_SHARE_BYTES = 1024 * 1024
 
 const topicDefault = (name: keyof typeof TOPIC_CONFIGS): Pick<BrokerConfigDef, 'documentation' | 'validator'> => {
   const def: ConfigDef = TOPIC_CONFIGS[name]
@@ -294,11 +297,12 @@ export const BROKER_CONFIGS = {
   'log.cleaner.dedupe.buffer.size': {
     type: 'long',
     defaultValue: '67108864',
+    memoryShare: 1 / 16,
     importance: 'medium',
     validator: between(1024 * 1024, 16 * 1024 * 1024 * 1024),
     update: 'cluster-wide',
     documentation:
-      'The most memory for the keys that compaction compares, 24 bytes for each. It is taken as keys come, and given back after each log; a log with more keys is compacted in several passes.',
+      'The most memory for the keys that compaction compares, 24 bytes for each. It is taken as keys come, and given back after each log; a log with more keys is compacted in several passes. The default is at most 1/16 of the memory limit.',
   },
   'log.cleaner.delete.retention.ms': {
     type: 'long',
@@ -677,7 +681,8 @@ export const BROKER_CONFIGS = {
     importance: 'high',
     validator: atLeast(0),
     update: 'read-only',
-    documentation: 'With less free space than this on the data volume, producers get a retriable error; reads go on.',
+    documentation:
+      'With less free space than this on the data volume, producers get a retriable error and followers stop copying; reads go on.',
   },
   'ottla.metrics.group.series.max': {
     type: 'int',
@@ -687,6 +692,33 @@ export const BROKER_CONFIGS = {
     update: 'cluster-wide',
     documentation:
       'The most series that a scrape gets of one metric of consumer groups. With more committed offsets than this, lag is told per topic and not per partition.',
+  },
+  'ottla.partitions.max': {
+    type: 'int',
+    defaultValue: '200000',
+    importance: 'medium',
+    validator: atLeast(1),
+    update: 'read-only',
+    documentation:
+      'Kafka clients cannot create partitions beyond this total for the cluster. Existing ones are not affected.',
+  },
+  'ottla.topics.max': {
+    type: 'int',
+    defaultValue: '50000',
+    importance: 'medium',
+    validator: atLeast(1),
+    update: 'read-only',
+    documentation:
+      'Kafka clients cannot create topics beyond this total for the cluster. Existing ones are not affected.',
+  },
+  'ottla.unreplicated.bytes.max': {
+    type: 'long',
+    defaultValue: '8388608',
+    importance: 'medium',
+    validator: atLeast(1),
+    update: 'read-only',
+    documentation:
+      'When this many produced bytes wait for the disk or for followers, the broker pauses the connections that hold more than an equal share.',
   },
   'ottla.web.hosts': {
     type: 'list',
@@ -715,10 +747,11 @@ export const BROKER_CONFIGS = {
   'queued.max.request.bytes': {
     type: 'long',
     defaultValue: '268435456',
+    memoryShare: 1 / 8,
     importance: 'medium',
     update: 'read-only',
     documentation:
-      'The bytes of requests and responses that the broker holds before it stops reading from connections; -1: no limit.',
+      'The bytes of requests and responses that the broker holds before it stops reading from connections; -1: no limit. The default is at most 1/8 of the memory limit.',
   },
   'quota.window.num': {
     type: 'int',
@@ -844,8 +877,16 @@ export function brokerConfigDef(name: BrokerConfigName): BrokerConfigDef {
 }
 
 /** What a broker config is in a cluster of so many brokers, if nobody sets it; null: nothing. */
-export function brokerConfigDefault(name: BrokerConfigName, brokerCount: number): string | null {
-  const { defaultValue, replicatedDefault } = brokerConfigDef(name)
+export function brokerConfigDefault(
+  name: BrokerConfigName,
+  brokerCount: number,
+  memoryLimitBytes = Infinity,
+): string | null {
+  const { defaultValue, replicatedDefault, memoryShare } = brokerConfigDef(name)
+  if (memoryShare !== undefined) {
+    const shareBytes = Math.max(MIN_MEMORY_SHARE_BYTES, Math.floor(memoryLimitBytes * memoryShare))
+    return String(Math.min(Number(defaultValue), shareBytes))
+  }
   return brokerCount >= REPLICATED_BROKERS ? (replicatedDefault ?? defaultValue) : defaultValue
 }
 

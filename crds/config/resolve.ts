@@ -41,6 +41,8 @@ export interface BrokerConfigLayers {
   readonly staticBroker?: Readonly<Record<string, string>>
   /** How many brokers the cluster has, which some defaults go by; until that is known, one. */
   readonly brokerCount?: number
+  /** The memory that the broker may use, which caps the defaults of its budgets. */
+  readonly memoryLimitBytes?: number
 }
 
 export interface ConfigSynonym {
@@ -209,7 +211,11 @@ export class BrokerConfig {
     }
     for (const synonym of synonyms) {
       if (isBrokerConfigName(synonym.name)) {
-        add(synonym, brokerConfigDefault(synonym.name, this.layers.brokerCount ?? 1), 'DEFAULT_CONFIG')
+        add(
+          synonym,
+          brokerConfigDefault(synonym.name, this.layers.brokerCount ?? 1, this.layers.memoryLimitBytes),
+          'DEFAULT_CONFIG',
+        )
       }
     }
     return found

@@ -55,10 +55,14 @@ export class Ottla {
 
   /** Lines of level warn and above, and what is no log line at all. */
   problemsSince(lineCount: number): string[] {
-    return this.#lines
-      .slice(lineCount)
-      .filter(({ level }) => level !== 'info' && level !== 'debug' && level !== 'trace')
-      .map(({ text }) => text)
+    return (
+      this.#lines
+        .slice(lineCount)
+        .filter(({ level }) => level !== 'info' && level !== 'debug' && level !== 'trace')
+        .map(({ text }) => text)
+        // The summary comes seconds after the lines that it counts, often during another test.
+        .filter((text) => !text.includes('repeated log lines were suppressed'))
+    )
   }
 
   tail(): string {

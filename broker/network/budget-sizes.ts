@@ -1,0 +1,33 @@
+/** How a broker divides the memory outside the JavaScript heap. The log cleaner's part is `log.cleaner.dedupe.buffer.size`. */
+import type { BrokerConfig } from '../../crds/config/resolve.ts'
+import { DEFAULT_MAX_DECOMPRESSED_BYTES } from '../protocol/compression/compression.ts'
+import { DEFAULT_SETTINGS } from '../storage/log-manager-options.ts'
+
+export interface BudgetSizes {
+  /** Requests in progress and unsent responses. */
+  readonly requestBytes: number
+  /** Requests that are incomplete or not admitted yet. The largest allowed request has to fit. */
+  readonly receiveBytes: number
+  /** Records read for consumers. They become responses, and must leave room for requests. Followers get as much again. */
+  readonly readBytes: number
+  readonly tailCacheBytes: number
+  readonly indexCacheBytes: number
+  /** Of the one batch that is being validated. */
+  readonly maxDecompressedBytes: number
+}
+
+export function budgetSizesOf(config: BrokerConfig): BudgetSizes {
+  const { memoryLimitBytes = Infinity } = config.layers
+  const share = (fraction: number, maxBytes: number): number =>
+    Math.min(maxBytes, Math.floor(memoryLimitBytes * fraction))
+  const queuedBytes = config.get('queued.max.request.bytes')
+  const requestBytes = queuedBytes < 0 ? Infinity : queuedBytes
+  return {
+    requestBytes,
+    receiveBytes: Math.max(requestBytes, config.get('socket.request.max.bytes')),
+    readBytes: Math.floor(requestBytes / 2),
+    tailCacheBytes: share(1 / 32, DEFAULT_SETTINGS.tailCacheBytes),
+    indexCacheBytes: share(1 / 32, DEFAULT_SETTINGS.indexCacheBytes),
+    maxDecompressedBytes: share(1 / 8, DEFAULT_MAX_DECOMPRESSED_BYTES),
+  }
+}
