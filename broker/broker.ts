@@ -314,6 +314,11 @@ export class Broker {
     await (this.#dependencies.probe ?? mainLoopProbe).check()
   }
 
+  /** Time since the store last accepted a write of this broker's Lease; 0 until it tries to register. */
+  get storeContactAgeMs(): number {
+    return this.#lease?.contactAgeMs ?? 0
+  }
+
   #leaseKeeper(incarnation: string): LeaseKeeper {
     const { store, clock, timers, logger, onLeaseLost } = this.#dependencies
     const { brokerId, config } = this.#options

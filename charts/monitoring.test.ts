@@ -90,8 +90,9 @@ async function brokerMetrics(): Promise<ReadonlySet<string>> {
 }
 
 async function operatorMetrics(): Promise<ReadonlySet<string>> {
-  const { registry } = new OperatorMetrics(systemClock, () => ({ isLeader: true, clusters: [], topics: [] }))
-  const families = await registry.getMetricsAsJSON()
+  const metrics = new OperatorMetrics(systemClock, () => ({ isLeader: true, clusters: [], topics: [] }))
+  metrics.addApiContact(() => 0)
+  const families = await metrics.registry.getMetricsAsJSON()
   return new Set(families.flatMap(({ name }) => [name, `${name}_bucket`]))
 }
 

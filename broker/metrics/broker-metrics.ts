@@ -31,6 +31,9 @@ export function createBrokerMetrics(sources: MetricsSources): Registry {
   addRequestMetrics(registry, sources)
   addServerMetrics(registry, sources)
   addCoordinatorMetrics(registry, sources.broker.groups)
+  gauge(registry, 'ottla_broker_api_contact_age_seconds', 'Time since the last successful write of the Lease', () => {
+    return sources.broker.storeContactAgeMs / 1000
+  })
   return Registry.merge([metricsOfProcess(), registry])
 }
 

@@ -112,6 +112,15 @@ const CASES: readonly Case[] = [
     silent: [9, 12, 41],
   },
   {
+    alert: 'OttlaApiContactLost',
+    series: {
+      [`ottla_broker_api_contact_age_seconds{${OF_BROKER}}`]: '2x9 60+60x9 2x40',
+      'ottla_operator_api_contact_age_seconds{pod="a"}': '1x29 60+60x9 1x20',
+    },
+    fires: [11, 19, 31, 39],
+    silent: [10, 21, 30, 41],
+  },
+  {
     alert: 'OttlaNotReady',
     series: {
       'ottla_operator_topics{namespace="shop",ready="false"}': '0x9 2x29 0x20',

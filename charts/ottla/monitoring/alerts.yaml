@@ -172,6 +172,17 @@ groups:
             pending or failing: kubectl describe pods -n {{ $labels.namespace }}.
           runbook: docs/monitoring.md#ottlanobrokers
 
+      - alert: OttlaApiContactLost
+        expr: ottla_broker_api_contact_age_seconds > 30 or ottla_operator_api_contact_age_seconds > 30
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.pod }} has had no contact with the Kubernetes API for {{ $value | humanizeDuration }}'
+          description: >-
+            If all pods report this, there is no failover: do not restart brokers or drain nodes. The pod's log has the error.
+            Check the control plane, admission webhooks, RBAC and the node's network.
+          runbook: docs/monitoring.md#ottlaapicontactlost
+
       - alert: OttlaNotReady
         expr: >-
           sum by (namespace) (ottla_operator_clusters{ready="false"}) > 0
