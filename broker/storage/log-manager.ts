@@ -13,6 +13,7 @@ import { isNoSpace } from '../../common/disk.ts'
 import { BlockPool } from '../../common/block-pool.ts'
 import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
 import { invariant } from '../../common/invariant.ts'
+import { rateLimitedLogger } from '../../common/rate-limited-logger.ts'
 import { randomUuid } from '../../common/random.ts'
 import { Coalesced } from './coalesced.ts'
 import { FilePool } from './segment/file-pool.ts'
@@ -132,6 +133,7 @@ export class LogManager {
       pool: this.#pool,
       tailCache: new TailCache(this.#settings.tailCacheBytes),
       blocks,
+      readLogger: rateLimitedLogger(logger, timers),
       arena: new RecordArena(blocks),
       indexCache: new IndexCache(this.#settings.indexCacheBytes),
       clock,

@@ -38,6 +38,8 @@ export interface LogDependencies {
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger
+  /** Rate-limited: clients repeat a read that fails. */
+  readonly readLogger: Logger
   /** A checkpoint is made after so many bytes, to bound what a recovery reads. */
   readonly checkpointBytes: number
   /** A recovery writes a tail up to this again where it is, a longer one to a new file. */

@@ -169,7 +169,7 @@ export class LogReadPath {
         if (isTruncating) done(readFailure(ErrorCode.NOT_LEADER_OR_FOLLOWER, 'the log is truncating'))
         else this.read(startOffset, options, done)
       } else if (error !== null) {
-        this.#dependencies.logger.error(
+        this.#dependencies.readLogger.error(
           { topicPartition: this.#log.topicPartition, startOffset, err: error },
           'a read failed',
         )
