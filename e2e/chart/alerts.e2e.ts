@@ -36,7 +36,12 @@ const CASES: readonly Case[] = [
   raised('OttlaUnderMinIsr', 'kafka_server_replicamanager_underminisrpartitioncount', 1),
   raised('OttlaUnderReplicated', 'kafka_server_replicamanager_underreplicatedpartitions', 10),
   raised('OttlaBrokerDown', 'kafka_controller_kafkacontroller_fencedbrokercount', 5),
-  raised('OttlaOfflineLogDirectory', 'kafka_log_logmanager_offlinelogdirectorycount', 1),
+  {
+    alert: 'OttlaOfflineLogDirectory',
+    series: { [`kafka_log_logmanager_offlinelogdirectorycount{${OF_BROKER}}`]: '0x9 1 0x20' },
+    fires: [11, 14],
+    silent: [9, 16],
+  },
   {
     alert: 'OttlaBrokerRestarts',
     series: { [`process_start_time_seconds{${OF_BROKER}}`]: '1x9 2x9 3x9 4x40' },

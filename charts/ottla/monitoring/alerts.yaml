@@ -68,7 +68,8 @@ groups:
           runbook: docs/monitoring.md#ottlarunningoutofspace
 
       - alert: OttlaOfflineLogDirectory
-        expr: kafka_log_logmanager_offlinelogdirectorycount > 0
+        # The broker is restarted after about a minute, which must not hide the failure.
+        expr: max_over_time(kafka_log_logmanager_offlinelogdirectorycount[5m]) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
