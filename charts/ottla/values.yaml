@@ -26,8 +26,10 @@ aggregatedRoles:
 operator:
   # One works, the others stand by.
   replicas: 2
+  # Deadline of a write to the Kubernetes API. It grows up to four times while writes are slow: see docs/kubernetes/failures.md.
+  apiWriteTimeoutMs: 3500
   resources:
-    requests: { cpu: 50m, memory: 128Mi }
+    requests: { cpu: 50m, memory: 256Mi }
     limits: { memory: 512Mi }
   priorityClassName: ''
   podAnnotations: {}

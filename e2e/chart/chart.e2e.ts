@@ -25,6 +25,13 @@ describe('the chart', () => {
     assert.equal(text, readFileSync(GOLDEN, 'utf8'), 'OTTLA_UPDATE_GOLDEN=1 takes it as it is now')
   })
 
+  it("keeps the operator's memory request within a lower limit, and passes on its write timeout", async () => {
+    const all = await render('operator.resources.limits.memory="200Mi"', 'operator.apiWriteTimeoutMs=12000')
+    const deployment = JSON.stringify(all.find(({ kind }) => kind === 'Deployment'))
+    assert.ok(deployment.includes('"requests":{"cpu":"50m","memory":"200Mi"}'))
+    assert.ok(deployment.includes('{"name":"OTTLA_API_WRITE_TIMEOUT_MS","value":"12000"}'))
+  })
+
   it('lets the operator do all that it allows to brokers, as Kubernetes lets it grant no more', async () => {
     const rendered = await render()
     const bound = rendered.filter(

@@ -150,7 +150,7 @@ spec:
             - {{ . | quote }}
             {{- end }}
           {{- end }}
-          resources: { requests: { cpu: 50m, memory: 64Mi }, limits: { memory: 512Mi } }
+          resources: { requests: { cpu: 50m, memory: 192Mi }, limits: { memory: 512Mi } }
           securityContext: {{- include "ottla.containerSecurity" $root | nindent 12 }}
       {{- if eq .event "pre-upgrade" }}
       volumes:

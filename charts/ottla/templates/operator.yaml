@@ -71,6 +71,9 @@ spec:
               value: {{ include "ottla.watchNamespaces" . | quote }}
             # There may be other releases in this namespace.
             - { name: OTTLA_LEASE, value: {{ $name }}-operator }
+            {{- with .Values.operator.apiWriteTimeoutMs }}
+            - { name: OTTLA_API_WRITE_TIMEOUT_MS, value: {{ . | int | quote }} }
+            {{- end }}
             # Long lists are garbage soon: little room for it keeps the process small.
             - { name: NODE_OPTIONS, value: --max-semi-space-size=2 }
           ports:
@@ -86,7 +89,14 @@ spec:
             httpGet: { path: /readyz, port: http }
             periodSeconds: 5
             timeoutSeconds: 5
-          resources: {{- toYaml .Values.operator.resources | nindent 12 }}
+          {{- /* Values that lower only the memory limit must not end up below the default request. */}}
+          {{- $resources := deepCopy (.Values.operator.resources | default dict) }}
+          {{- $limit := toString ($resources.limits).memory }}
+          {{- $isSmall := and (regexMatch "^[0-9]+Mi?$" $limit) (lt (atoi (regexFind "[0-9]+" $limit)) 269) }}
+          {{- if and $isSmall (eq (toString ($resources.requests).memory) "256Mi") }}
+          {{- $_ := set $resources.requests "memory" $limit }}
+          {{- end }}
+          resources: {{- toYaml $resources | nindent 12 }}
           securityContext: {{- include "ottla.containerSecurity" . | nindent 12 }}
           volumeMounts:
             - { name: tmp, mountPath: /tmp }

@@ -275,6 +275,7 @@ spec:
               value: ""
             # There may be other releases in this namespace.
             - { name: OTTLA_LEASE, value: ottla-operator }
+            - { name: OTTLA_API_WRITE_TIMEOUT_MS, value: "3500" }
             # Long lists are garbage soon: little room for it keeps the process small.
             - { name: NODE_OPTIONS, value: --max-semi-space-size=2 }
           ports:
@@ -295,7 +296,7 @@ spec:
               memory: 512Mi
             requests:
               cpu: 50m
-              memory: 128Mi
+              memory: 256Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -645,7 +646,7 @@ spec:
           args: [hook, pre-upgrade, /crds]
           volumeMounts:
             - { name: crds, mountPath: /crds }
-          resources: { requests: { cpu: 50m, memory: 64Mi }, limits: { memory: 512Mi } }
+          resources: { requests: { cpu: 50m, memory: 192Mi }, limits: { memory: 512Mi } }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -694,7 +695,7 @@ spec:
             - pre-delete
             - ottla-system/ottla-operator
             - app.kubernetes.io/name=ottla,app.kubernetes.io/instance=ottla,app.kubernetes.io/component=operator
-          resources: { requests: { cpu: 50m, memory: 64Mi }, limits: { memory: 512Mi } }
+          resources: { requests: { cpu: 50m, memory: 192Mi }, limits: { memory: 512Mi } }
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
