@@ -5,7 +5,7 @@ metadata:
   name: brokers.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: f0ab475c2e274913
+    ottla.dev/definition: 950621daa8f5e8a6
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -354,10 +354,20 @@ spec:
           jsonPath: .status.conditions[?(@.type=="Drained")].status
         - name: Rack
           type: string
-          jsonPath: .status.rack
+          jsonPath: .spec.rack
         - name: Version
           type: string
           jsonPath: .status.version
+        - name: Ready
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Message
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].message
+          priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp

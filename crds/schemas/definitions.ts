@@ -44,6 +44,13 @@ const condition = (name: string): PrinterColumn => ({
   type: 'string',
   path: `.status.conditions[?(@.type=="${name}")].status`,
 })
+const conditionField = (name: string, type: string, field: 'reason' | 'message'): PrinterColumn => ({
+  name,
+  type: 'string',
+  path: `.status.conditions[?(@.type=="${type}")].${field}`,
+})
+const readyReason = conditionField('Reason', 'Ready', 'reason')
+const readyMessage: PrinterColumn = { ...conditionField('Message', 'Ready', 'message'), isDetail: true }
 const number = (name: string, path: string): PrinterColumn => ({ name, type: 'integer', path })
 const text = (name: string, path: string): PrinterColumn => ({ name, type: 'string', path })
 
@@ -91,6 +98,9 @@ export const RESOURCES: Readonly<Record<Kind | 'Cluster', ResourceDefinition>> =
         number('Ready', '.status.readyBrokers'),
         text('Version', '.status.version'),
         condition('Progressing'),
+        readyReason,
+        conditionField('Incident', 'Degraded', 'reason'),
+        readyMessage,
       ],
       scale: { spec: '.spec.brokers', status: '.status.brokers', selector: '.status.selector' },
     },
@@ -107,7 +117,10 @@ export const RESOURCES: Readonly<Record<Kind | 'Cluster', ResourceDefinition>> =
         number('Replicas', '.spec.replicas'),
         number('Under-Replicated', '.status.summary.underReplicated'),
         condition('Ready'),
+        readyReason,
+        condition('Writable'),
         { ...text('Topic', '.spec.topicName'), isDetail: true },
+        readyMessage,
       ],
     },
   },
@@ -122,8 +135,11 @@ export const RESOURCES: Readonly<Record<Kind | 'Cluster', ResourceDefinition>> =
         condition('Fenced'),
         { name: 'Cordoned', type: 'boolean', path: '.spec.cordoned' },
         condition('Drained'),
-        text('Rack', '.status.rack'),
+        text('Rack', '.spec.rack'),
         text('Version', '.status.version'),
+        condition('Ready'),
+        readyReason,
+        readyMessage,
       ],
     },
   },

@@ -3,9 +3,11 @@
  * cluster of this machine, whose nodes can be cut off and lose their power.
  */
 import assert from 'node:assert/strict'
-import { sleep } from '../lib/wait.ts'
+import type { Cluster } from '../../crds/cluster.ts'
+import { sleep, waitFor } from '../lib/wait.ts'
 import type { LinkState } from './lib/cluster.ts'
-import { Drill, LOAD_NODE } from './lib/drill.ts'
+import { Drill, LOAD_NODE, untilWhole } from './lib/drill.ts'
+import { POLL_MS } from './lib/objects.ts'
 import {
   fencings,
   killContainer,
@@ -15,11 +17,13 @@ import {
   operatorNodeBesides,
   untilLeasesRenewed,
   untilRestarted,
+  type Victim,
 } from './lib/victims.ts'
-import { sharedWorld, type World } from './lib/world.ts'
+import { CLUSTER_NAME, sharedWorld, type World } from './lib/world.ts'
 
 /** Long enough for others to take over. */
 const CUT_MS = 12_000
+const NODE_DOWN = ['Unreachable', 'NodeNotReady']
 
 describe('failures under load', () => {
   let world: World
@@ -31,6 +35,22 @@ describe('failures under load', () => {
     drill = await Drill.begin(world, 'failures')
   })
   after(() => (drill as Drill | undefined)?.end())
+
+  /** Waits until the Cluster's status and an Event name the victim's pod and node, with one of these reasons. */
+  const untilReported = async ({ pod, node }: Victim, reasons: readonly string[]): Promise<void> => {
+    const namesVictim = ({ reason, message }: { reason: string; message: string }): boolean =>
+      reasons.includes(reason) && message.startsWith(`${pod.metadata.name} on node node-${node}: `)
+    const isReported = ({ status }: Cluster): boolean => status?.conditions?.some(namesVictim) === true
+    await world.objects.until<Cluster>('cluster.ottla.dev', CLUSTER_NAME, isReported)
+    const table = await world.objects.kubectl(['get', 'cluster.ottla.dev'])
+    assert.ok(
+      reasons.some((reason) => table.includes(` ${reason} `)),
+      table,
+    )
+    const event = async (): Promise<unknown> =>
+      (await world.objects.list<{ reason: string; message: string }>('events')).find(namesVictim)
+    await waitFor('an Event about the incident', 10_000, event, POLL_MS)
+  }
 
   it('a broker is killed', async () => {
     await drill.incident({ name: "kill -9 of a leader's container", targetMs: 2000 }, async () => {
@@ -78,28 +98,68 @@ describe('failures under load', () => {
     await drill.incident(incident, async () => {
       await untilRestarted(world, victim, async () => {
         await world.kubernetes.killNode(victim.node)
-        await sleep(CUT_MS)
-        await world.kubernetes.startNode(victim.node)
+        try {
+          await sleep(CUT_MS)
+          await untilReported(victim, NODE_DOWN)
+        } finally {
+          await world.kubernetes.startNode(victim.node)
+        }
       })
     })
   })
 
-  const cutOff = async (name: string, state: LinkState): Promise<void> => {
+  const cutOff = async (name: string, state: LinkState, reasons: readonly string[], targetMs = 8000): Promise<void> => {
     const operatorNode = nodeOf(await leadingOperator(world))
-    const { node } = await leaderOf(world, drill.topic, (each) => each !== LOAD_NODE && each !== operatorNode)
-    await drill.incident({ name, targetMs: 8000 }, async () => {
+    const victim = await leaderOf(world, drill.topic, (each) => each !== LOAD_NODE && each !== operatorNode)
+    const { node, brokerId } = victim
+    await drill.incident({ name, targetMs }, async () => {
       await world.kubernetes.setLink(node, state)
       try {
         await sleep(CUT_MS)
+        await untilReported(victim, reasons)
+        const row = await world.objects.kubectl(['get', 'broker.ottla.dev', `broker-${brokerId}`])
+        assert.match(row, new RegExp(`zone-.* False +(${reasons.join('|')}) `))
+        // Writes resume while the cut lasts.
+        await drill.untilAllServed()
       } finally {
         await world.kubernetes.setLink(node, 'up')
       }
     })
   }
 
-  it('a node is cut off from the API server', () => cutOff('a node cut off from the API server', 'no-api'))
-  it('a node is cut off from the others', () => cutOff('a node cut off from the other nodes', 'no-peers'))
-  it('a node is cut off fully', () => cutOff('a node cut off fully', 'down'))
+  it('a node is cut off from the API server', () =>
+    cutOff('a node cut off from the API server', 'no-api', ['ApiUnreachable']))
+  it('a node is cut off from the others', () =>
+    cutOff('a node cut off from the other nodes', 'no-peers', ['Isolated'], 12_000))
+  it('a node is cut off fully', () => cutOff('a node cut off fully', 'down', NODE_DOWN))
+
+  it('a volume expansion fails', async () => {
+    const victim = await leaderOf(world, drill.topic)
+    const claim = `data-${victim.pod.metadata.name}`
+    const before = await world.objects.get<{ status: object }>('pvc', claim)
+    // The test cluster has no CSI driver, so the test writes what a resizer would.
+    const setStatus = async (status: object): Promise<void> => {
+      await world.objects.kubectl([
+        'patch',
+        'pvc',
+        claim,
+        '--subresource=status',
+        '--type=merge',
+        '-p',
+        JSON.stringify({ status }),
+      ])
+      // Saves the wait for the next periodic reconcile.
+      await world.objects.kubectl(['annotate', '--overwrite', 'cluster.ottla.dev', CLUSTER_NAME, `test=${Date.now()}`])
+    }
+    const error = { type: 'ControllerResizeError', status: 'True', message: 'the pool is full' }
+    await setStatus({ capacity: { storage: '1Mi' }, conditions: [error] })
+    try {
+      await untilReported(victim, ['VolumeResizeFailed'])
+    } finally {
+      await setStatus({ ...before?.status, conditions: null })
+    }
+    await untilWhole(world)
+  })
 
   it('the API server is away', async () => {
     const before = await fencings(world)

@@ -1,4 +1,4 @@
-import { isIsolated } from '../../crds/broker-health.ts'
+import { isDown, isIsolated, problemOf } from '../../crds/broker-health.ts'
 import { isFenced, isShuttingDown, rackOf, type Broker, type ReplicaLogEnd } from '../../crds/broker.ts'
 import { FENCED_EPOCH, type PartitionEntry } from '../../crds/partition-slice.ts'
 import type { PlacementBroker } from '../planner/placement.ts'
@@ -65,6 +65,20 @@ export class BrokerFacts implements ReplicaFacts, RecoveryFacts {
   /** The broker is to give up all its replicas: it gets no leadership back. */
   isDraining(brokerId: number): boolean {
     return this.#brokers.get(brokerId)?.spec.drain === true
+  }
+
+  /** What keeps a broker from serving the partitions that it leads, although no election will replace it. */
+  leaderProblem(brokerId: number): 'down' | 'diskFull' | undefined {
+    const broker = this.#brokers.get(brokerId)
+    if (broker?.status?.acknowledged === undefined) return 'down'
+    if (this.liveness(brokerId) === 'fenced') return undefined
+    if (isDown(broker)) return 'down'
+    return problemOf(broker)?.reason === 'DiskFull' ? 'diskFull' : undefined
+  }
+
+  /** Changes whenever {@link leaderProblem} may change the status of a ready topic. */
+  problemFingerprint(): string {
+    return JSON.stringify([...this.#brokers.keys()].map((brokerId) => [brokerId, this.leaderProblem(brokerId)]))
   }
 
   isIsolated(brokerId: number): boolean {

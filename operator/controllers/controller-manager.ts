@@ -226,6 +226,7 @@ class ControllerManager implements StandbyControllers {
 
   #onBrokers(event: WatchEvent<'Broker'>): void {
     const before = this.#facts.fingerprint()
+    const problemsBefore = this.#facts.problemFingerprint()
     const changed = applyTo(this.#brokers, event)
     this.#facts = new BrokerFacts([...this.#brokers.values()])
     for (const key of changed) this.#lookAtBroker(this.#brokers.get(key)?.spec.brokerId)
@@ -233,6 +234,9 @@ class ControllerManager implements StandbyControllers {
     // Where no broker was to be had, one may be now.
     if (this.#facts.fingerprint() !== before) {
       for (const topic of this.#topics.values()) if (!isReady(topic)) this.#lookAtTopic(topicKey(topic))
+    }
+    if (this.#facts.problemFingerprint() !== problemsBefore) {
+      for (const key of this.#topics.keys()) this.#lookAtTopic(key)
     }
     this.#onSynced('Broker')
   }

@@ -395,6 +395,29 @@ describe('liveness', () => {
     for (const [, entry] of await world.entries()) assert.ok(await world.numberOf(1, entry))
   })
 
+  it('shows topics as not ready while no broker runs, also to a new operator, and keeps their entries', async () => {
+    const reasons = async (): Promise<unknown[]> => {
+      const topics = await world.store.list('Topic')
+      return [...new Set(topics.map(({ status }) => status?.conditions?.find(({ type }) => type === 'Ready')?.reason))]
+    }
+    world.startControllers()
+    await startThree()
+    await world.createTopic('silent', 3)
+    const before = await world.entries()
+    const ids = (await world.store.list('Broker')).map(({ spec }) => spec.brokerId)
+    const stopped = ids.map((brokerId) => [brokerId, world.stopRenewing(brokerId)] as const)
+    await world.time.advance(10_000)
+    assert.deepEqual(await reasons(), ['LeaderDown'])
+    const brokers = await world.store.list('Broker')
+    world.startControllers()
+    await world.time.advance(3000)
+    assert.deepEqual(await world.store.list('Broker'), brokers)
+    for (const [brokerId, incarnation] of stopped) world.renew(brokerId, incarnation)
+    await world.time.advance(5000)
+    assert.deepEqual(await reasons(), ['Placed'])
+    assert.deepEqual(await world.entries(), before)
+  })
+
   it('fences nobody after an outage of the store', async () => {
     world.startControllers()
     await startThree()

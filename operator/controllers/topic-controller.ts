@@ -87,7 +87,7 @@ export class TopicController {
     await decideErasures(plans, deletion)
     await this.#edit(plans, view, brokers)
     await orderErasures(plans, view, deletion)
-    await Promise.all(plans.map((plan) => this.#finish(plan, view)))
+    await Promise.all(plans.map((plan) => this.#finish(plan, view, brokers)))
     return new Map(plans.map((plan) => [plan.key, plan.outcome]))
   }
 
@@ -185,7 +185,7 @@ export class TopicController {
   }
 
   /** Step 4, and the end of a deletion. */
-  async #finish(plan: TopicPlan, view: SliceView): Promise<void> {
+  async #finish(plan: TopicPlan, view: SliceView, brokers: BrokerFacts): Promise<void> {
     if (plan.outcome !== 'done') return
     const located = view.topic(plan.topicName)
     if (plan.isDeletion) {
@@ -202,7 +202,7 @@ export class TopicController {
     const slices = plan.problem === undefined ? recordOf(entries) : plan.slices
     const now = `${new Date(this.#options.clock.wallMs()).toISOString().slice(0, 19)}Z`
     const replicationFactor = isResized ? plan.moves?.replicationFactor : plan.topic.status?.replicationFactor
-    const facts = { topicId: plan.topicId, slices, entries, problem: plan.problem, replicationFactor }
+    const facts = { topicId: plan.topicId, slices, entries, problem: plan.problem, replicationFactor, brokers }
     const status = topicStatus(plan.topic, facts, now)
     if (status === plan.topic.status) return
     if (plan.problem !== undefined) this.#tell(plan, plan.problem)

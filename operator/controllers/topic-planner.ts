@@ -103,7 +103,7 @@ export class TopicPlanner {
       return false
     }
     const { topicId, slices, replicationFactor } = topic.status
-    const facts = { topicId, slices, entries, problem: undefined, replicationFactor }
+    const facts = { topicId, slices, entries, problem: undefined, replicationFactor, brokers }
     return topicStatus(topic, facts, '') === topic.status
   }
 

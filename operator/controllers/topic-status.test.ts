@@ -11,6 +11,8 @@ const topicOf = (partitions: number): Topic => ({
   spec: { partitions, replicas: 3, config: {} },
 })
 
+const brokers = { leaderProblem: () => undefined }
+
 function located(partition: number, isr: number[], more: Partial<PartitionEntry> = {}): LocatedEntry {
   const replicas = [0, 1, 2]
   const epochs = { leaderEpoch: 0, partitionEpoch: 0, brokerEpochs: [1, 1, 1] }
@@ -20,7 +22,7 @@ function located(partition: number, isr: number[], more: Partial<PartitionEntry>
 
 describe('the status of a topic', () => {
   const reasons = (partitions: number, entries: LocatedEntry[], problem?: TopicProblem): Record<string, string> => {
-    const facts = { topicId: 'i', slices: undefined, entries, problem, replicationFactor: 3 }
+    const facts = { topicId: 'i', slices: undefined, entries, problem, replicationFactor: 3, brokers }
     const { conditions = [] } = topicStatus(topicOf(partitions), facts, 'now')
     return Object.fromEntries(conditions.map(({ type, status, reason }) => [type, `${status} ${reason}`]))
   }
@@ -60,7 +62,7 @@ describe('the status of a topic', () => {
   }
 
   it('says of a topic that was made again with fewer partitions that it keeps them', () => {
-    const facts = { topicId: 'i', slices: undefined, problem: undefined, replicationFactor: 3 }
+    const facts = { topicId: 'i', slices: undefined, problem: undefined, replicationFactor: 3, brokers }
     const { conditions } = topicStatus(topicOf(1), { ...facts, entries: [located(0, [0]), located(1, [0])] }, 'now')
     const ready = conditions?.find(({ type }) => type === 'Ready')
     assert.match(`${ready?.status ?? ''} ${ready?.message ?? ''}`, /^True .* there are 2, and 1 in the spec/)
@@ -69,7 +71,7 @@ describe('the status of a topic', () => {
   it('lists the partitions of a topic that has not too many', () => {
     const statusOf = (count: number): ReturnType<typeof topicStatus> => {
       const entries = Array.from({ length: count }, (_, partition) => located(partition, [1, 0]))
-      const facts = { topicId: 'i', slices: undefined, entries, problem: undefined, replicationFactor: 3 }
+      const facts = { topicId: 'i', slices: undefined, entries, problem: undefined, replicationFactor: 3, brokers }
       return topicStatus(topicOf(count), facts, 'now')
     }
     assert.deepEqual(statusOf(1).partitions, [{ partition: 0, leader: 1, replicas: [0, 1, 2], isr: [1, 0] }])

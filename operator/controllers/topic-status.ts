@@ -3,6 +3,7 @@ import { effectiveMinIsr, isUnderReplicated } from '../../crds/in-sync-replicas.
 import { NO_LEADER } from '../../crds/partition-slice.ts'
 import { isReassigned } from '../../crds/replica-moves.ts'
 import type { PartitionStatus, Topic, TopicStatus } from '../../crds/topic.ts'
+import type { BrokerFacts } from './broker-facts.ts'
 import type { LocatedEntry } from './slice-view.ts'
 
 /** Why a topic is not as its spec wants it; the reason of its condition `Ready=False`. */
@@ -19,6 +20,7 @@ export interface TopicFacts {
   readonly entries: readonly LocatedEntry[]
   readonly problem: TopicProblem | undefined
   readonly replicationFactor: number | undefined
+  readonly brokers: Pick<BrokerFacts, 'leaderProblem'>
 }
 
 /** Of topics with more the status tells only counts: it is written whenever one of them changes. */
@@ -36,16 +38,22 @@ const WAY_OUT =
 export function topicStatus(topic: Topic, facts: TopicFacts, now: string): TopicStatus {
   const { entries, problem } = facts
   const offline = entries.filter(({ entry }) => entry.leader === NO_LEADER)
+  const ledBy = (state: 'down' | 'diskFull'): LocatedEntry[] =>
+    entries.filter(({ entry }) => entry.leader !== NO_LEADER && facts.brokers.leaderProblem(entry.leader) === state)
+  const unserved = ledBy('down')
+  const down = leaderCondition('LeaderDown', 'a leader that does not renew its Lease', unserved, entries)
+  const full = leaderCondition('DiskFull', 'a leader whose disk is full', ledBy('diskFull'), entries)
+  const ready = readiness(topic.spec.partitions, entries, problem)
   const { partitions } = topic.spec
   const summary = {
     partitions: entries.length,
-    offline: offline.length,
+    offline: offline.length + unserved.length,
     underReplicated: entries.filter(({ entry }) => isUnderReplicated(entry)).length,
   }
   const told: readonly Told[] = [
-    { type: 'Ready', ...readiness(partitions, entries, problem) },
-    { type: 'FullyReplicated', ...(placing(partitions, entries) ?? fullyReplicated(entries)) },
-    { type: 'Writable', ...(placing(partitions, entries) ?? writable(entries)) },
+    { type: 'Ready', ...(ready.status === 'True' ? (down ?? ready) : ready) },
+    { type: 'FullyReplicated', ...(placing(partitions, entries) ?? down ?? fullyReplicated(entries)) },
+    { type: 'Writable', ...(placing(partitions, entries) ?? down ?? full ?? writable(entries)) },
     { type: 'Reassigning', ...reassigning(entries) },
   ]
   const old = topic.status
@@ -90,6 +98,16 @@ function readiness(
     ? `every partition has a leader; there are ${entries.length}, and ${partitions} in the spec: partitions are never removed`
     : 'every partition has a leader'
   return { status: 'True', reason: 'Placed', message }
+}
+
+function leaderCondition(
+  reason: string,
+  what: string,
+  affected: readonly LocatedEntry[],
+  all: readonly LocatedEntry[],
+): Omit<Told, 'type'> | undefined {
+  const [first] = affected
+  return first && { status: 'False', reason, message: `${some(affected, all, what)}, on broker ${first.entry.leader}` }
 }
 
 function placing(partitions: number, entries: readonly LocatedEntry[]): Omit<Told, 'type'> | undefined {

@@ -22,6 +22,7 @@ import { isRestartRequested, nextRollStep, rollCluster } from './cluster-roll.ts
 import { clusterStatus, type ClusterFindings } from './cluster-status.ts'
 import { readCluster, type ClusterView } from './cluster-view.ts'
 import type { Events } from './events.ts'
+import { findIncidents, type Incident } from './incidents.ts'
 import { applyObject, RefusedObjectError, removeOthers } from './object-applier.ts'
 import { refreshConfigFiles, setBootstrapLabels, setReadinessGates } from './pod-marks.ts'
 import { warnOfSharedNodes } from './shared-nodes.ts'
@@ -66,11 +67,17 @@ export class ClusterController {
   readonly #options: ClusterControllerOptions
   readonly #size: BrokerSize
   readonly #addresses: BrokerAddresses
+  #incidents: readonly Incident[] = []
 
   constructor(options: ClusterControllerOptions) {
     this.#options = options
     this.#size = new BrokerSize(options.api, options.store, options.clock)
     this.#addresses = new BrokerAddresses(options.api, options.store, options.clock)
+  }
+
+  /** As the last reconcile found them. */
+  get incidents(): readonly Incident[] {
+    return this.#incidents
   }
 
   /** One look; `waiting`: something is under way, and is to be looked at again soon. Errors: StoreError. */
@@ -94,11 +101,21 @@ export class ClusterController {
     if (!isRefused) await refreshConfigFiles(api, view)
     await this.#ensureSize(state, steps.size)
     const listeners = isRefused ? cluster.status?.listeners : await this.#addresses.bootstrapServers(view)
-    await this.#writeStatus(cluster, { view, clusterId: state.spec.clusterId, listeners, ...steps })
+    const incidents = await this.#reportIncidents(view)
+    await this.#writeStatus(cluster, { view, incidents, clusterId: state.spec.clusterId, listeners, ...steps })
     await protectVolumes(api, cluster)
     const isWaiting =
       steps.roll?.type !== 'done' || (steps.size !== undefined && steps.size.drainFrom < steps.size.brokers)
     return isWaiting ? 'waiting' : 'done'
+  }
+
+  async #reportIncidents(view: ClusterView): Promise<readonly Incident[]> {
+    const { api, events } = this.#options
+    this.#incidents = await findIncidents(api, view)
+    for (const { kind, reason, message } of this.#incidents) {
+      events.tell(view.cluster, { type: kind === 'pending' ? 'Normal' : 'Warning', reason, message })
+    }
+    return this.#incidents
   }
 
   #tellOfReach(cluster: Cluster): void {

@@ -21,6 +21,7 @@ import { POD, STATEFUL_SET, type ContainerStatus, type Pod } from './api.ts'
 import { ClusterController } from './cluster-controller.ts'
 import { concernOf } from './cluster-view.ts'
 import type { Events } from './events.ts'
+import type { Incident } from './incidents.ts'
 import { BrokerConnections, endedIn, hasBrokenOff } from './process-end.ts'
 import { teardownCheck } from './teardown.ts'
 
@@ -153,6 +154,10 @@ export class ClusterRuntime {
     // What is wrong changes nothing, until it is mended.
     if (clusterProblem(cluster) !== undefined) return true
     return canonicalText(startConfig(this.#cluster)) === canonicalText(startConfig(cluster))
+  }
+
+  get incidents(): readonly Incident[] {
+    return this.#controller.incidents
   }
 
   /** As it was seen last. */

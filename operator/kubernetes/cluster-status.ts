@@ -11,6 +11,7 @@ import { BROKER_CONTAINER, podName, selectorLabels, selectorText } from '../reso
 import { isPodReady, podCondition, type Pod } from './api.ts'
 import { namesOf } from './cluster-roll.ts'
 import type { ClusterView } from './cluster-view.ts'
+import { brokerFinding, type Incident } from './incidents.ts'
 import { orphanedData } from './orphaned-data.ts'
 
 /** Of what kubelets say: an image's name is within. */
@@ -26,6 +27,8 @@ export interface ClusterFindings {
   /** Undefined while the StatefulSet is being changed. */
   readonly roll: RollStep | undefined
   readonly problem: ClusterProblem | undefined
+  /** The most severe first. */
+  readonly incidents?: readonly Incident[]
   readonly clusterId: string | undefined
   readonly listeners: ClusterStatus['listeners']
 }
@@ -37,6 +40,7 @@ export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock
   const told: readonly (readonly [string, Told])[] = [
     ['Ready', readiness(cluster, findings)],
     ['Progressing', progress(cluster, findings)],
+    ['Degraded', degradation(findings)],
     ['OrphanedData', orphanedData([...(view?.brokers.values() ?? [])])],
   ]
   let { conditions } = cluster.status ?? {}
@@ -53,7 +57,7 @@ export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock
     ...(conditions !== undefined && { conditions }),
     ...(view !== undefined && {
       brokers: view.pods.size,
-      readyBrokers: [...view.pods].filter(([brokerId, pod]) => isPodReady(pod) && view.isLive(brokerId)).length,
+      readyBrokers: [...view.pods.keys()].filter((brokerId) => isBrokerReady(brokerId, findings)).length,
       selector: selectorText(selectorLabels(cluster)),
     }),
     ...(version !== undefined && { version }),
@@ -64,8 +68,30 @@ export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock
   return isSame ? cluster.status : status
 }
 
-function readiness(cluster: Cluster, { view, size, problem }: ClusterFindings): Told {
+function isBrokerReady(brokerId: number, { view, incidents = [] }: ClusterFindings): boolean {
+  const pod = view?.pods.get(brokerId)
+  const hasIncident = incidents.some((incident) => incident.brokerId === brokerId && incident.kind === 'broker')
+  return pod !== undefined && isPodReady(pod) && view?.isLive(brokerId) === true && !hasIncident
+}
+
+function degradation({ incidents = [] }: ClusterFindings): Told {
+  const failures = incidents.filter(({ kind }) => kind !== 'pending')
+  const [worst] = failures
+  if (worst === undefined)
+    return { status: 'False', reason: 'NoIncident', message: 'no node, network or disk fault is known' }
+  const more = failures.length > 3 ? [`And ${failures.length - 3} more.`] : []
+  const message = [...failures.slice(0, 3).map((each) => each.message), ...more].join(' ')
+  return { status: 'True', reason: worst.reason, message }
+}
+
+function readiness(cluster: Cluster, findings: ClusterFindings): Told {
+  const { view, size, problem, incidents } = findings
   if (problem !== undefined) return { status: 'False', ...problem }
+  const degraded = degradation(findings)
+  if (degraded.status === 'True') {
+    const reason = incidents?.[0]?.kind === 'broker' ? 'BrokersNotReady' : degraded.reason
+    return { status: 'False', reason, message: degraded.message }
+  }
   const count = countOf(cluster, size)
   const message = notReadyText(cluster, count, view)
   return message === undefined
@@ -93,7 +119,7 @@ function notReadyText(cluster: Cluster, count: number, view: ClusterView | undef
   return `${missing.slice(0, 3).join('; ')}${more}`
 }
 
-function progress(cluster: Cluster, { view, size, roll, problem }: ClusterFindings): Told {
+function progress(cluster: Cluster, { view, size, roll, problem, incidents = [] }: ClusterFindings): Told {
   const blocked: Told = { status: 'False', reason: 'Blocked', message: 'see the condition Ready' }
   if (size === undefined) return blocked
   if (size.refusal !== undefined) return { status: 'False', reason: 'TooFewBrokers', message: size.refusal }
@@ -119,9 +145,12 @@ function progress(cluster: Cluster, { view, size, roll, problem }: ClusterFindin
     return { status: 'True', reason: 'Restarting', message: `${podName(cluster, roll.brokerId)} restarts` }
   }
   if (roll.type === 'wait') return { status: 'True', reason: 'Restarting', message: waitText(cluster, roll, view) }
+  const [incident] = incidents
+  if (incident !== undefined && incident.kind !== 'pending') return blocked
   const notReady = notReadyText(cluster, countOf(cluster, size), view)
   if (notReady !== undefined) return { status: 'True', reason: 'Starting', message: notReady }
   if (problem !== undefined) return blocked
+  if (incident !== undefined) return { status: 'True', reason: incident.reason, message: incident.message }
   return { status: 'False', reason: 'UpToDate', message: 'every broker is as the Cluster wants it' }
 }
 
@@ -166,6 +195,8 @@ function stateOf(pod: Pod, broker: Broker | undefined): string {
   if (ended !== undefined)
     return `has ended (${ended.reason ?? 'Error'}, exit code ${ended.exitCode ?? '?'}) and starts again`
   if (container?.state?.running === undefined) return 'is being created'
+  const problem = brokerFinding(broker, pod)
+  if (problem !== undefined) return `is not ready (${problem.reason})`
   return isPodReady(pod) && broker !== undefined && isFenced(broker)
     ? 'runs, and does not renew its lease: it may not reach the Kubernetes API; its log says why'
     : 'is starting, or catches up'

@@ -4,6 +4,7 @@
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import type { Clock } from '../../common/clock.ts'
 import type { WorkObserver } from '../controllers/work-queue.ts'
+import type { Incident } from './incidents.ts'
 
 /** What there is, at the time of a scrape. */
 export interface OperatorCounts {
@@ -15,6 +16,8 @@ export interface OperatorCounts {
 export interface Counted {
   readonly namespace: string
   readonly isReady: boolean
+  /** Of a Cluster. */
+  readonly incidents?: readonly Incident[]
 }
 
 const DURATION_BUCKETS_SECONDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30]
@@ -70,6 +73,19 @@ export class OperatorMetrics implements WorkObserver {
     gauge('ottla_operator_leader', '1 on the replica that leads.', [], (it) => it.set(counts().isLeader ? 1 : 0))
     gauge('ottla_operator_clusters', 'Clusters.', ['namespace', 'ready'], (it) => count(it, counts().clusters))
     gauge('ottla_operator_topics', 'Topics.', ['namespace', 'ready'], (it) => count(it, counts().topics))
+    // Prometheus sets `pod`, and often `node`, to those of the operator.
+    const incidentLabels = ['namespace', 'broker_pod', 'broker_node', 'reason']
+    gauge(
+      'ottla_operator_broker_incident',
+      '1 for each node, network or disk fault of a broker.',
+      incidentLabels,
+      (it) => {
+        for (const { namespace, incidents = [] } of counts().clusters) {
+          for (const { pod, node, reason } of incidents)
+            it.set({ namespace, broker_pod: pod, broker_node: node, reason }, 1)
+        }
+      },
+    )
     gauge('ottla_operator_queue_length', 'Objects that wait to be looked at.', ['controller'], (it) => {
       for (const [queue, controller] of this.#queues) it.inc({ controller }, queue.size)
     })

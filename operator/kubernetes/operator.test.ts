@@ -574,7 +574,8 @@ describe('the operator', () => {
     assert.equal(await reasonOf(TOPIC, 'team.t'), 'Placed')
     api.put(CLUSTER, granting(first))
     await seconds(5)
-    assert.equal(await reasonOf(TOPIC, 'team.t', 'team'), 'Placed')
+    // It owns the topic again. The broker of this test has never renewed a Lease.
+    assert.equal(await reasonOf(TOPIC, 'team.t', 'team'), 'LeaderDown')
     assert.equal(await reasonOf(TOPIC, 'team.t'), 'NameConflict')
   })
 

@@ -98,7 +98,11 @@ export class Operator {
   }
 
   clusters(): Counted[] {
-    return [...this.#clusters.values()].map(counted)
+    return [...this.#clusters.values()].map((cluster) => {
+      const runtime = this.#runtimes.get(cluster.metadata.namespace)
+      const incidents = runtime?.cluster.metadata.uid === cluster.metadata.uid ? runtime.incidents : []
+      return { ...counted(cluster), incidents }
+    })
   }
 
   topics(): Counted[] {

@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 50c1e6e927ed3d1b
+    ottla.dev/definition: f0fd390f882bac86
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -736,6 +736,16 @@ spec:
         - name: Progressing
           type: string
           jsonPath: .status.conditions[?(@.type=="Progressing")].status
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Incident
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Degraded")].reason
+        - name: Message
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].message
+          priority: 1
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp

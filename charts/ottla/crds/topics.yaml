@@ -5,7 +5,7 @@ metadata:
   name: topics.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: e6ff5be537df5389
+    ottla.dev/definition: ec0386cf395b8924
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -263,9 +263,19 @@ spec:
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].reason
+        - name: Writable
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Writable")].status
         - name: Topic
           type: string
           jsonPath: .spec.topicName
+          priority: 1
+        - name: Message
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Ready")].message
           priority: 1
         - name: Age
           type: date
