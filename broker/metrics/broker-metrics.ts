@@ -106,6 +106,12 @@ function addReplicaMetrics(registry: Registry, { broker: { replicas } }: Metrics
     'Times that this broker was elected although it may lack committed records',
     () => replicas.uncleanElections,
   )
+  gauge(
+    registry,
+    'ottla_last_unclean_election_timestamp_seconds',
+    'When this process last won an unclean election; 0 if never',
+    () => replicas.lastUncleanElectionMs / 1000,
+  )
   gauge(registry, 'kafka_server_replicamanager_offlinereplicacount', 'Replicas that cannot be served', () => {
     return replicas.offlineReplicaCount
   })

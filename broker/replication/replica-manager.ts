@@ -78,6 +78,8 @@ export class ReplicaManager {
   isrExpands = 0
   /** How often this broker was made a leader although it may lack what was committed. */
   uncleanElections = 0
+  /** Wall clock; 0 if there was none. */
+  lastUncleanElectionMs = 0
 
   constructor(dependencies: ReplicaManagerDependencies) {
     this.#dependencies = dependencies
@@ -421,7 +423,10 @@ export class ReplicaManager {
     else if (isLeader && entry.isr.length > isrSize) this.isrExpands++
     else if (isLeader && entry.isr.length < isrSize) this.isrShrinks++
     partition.update(entry, this.#brokerEpoch)
-    if (!isLeader && partition.isLeader && entry.unclean === entry.leaderEpoch) this.uncleanElections++
+    if (!isLeader && partition.isLeader && entry.unclean === entry.leaderEpoch) {
+      this.uncleanElections++
+      this.lastUncleanElectionMs = this.#dependencies.clock.wallMs()
+    }
     if (partition.isRegressed && !(isRegressed && entry.leaderEpoch === leaderEpoch)) {
       this.#dependencies.logger.error(
         { partition: partition.key, leaderEpoch: entry.leaderEpoch, lastEpoch: partition.log.lastEpoch },

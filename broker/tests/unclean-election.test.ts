@@ -168,6 +168,7 @@ describe('elections by the ends of logs', function () {
     assert.deepEqual([entry().leader, entry().isr, entry().unclean], [other, [other], leaderEpoch + 1])
     assert.equal(entry().leaderEpoch, leaderEpoch + 1)
     await until('it leads', () => broker(other).replicas.uncleanElections === 1)
+    assert.ok(broker(other).replicas.lastUncleanElectionMs > 0)
     assert.equal(await elect(UNCLEAN), ErrorCode.ELECTION_NOT_NEEDED)
     await bringBack(leader, other)
   })

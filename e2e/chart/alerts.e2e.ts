@@ -31,7 +31,20 @@ const raised = (alert: string, metric: string, forMinutes: number): Case => ({
   silent: [9, ...(forMinutes > 0 ? [9 + forMinutes] : []), 41],
 })
 
+/** An incident from minute 10 to minute 49, beside one with another reason. */
+const incident = (alert: string, reason: string, forMinutes: number): Case => {
+  const name = (each: string): string =>
+    `ottla_operator_broker_incident{namespace="kafka",broker_pod="ottla-0",broker_node="n1",reason="${each}"}`
+  const series = { [name(reason)]: '_x10 1x39 stale', [name('Other')]: '1x60' }
+  return { alert, series, fires: [10 + forMinutes, 49], silent: [9 + forMinutes, 51] }
+}
+
 const CASES: readonly Case[] = [
+  incident('OttlaNodeDown', 'NodeNotReady', 2),
+  incident('OttlaBrokerIsolated', 'Isolated', 2),
+  incident('OttlaBrokerLeaseExpired', 'ApiUnreachable', 2),
+  incident('OttlaDiskFull', 'DiskFull', 1),
+  incident('OttlaVolumeNotExpanded', 'VolumeResizeFailed', 30),
   raised('OttlaOfflinePartitions', 'kafka_controller_kafkacontroller_offlinepartitionscount', 1),
   raised('OttlaUnderMinIsr', 'kafka_server_replicamanager_underminisrpartitioncount', 1),
   raised('OttlaUnderReplicated', 'kafka_server_replicamanager_underreplicatedpartitions', 10),
@@ -198,6 +211,16 @@ describe('alerts', () => {
       assert.equal(await complaint(testOf(each)), undefined)
     })
   }
+
+  it("report an unclean election that preceded a pod's first scrape", async () => {
+    const series = {
+      [`kafka_controller_controllerstats_uncleanleaderelections_total{${OF_BROKER}}`]: '_x30 1x30',
+      [`ottla_last_unclean_election_timestamp_seconds{${OF_BROKER}}`]: '_x30 1790x30',
+      [`ottla_last_unclean_election_timestamp_seconds{${OF_OTHER}}`]: '0x60',
+    }
+    const test = testOf({ alert: 'OttlaUncleanElection', series, fires: [30, 44], silent: [29, 46] })
+    assert.equal(await complaint(test), undefined)
+  })
 
   it('say what they are about', async () => {
     const series = {

@@ -79,8 +79,11 @@ groups:
           runbook: docs/monitoring.md#ottlaofflinelogdirectory
 
       - alert: OttlaUncleanElection
+        # The counter alone misses an election before a new pod's first scrape. Older brokers have only the counter.
         expr: >-
           sum by (namespace, ottla_cluster) (increase(kafka_controller_controllerstats_uncleanleaderelections_total[15m])) > 0
+          or
+          time() - max by (namespace, ottla_cluster) (max_over_time(ottla_last_unclean_election_timestamp_seconds[15m])) < 900
         labels: { severity: critical }
         annotations:
           summary: 'Partitions of {{ $labels.ottla_cluster }} may have lost acknowledged records'
@@ -183,6 +186,71 @@ groups:
             If all pods report this, there is no failover: do not restart brokers or drain nodes. The pod's log has the error.
             Check the control plane, admission webhooks, RBAC and the node's network.
           runbook: docs/monitoring.md#ottlaapicontactlost
+
+      - alert: OttlaNodeDown
+        expr: >-
+          max by (namespace, broker_pod, broker_node) (
+            ottla_operator_broker_incident{reason=~"NodeNotReady|Unreachable"}
+          ) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.broker_pod }} on node {{ $labels.broker_node }} is unreachable'
+          description: >-
+            The node is down or cut off. Check it: kubectl describe node {{ $labels.broker_node }}.
+          runbook: docs/monitoring.md#ottlanodedown
+
+      - alert: OttlaBrokerIsolated
+        expr: >-
+          max by (namespace, broker_pod, broker_node, reason) (
+            ottla_operator_broker_incident{reason=~"Isolated|PeersUnreachable"}
+          ) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.broker_pod }} on node {{ $labels.broker_node }} is cut off from other brokers'
+          description: >-
+            Check NetworkPolicies, DNS and the node network. kubectl get brokers -o wide -n {{ $labels.namespace }} names the peers.
+          runbook: docs/monitoring.md#ottlabrokerisolated
+
+      - alert: OttlaBrokerLeaseExpired
+        expr: >-
+          max by (namespace, broker_pod, broker_node, reason) (
+            ottla_operator_broker_incident{reason=~"ApiUnreachable|LeaseExpired|DiskFailed"}
+          ) > 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.broker_pod }} on node {{ $labels.broker_node }} does not renew its Lease ({{ $labels.reason }})'
+          description: >-
+            The pod is reported as running. See kubectl logs -n {{ $labels.namespace }} {{ $labels.broker_pod }}.
+          runbook: docs/monitoring.md#ottlabrokerleaseexpired
+
+      - alert: OttlaDiskFull
+        expr: >-
+          max by (namespace, broker_pod, broker_node) (
+            ottla_operator_broker_incident{reason=~"DiskFull"}
+          ) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The disk of {{ $labels.broker_pod }} on node {{ $labels.broker_node }} is full'
+          description: >-
+            The broker refuses producers. Raise spec.storage.size of the Cluster, or reduce retention.
+          runbook: docs/monitoring.md#ottladiskfull
+
+      - alert: OttlaVolumeNotExpanded
+        expr: >-
+          max by (namespace, broker_pod, broker_node) (
+            ottla_operator_broker_incident{reason=~"VolumeResizeFailed|VolumeResizePending"}
+          ) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The volume of {{ $labels.broker_pod }} on node {{ $labels.broker_node }} has not grown'
+          description: >-
+            Its expansion failed or is stuck. See kubectl describe pvc -n {{ $labels.namespace }} data-{{ $labels.broker_pod }}.
+          runbook: docs/monitoring.md#ottlavolumenotexpanded
 
       - alert: OttlaNotReady
         expr: >-
