@@ -63,7 +63,7 @@ apiPriority:
   # Clusters besides the chart's own, so that their brokers' Leases get the priority too: [{name: ..., namespace: ...}]
   clusters: []
 
-# Refuses to let people delete what knows where the data is (PartitionSlices, Brokers and the ClusterState), unless they say so first.
+# Rejects deleting PartitionSlices, Brokers, the ClusterState and internal Topics, unless annotated with ottla.dev/allow-deletion=true.
 metadataGuard:
   enabled: true
 
