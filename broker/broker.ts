@@ -23,6 +23,8 @@ import { LeaseKeeper } from './metadata/lease-keeper.ts'
 import { MetadataCache } from './metadata/metadata-cache.ts'
 import { ProducerIdAllocator } from './metadata/producer-id-allocator.ts'
 import type { PeerNetwork } from './replication/peer-network.ts'
+import { SnapshotWriter } from './recovery/snapshot-writer.ts'
+import { watchTimeline } from './recovery/timeline-watch.ts'
 import { silenceMsOf } from './replication/replica-lag.ts'
 import { ReplicaManager } from './replication/replica-manager.ts'
 import { Replication } from './replication/replication.ts'
@@ -80,7 +82,7 @@ export interface BrokerDependencies {
   readonly probe?: HealthProbe
   /** Where the heavy work of the log cleaner runs; default: a thread, which lives only while there is work. */
   readonly cleanerKernel?: KernelHost
-  /** Ends the process: another one is this broker now. Default: an uncaught error. */
+  /** Ends the process: another one is this broker now, or the metadata was replaced. Default: an uncaught error. */
   readonly onLeaseLost?: (reason: Error) => void
 }
 
@@ -107,6 +109,7 @@ export class Broker {
   readonly #options: BrokerOptions
   readonly #dependencies: BrokerDependencies
   readonly #producerIds: ProducerIdAllocator
+  readonly #snapshots: SnapshotWriter
   #lease: LeaseKeeper | undefined
   #offlineReporter: OfflineReporter | undefined
   #incarnation: string | undefined
@@ -156,6 +159,7 @@ export class Broker {
       },
     )
     this.logs = logs
+    this.#snapshots = new SnapshotWriter({ brokerId, metadata, configs, logs, disk, clock, timers, logger })
     this.replication = new Replication({
       brokerId,
       clusterId,
@@ -245,6 +249,7 @@ export class Broker {
     const { brokerId, config, version, pod } = this.#options
     await this.logs.open()
     await this.metadata.start(store)
+    watchTimeline(this.metadata, this.#dependencies.onLeaseLost ?? throwUncaught)
     const incarnation = randomUuid(random)
     this.#lease = this.#leaseKeeper(incarnation)
     this.#brokerEpoch = await registerBroker(
@@ -270,6 +275,7 @@ export class Broker {
     this.groups.start()
     this.replication.start(this.replicas, this.#brokerEpoch)
     await this.replicas.start(this.#brokerEpoch)
+    await this.#snapshots.start(incarnation)
     this.#incarnation = incarnation
     void this.#producerIds.prepare()
     this.reclaimer.start(incarnation)
@@ -299,6 +305,7 @@ export class Broker {
     this.replication.close()
     this.replicas.close()
     this.metadata.close()
+    await this.#snapshots.close()
     try {
       await this.logs.close({ brokerEpoch: this.#brokerEpoch === -1 ? undefined : this.#brokerEpoch })
       await this.#lease?.release()

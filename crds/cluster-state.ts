@@ -7,7 +7,7 @@ import type { Deletions } from './deletions.ts'
  * overwrites this by applying a manifest, and brokers can't change what they run as.
  */
 export interface ClusterStateSpec {
-  /** Kafka's cluster id (base64url uuid); minted once. */
+  /** Kafka's cluster id (base64url uuid); minted once, or taken from the volumes by a recovery. */
   readonly clusterId: string
   /** That there are to be now; some defaults of configs go by it. */
   readonly brokers: number
@@ -16,6 +16,9 @@ export interface ClusterStateSpec {
   /** The first producer id not yet handed out in a block; compare-and-swapped by brokers that take a block. */
   readonly nextProducerId: number
   readonly deletions?: Deletions
+  /** Present while the metadata is rebuilt from the volumes; an empty object requests that. */
+  readonly recovery?: { readonly id?: string; readonly waitingFor?: string }
+  readonly lastRecoveryId?: string
 }
 
 export type ClusterState = Resource<'ClusterState', ClusterStateSpec, never>

@@ -5,7 +5,7 @@ metadata:
   name: clusterstates.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 233d3a281d8b491c
+    ottla.dev/definition: 38382212ddc61521
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -43,7 +43,7 @@ spec:
                 - nextProducerId
               properties:
                 clusterId:
-                  description: Kafka's id of the cluster. Immutable.
+                  description: Kafka's id of the cluster. Only a recovery changes it.
                   type: string
                   minLength: 1
                   maxLength: 253
@@ -95,8 +95,24 @@ spec:
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
+                recovery:
+                  description: Present while the metadata is rebuilt from the volumes. Set it to `{}` to request that; all brokers restart.
+                  type: object
+                  properties:
+                    id:
+                      description: Assigned by the operator.
+                      type: string
+                      maxLength: 253
+                    waitingFor:
+                      description: The volumes that are still missing.
+                      type: string
+                      maxLength: 4096
+                lastRecoveryId:
+                  description: The last recovery that completed.
+                  type: string
+                  maxLength: 253
               x-kubernetes-validations:
-                - rule: has(self.clusterId) == has(oldSelf.clusterId) && (!has(self.clusterId) || self.clusterId == oldSelf.clusterId)
+                - rule: self.clusterId == oldSelf.clusterId || has(oldSelf.recovery)
                   message: clusterId is immutable
                 - rule: self.nextProducerId >= oldSelf.nextProducerId
                   message: nextProducerId can only grow

@@ -5,6 +5,7 @@ import type { GroupConfig } from './group-config.ts'
 import type { Lease } from './lease.ts'
 import type { PartitionSlice } from './partition-slice.ts'
 import type { Topic } from './topic.ts'
+import type { VolumeReport } from './volume-report.ts'
 
 /** The kinds that a store holds. */
 export interface Kinds {
@@ -15,5 +16,6 @@ export interface Kinds {
   ClientQuota: ClientQuota
   GroupConfig: GroupConfig
   Lease: Lease
+  VolumeReport: VolumeReport
 }
 export type Kind = keyof Kinds

@@ -28,6 +28,8 @@ export interface TopicStatus {
   readonly slices?: Readonly<Record<string, readonly number[]>>
   /** The `spec.replicas` that the entries were last made for, 0 while that changes; only where it differs, partitions get other replicas. */
   readonly replicationFactor?: number
+  /** How many partitions have had an entry on this timeline of the metadata; these are never placed again. */
+  readonly placed?: { readonly timeline: string; readonly partitions: number }
   readonly summary?: { readonly partitions: number; readonly offline: number; readonly underReplicated: number }
   /** Of a topic with at most 100; for people. */
   readonly partitions?: readonly PartitionStatus[]

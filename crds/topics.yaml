@@ -5,7 +5,7 @@ metadata:
   name: topics.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: ec0386cf395b8924
+    ottla.dev/definition: 371afc7afbb79843
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -182,6 +182,20 @@ spec:
                   description: The number of replicas that the partitions were last given; 0 while that changes.
                   type: integer
                   format: int64
+                placed:
+                  description: Lets the operator tell a partition whose entry was lost from a new one.
+                  type: object
+                  required:
+                    - timeline
+                    - partitions
+                  properties:
+                    timeline:
+                      description: The ClusterState, or its last recovery, that the count applies to.
+                      type: string
+                    partitions:
+                      description: How many partitions have been placed.
+                      type: integer
+                      format: int64
                 summary:
                   description: The state of the partitions, counted.
                   type: object

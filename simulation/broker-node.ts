@@ -4,6 +4,7 @@ import { randomInt, type Random } from '../common/random.ts'
 import { MemoryDisk, type DiskCall, type DiskFault, type MemoryDiskOptions } from '../common/testing/memory-disk.ts'
 import { BrokerConfig } from '../crds/config/resolve.ts'
 import { Broker } from '../broker/broker.ts'
+import { awaitMetadata } from '../broker/recovery/await-metadata.ts'
 import { InlineKernel } from '../broker/storage/log-cleaner/kernel-host.ts'
 import type { TeardownCheck } from '../operator/controllers/topic-deletion.ts'
 import { endpointOf, LISTENER, type SimNetwork } from './network.ts'
@@ -96,6 +97,7 @@ export class BrokerNode {
     this.#starts++
     this.#startedAtRestore = store.restoreCount
     trace.add(this.name, 'starts')
+    const ownStore = new FaultyStore(store, process, random, trace, storeFaults, this.storeLink)
     const broker = new Broker(
       {
         brokerId: this.brokerId,
@@ -106,7 +108,7 @@ export class BrokerNode {
         config: new BrokerConfig({ staticBroker: config }),
       },
       {
-        store: new FaultyStore(store, process, random, trace, storeFaults, this.storeLink),
+        store: ownStore,
         peers: network.of(process),
         disk: this.#disk,
         clock: process,
@@ -119,14 +121,17 @@ export class BrokerNode {
     )
     this.#broker = broker
     network.attach(this.name, process, broker.processor)
-    broker.join({ [LISTENER]: endpointOf(this.brokerId) }).then(
-      () => {
-        if (process.isDead) return
-        this.#isJoined = true
-        trace.add(this.name, 'has joined')
-      },
-      (error: unknown) => this.#exit(process, String(error)),
-    )
+    const volume = { brokerId: this.brokerId, folder: '/data', disk: this.#disk }
+    awaitMetadata({ ...volume, store: ownStore, timers: process, logger: loggerOf(this.name) })
+      .then(() => broker.join({ [LISTENER]: endpointOf(this.brokerId) }))
+      .then(
+        () => {
+          if (process.isDead) return
+          this.#isJoined = true
+          trace.add(this.name, 'has joined')
+        },
+        (error: unknown) => this.#exit(process, String(error)),
+      )
   }
 
   /** Ends the process, with its machine or without; what is left of its disk is there for the next. */

@@ -87,6 +87,15 @@ export class StoreServer {
     await this.start()
   }
 
+  /** Ends it, and starts it empty. */
+  async wipe(): Promise<void> {
+    this.crash(false)
+    this.#trace.add('store', 'loses everything')
+    this.restoreCount++
+    this.#disk = new MemoryDisk({ folders: ['/'], defer: this.#defer() })
+    await this.start()
+  }
+
   #newProcess(): SimProcess {
     return new SimProcess(`store#${this.#starts++}`, this.scheduler, this.#trace)
   }

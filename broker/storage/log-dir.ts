@@ -167,6 +167,18 @@ async function checkIdentity(
   return directoryId
 }
 
+/** The cluster id in a data directory, undefined for an unused one. Changes nothing. Errors: {@link DataDirError}. */
+export async function readClusterId(disk: Disk, folder: string, nodeId: number): Promise<string | undefined> {
+  const path = `${folder}/${META_PROPERTIES}`
+  const content = await disk.readFile(path).catch((error: unknown) => {
+    throw asDataDirError(error, folder)
+  })
+  if (content === undefined) return undefined
+  const properties = parseProperties(content.toString('utf8'))
+  expectSame(path, 'node.id', properties.get('node.id'), String(nodeId))
+  return properties.get('cluster.id')
+}
+
 function expectSame(path: string, key: string, found: string | undefined, expected: string): void {
   if (found === expected) return
   throw new DataDirError(

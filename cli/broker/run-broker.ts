@@ -12,12 +12,11 @@ import type { Logger } from '../../common/logger.ts'
 import { systemRandom } from '../../common/random.ts'
 import type { Timers } from '../../common/timers.ts'
 import { TimingWheel } from '../../common/timing-wheel.ts'
-import { clusterStateRef, type ClusterState } from '../../crds/cluster-state.ts'
 import { serviceHost, type TopicNamespace } from '../../crds/cluster.ts'
 import type { LiveConfig } from '../../crds/config/live-config.ts'
 import { BrokerConfig } from '../../crds/config/resolve.ts'
 import type { ResourceStore } from '../../store/resource-store.ts'
-import { throughOutages } from '../../broker/lifecycle/broker-lifecycle.ts'
+import { awaitMetadata } from '../../broker/recovery/await-metadata.ts'
 import { BrokerServer } from '../../broker/broker-server.ts'
 import { DiskCanary } from '../../broker/lifecycle/disk-canary.ts'
 import { WebServer } from '../../broker/web/web-server.ts'
@@ -27,8 +26,6 @@ import type { Closer } from '../service.ts'
 import { memoryLimitBytes } from '../memory-limit.ts'
 import { VERSION } from '../version.ts'
 import { watchFile } from './watched-file.ts'
-
-const CLUSTER_POLL_MS = 500
 
 export interface RunOptions extends BrokerCommandOptions {
   readonly host: string
@@ -74,9 +71,9 @@ export async function runBroker(
   const opened = await openStore(pod, file.topicNamespaces, logger)
   closers.push(() => opened.close())
   const { store } = opened
-  const { clusterId } = (await clusterState(store, timers, logger)).spec
-
   const folder = join(dataDir, `broker-${brokerId}`)
+  const clusterId = await awaitMetadata({ brokerId, folder, store, disk, timers, logger })
+
   // The Service of this broker, whose address stays when the pod's changes.
   const advertisedHost = serviceHost(pod, options.clusterDomain)
   const config = new BrokerConfig({ staticBroker: file.config, memoryLimitBytes: memoryLimitBytes() })
@@ -102,17 +99,6 @@ export async function runBroker(
   server.serve()
   logger.info({ broker: brokerId, version: VERSION, advertisedHost, port: server.port }, 'the broker serves')
   return server
-}
-
-/** Waits for the operator to make it. */
-async function clusterState(store: ResourceStore, timers: Timers, logger: Logger): Promise<ClusterState> {
-  const ref = clusterStateRef(store.namespace)
-  for (let isToldOf = false; ; isToldOf = true) {
-    const state = await throughOutages(store, timers, logger, () => store.get('ClusterState', ref))
-    if (state !== undefined) return state
-    if (!isToldOf) logger.info({ namespace: ref.namespace, name: ref.name }, 'waiting for the ClusterState')
-    await new Promise<void>((done) => timers.schedule(CLUSTER_POLL_MS, done))
-  }
 }
 
 /** A file with a mistake changes nothing: what was in force stays. */

@@ -4,6 +4,7 @@
  */
 import { join, resolve } from 'node:path'
 import { systemClock } from '../../common/clock.ts'
+import type { Disk } from '../../common/disk.ts'
 import { NodeDisk } from '../../common/disk-node.ts'
 import { createLogger, type Logger } from '../../common/logger.ts'
 import { randomUuid, systemRandom } from '../../common/random.ts'
@@ -15,6 +16,7 @@ import { LOCAL_NAMESPACE, type ObjectRef } from '../../crds/resource.ts'
 import type { ResourceStore } from '../../store/resource-store.ts'
 import { BrokerServer } from '../../broker/broker-server.ts'
 import { DiskCanary } from '../../broker/lifecycle/disk-canary.ts'
+import { awaitMetadata } from '../../broker/recovery/await-metadata.ts'
 import { authority } from '../../crds/authority.ts'
 import { startControllers } from '../../operator/controllers/controller-manager.ts'
 import { UsageError } from '../errors.ts'
@@ -56,9 +58,18 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
   const store = await openLocalStore({ ...dependencies, folder: join(dataDir, 'metadata') })
   closers.push(() => store.close())
   const config = new BrokerConfig({ staticBroker: options.config, memoryLimitBytes: memoryLimitBytes() / brokerCount })
-  const cluster = await ensureCluster(store, brokerCount)
+  const storedBrokers = await countBrokerDirectories(disk, dataDir)
+  await ensureCluster(store, brokerCount, storedBrokers)
   const controllers = startControllers({ ...dependencies, store, config })
   closers.push(() => controllers.close())
+  const folderOf = (brokerId: number): string => join(dataDir, `broker-${brokerId}`)
+  await Promise.all(
+    Array.from({ length: brokerCount }, (_, brokerId) =>
+      awaitMetadata({ ...dependencies, store, brokerId, folder: folderOf(brokerId) }),
+    ),
+  )
+  // Read again: a recovery takes the cluster id from the brokers' directories.
+  const cluster = await ensureCluster(store, brokerCount, storedBrokers)
 
   const portOf = (first: number, brokerId: number): number => (first === 0 ? 0 : first + brokerId)
   const brokers = new Standalone({
@@ -68,7 +79,7 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
     webHosts: config.get('ottla.web.hosts'),
     portsOf: (brokerId) => ({ port: portOf(options.port, brokerId), httpPort: portOf(options.httpPort, brokerId) }),
     makeServer: (brokerId, ports, shared) => {
-      const folder = join(dataDir, `broker-${brokerId}`)
+      const folder = folderOf(brokerId)
       const { clusterId } = cluster
       return new BrokerServer(
         { brokerId, clusterId, folder, host, peerHost: host, advertisedHost, ...ports, version: VERSION, config },
@@ -95,14 +106,29 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
   )
 }
 
+/** The highest broker id that has a directory, plus one. */
+async function countBrokerDirectories(disk: Disk, dataDir: string): Promise<number> {
+  const ids = (await disk.list(dataDir)).flatMap(({ name }) => /^broker-(\d{1,4})$/.exec(name)?.[1] ?? [])
+  return Math.max(-1, ...ids.map(Number)) + 1
+}
+
 /** Makes the ClusterState at the first start. */
-async function ensureCluster(store: ResourceStore, brokerCount: number): Promise<ClusterState['spec']> {
+async function ensureCluster(
+  store: ResourceStore,
+  brokerCount: number,
+  storedBrokers: number,
+): Promise<ClusterState['spec']> {
   const cluster =
     (await store.get('ClusterState', CLUSTER)) ??
     (await store.create({
       kind: 'ClusterState',
       metadata: CLUSTER,
-      spec: { clusterId: randomUuid(systemRandom), brokers: brokerCount, config: {}, nextProducerId: 0 },
+      spec: {
+        clusterId: randomUuid(systemRandom),
+        brokers: Math.max(brokerCount, storedBrokers),
+        config: {},
+        nextProducerId: 0,
+      },
     }))
   const known = cluster.spec.brokers
   if (brokerCount < known) {

@@ -10,6 +10,7 @@ import { clientQuotaSchema, clusterStateSchema, groupConfigSchema, leaseSchema }
 import { partitionSliceSchema } from './partition-slice.ts'
 import type { AnySchema, Rule } from './schema.ts'
 import { topicSchema } from './topic.ts'
+import { volumeReportSchema } from './volume-report.ts'
 
 /** All about a kind: what its objects look like, and how Kubernetes shows them. */
 export interface ResourceDefinition {
@@ -180,6 +181,15 @@ export const RESOURCES: Readonly<Record<Kind | 'Cluster', ResourceDefinition>> =
       shortNames: [],
       description: 'The configs of one consumer group.',
       columns: [text('Group', '.spec.groupId')],
+    },
+  },
+  VolumeReport: {
+    ...volumeReportSchema,
+    custom: {
+      plural: 'volumereports',
+      shortNames: [],
+      description: "One page of what a broker's volume holds. Exists only during a recovery.",
+      columns: [number('Broker', '.spec.brokerId'), number('Page', '.spec.page')],
     },
   },
   Lease: leaseSchema,

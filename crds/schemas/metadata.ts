@@ -19,7 +19,7 @@ export const clusterStateSchema = {
   spec: object<ClusterStateSpec>(
     'Written by brokers and operator.',
     {
-      clusterId: text("Kafka's id of the cluster. Immutable.", { minSize: 1, maxSize: 253 }),
+      clusterId: text("Kafka's id of the cluster. Only a recovery changes it.", { minSize: 1, maxSize: 253 }),
       brokers: integer('How many brokers there are to be now.', { min: 1, max: MAX_INT }),
       config: configMap(
         "Kafka's broker configs for all brokers, as set by Kafka's tools while they run.",
@@ -27,8 +27,27 @@ export const clusterStateSchema = {
       ),
       deletions: optional(deletions),
       nextProducerId: integer('The first that no broker has taken yet.', { min: 0, max: Number.MAX_SAFE_INTEGER }),
+      recovery: optional(
+        object<NonNullable<ClusterStateSpec['recovery']>>(
+          'Present while the metadata is rebuilt from the volumes. Set it to `{}` to request that; all brokers restart.',
+          {
+            id: optional(text('Assigned by the operator.', { maxSize: 253 })),
+            waitingFor: optional(text('The volumes that are still missing.', { maxSize: 4096 })),
+          },
+        ),
+      ),
+      lastRecoveryId: optional(text('The last recovery that completed.', { maxSize: 253 })),
     },
-    { rules: [...immutable<ClusterStateSpec>('clusterId'), neverSmaller('nextProducerId')] },
+    {
+      rules: [
+        {
+          cel: 'self.clusterId == oldSelf.clusterId || has(oldSelf.recovery)',
+          message: 'clusterId is immutable',
+          allows: (before, after) => before.clusterId === after.clusterId || before.recovery !== undefined,
+        },
+        neverSmaller('nextProducerId'),
+      ],
+    },
   ),
 }
 

@@ -97,6 +97,12 @@ const status = object<TopicStatus>('What the operator has made of it.', {
   replicationFactor: optional(
     integer('The number of replicas that the partitions were last given; 0 while that changes.'),
   ),
+  placed: optional(
+    object('Lets the operator tell a partition whose entry was lost from a new one.', {
+      timeline: text('The ClusterState, or its last recovery, that the count applies to.'),
+      partitions: integer('How many partitions have been placed.'),
+    }),
+  ),
   summary: optional(
     object('The state of the partitions, counted.', {
       partitions: integer('All that exist.'),

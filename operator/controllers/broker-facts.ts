@@ -116,7 +116,10 @@ export class BrokerFacts implements ReplicaFacts, RecoveryFacts {
 
   /** Changes whenever there may be something new for topics that are not as they should be. */
   fingerprint(): string {
-    return JSON.stringify([this.placement(), [...this.#brokers.values()].map(({ status }) => status?.logEnds)])
+    return JSON.stringify([
+      this.placement(),
+      [...this.#brokers.values()].map(({ status }) => [status?.logEnds, status?.storage?.stray.map(({ id }) => id)]),
+    ])
   }
 
   /** The highest epoch that any broker was ever acknowledged with. */

@@ -18,6 +18,7 @@ import { InternalTopicController } from './internal-topic-controller.ts'
 import { LeaderBalanceController } from './leader-balance-controller.ts'
 import { LivenessController } from './liveness-controller.ts'
 import type { Notices } from './notices.ts'
+import { RecoveryController } from './recovery/recovery-controller.ts'
 import type { Repetition } from './repetition.ts'
 import { SettlementController } from './settlement-controller.ts'
 import { SliceView } from './slice-view.ts'
@@ -72,6 +73,9 @@ export function standByControllers(options: ControllerOptions): StandbyControlle
 
 /** The key of all entries together: the only one in their queue. */
 const ENTRIES = 'entries'
+const RECOVERY = 'recovery'
+/** Volume reports are polled, since they exist too rarely to be worth a watch. */
+const RECOVERY_POLL_MS = 2000
 /** Each takes several writes: more at once would only wait for the API server. */
 const TOPICS_AT_ONCE = 50
 const RECHECK_INTERVAL_MS = 30_000
@@ -95,6 +99,7 @@ class ControllerManager implements StandbyControllers {
   readonly #brokerQueue: WorkQueue
   /** Of its own: a failover does not wait for the acknowledgement of another broker, which may take long, or fail. */
   readonly #entryQueue: WorkQueue
+  readonly #recoveryQueue: WorkQueue
   readonly #watches: { close(): void }[] = []
   readonly #synced = new Set<Kind>()
   readonly #topics = new TopicView()
@@ -115,7 +120,7 @@ class ControllerManager implements StandbyControllers {
     this.#timers = timers
     this.#config = new LiveConfig(options.config, logger)
     const shared = { ...options, config: this.#config, namespace: options.store.namespace }
-    this.#topicController = new TopicController({ ...shared, topics: this.#topics })
+    this.#topicController = new TopicController({ ...shared, topics: this.#topics, state: () => this.#state })
     this.#brokerController = new BrokerController(shared)
     this.#settlementController = new SettlementController(shared)
     this.#livenessController = new LivenessController({
@@ -163,6 +168,16 @@ class ControllerManager implements StandbyControllers {
       logger,
       observer,
     })
+    const recovery = new RecoveryController(shared)
+    this.#recoveryQueue = new WorkQueue({
+      name: RECOVERY,
+      process: async () => new Map([[RECOVERY, await recovery.reconcile()]]),
+      maxBackoffMs: RECOVERY_POLL_MS,
+      timers,
+      random,
+      logger,
+      observer,
+    })
     this.#config.subscribe(() => {
       for (const key of this.#topics.keys()) this.#lookAtTopic(key)
     })
@@ -203,6 +218,7 @@ class ControllerManager implements StandbyControllers {
       this.#topicQueue.close(),
       this.#brokerQueue.close(),
       this.#entryQueue.close(),
+      this.#recoveryQueue.close(),
       this.#livenessController.close(),
       this.#leaderBalance.close(),
       this.#drain.close(),
@@ -214,8 +230,10 @@ class ControllerManager implements StandbyControllers {
 
   #onCluster(event: WatchEvent<'ClusterState'>): void {
     const cluster = event.type === 'sync' ? event.items[0] : event.type === 'put' ? event.object : undefined
+    const before = this.#state
     this.#state = cluster
     if (event.type !== 'delete') this.#config.update(configLayersOf(cluster))
+    if (recoveryStageOf(cluster) !== recoveryStageOf(before)) this.#lookAtAll()
     this.#onSynced('ClusterState')
   }
 
@@ -280,7 +298,7 @@ class ControllerManager implements StandbyControllers {
   }
 
   #isActing(): boolean {
-    return this.#isLeading && this.#synced.size === 4
+    return this.#isLeading && this.#synced.size === 4 && this.#state?.spec.recovery === undefined
   }
 
   #onSynced(kind: Kind): void {
@@ -290,6 +308,8 @@ class ControllerManager implements StandbyControllers {
   }
 
   #lookAtAll(): void {
+    const { recovery, lastRecoveryId } = this.#state?.spec ?? {}
+    if (this.#isLeading && (recovery ?? lastRecoveryId) !== undefined) this.#recoveryQueue.add(RECOVERY)
     if (!this.#isActing()) return
     for (const key of this.#topics.keys()) this.#lookAtTopic(key)
     for (const broker of this.#brokers.values()) this.#lookAtBroker(broker.spec.brokerId)
@@ -297,6 +317,7 @@ class ControllerManager implements StandbyControllers {
   }
 
   async #processTopics(keys: readonly string[]): Promise<ReadonlyMap<string, Outcome>> {
+    if (!this.#isActing()) return new Map()
     const due = keys.filter((key) => {
       const topic = this.#topics.get(key)
       return topic !== undefined && !this.#topicController.isSettled(topic, this.#slices, this.#facts)
@@ -308,6 +329,11 @@ class ControllerManager implements StandbyControllers {
     const due = keys.filter((key) => !this.#brokerController.isSettled(Number(key), this.#facts))
     return due.length === 0 ? new Map() : await this.#brokerController.process(due)
   }
+}
+
+/** Changes when a recovery begins or ends. */
+function recoveryStageOf(state: ClusterState | undefined): string | undefined {
+  return state?.spec.recovery === undefined ? state?.spec.lastRecoveryId : RECOVERY
 }
 
 /** Takes an event into a map by name; returns the names of those that changed. */

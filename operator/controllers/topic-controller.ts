@@ -3,6 +3,7 @@ import type { Logger } from '../../common/logger.ts'
 import type { Random } from '../../common/random.ts'
 import type { Timers } from '../../common/timers.ts'
 import { annotationPointer } from '../../store/annotations.ts'
+import type { ClusterState } from '../../crds/cluster-state.ts'
 import type { LiveConfig } from '../../crds/config/live-config.ts'
 import { targetOf } from '../../crds/replica-moves.ts'
 import { refOf, type ObjectRef } from '../../crds/resource.ts'
@@ -11,6 +12,7 @@ import { TOPIC_FINALIZER, type Topic, type TopicStatus } from '../../crds/topic.
 import { REASSIGN_ANNOTATION } from '../../crds/topic-commands.ts'
 import { BrokerFacts } from './broker-facts.ts'
 import type { Notice, Notices } from './notices.ts'
+import { placedRecord } from './recovery/placement-guard.ts'
 import { tellOfRecoveries } from './recovery-log.ts'
 import { HANDOVERS_PER_PASS, outcomeOf, SliceEdits } from './slice-edits.ts'
 import { SliceView, type LocatedEntry } from './slice-view.ts'
@@ -55,6 +57,8 @@ export interface TopicControllerOptions {
    * recorded.
    */
   readonly topics: TopicView
+  /** The ClusterState as the watch shows it. */
+  readonly state?: () => ClusterState | undefined
 }
 
 /** As the number of replicas that a topic's entries were last made for: they are on their way from one to another. */
@@ -202,7 +206,8 @@ export class TopicController {
     const slices = plan.problem === undefined ? recordOf(entries) : plan.slices
     const now = `${new Date(this.#options.clock.wallMs()).toISOString().slice(0, 19)}Z`
     const replicationFactor = isResized ? plan.moves?.replicationFactor : plan.topic.status?.replicationFactor
-    const facts = { topicId: plan.topicId, slices, entries, problem: plan.problem, replicationFactor, brokers }
+    const placed = placedRecord(plan.topic, entries, this.#options.state?.())
+    const facts = { topicId: plan.topicId, slices, placed, entries, problem: plan.problem, replicationFactor, brokers }
     const status = topicStatus(plan.topic, facts, now)
     if (status === plan.topic.status) return
     if (plan.problem !== undefined) this.#tell(plan, plan.problem)

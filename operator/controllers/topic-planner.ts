@@ -1,5 +1,6 @@
 /** Decides what the topic controller has to do for each Topic. Writes nothing to the store. */
 import { randomUuid, type Random } from '../../common/random.ts'
+import type { ClusterState } from '../../crds/cluster-state.ts'
 import { ConfigError } from '../../crds/config/config-def.ts'
 import type { LiveConfig } from '../../crds/config/live-config.ts'
 import { withInSyncReplicas } from '../../crds/in-sync-replicas.ts'
@@ -10,6 +11,7 @@ import { electUncleanly } from '../planner/recovery.ts'
 import { SlicePacker } from '../planner/slice-packing.ts'
 import { BrokerFacts } from './broker-facts.ts'
 import type { Notice } from './notices.ts'
+import { placedRecord, placementProblem } from './recovery/placement-guard.ts'
 import { SliceView, type LocatedEntry } from './slice-view.ts'
 import { planMoves, type TopicMoves } from './topic-moves.ts'
 import { topicStatus, type TopicProblem } from './topic-status.ts'
@@ -60,6 +62,7 @@ export interface TopicPlannerOptions {
   readonly random: Random
   readonly config: LiveConfig
   readonly topics: TopicView
+  readonly state?: () => ClusterState | undefined
   readonly warn: (plan: Pick<TopicPlan, 'topic' | 'topicName'>, notice: Omit<Notice, 'type'>) => void
 }
 
@@ -103,7 +106,8 @@ export class TopicPlanner {
       return false
     }
     const { topicId, slices, replicationFactor } = topic.status
-    const facts = { topicId, slices, entries, problem: undefined, replicationFactor, brokers }
+    const placed = placedRecord(topic, entries, this.#options.state?.())
+    const facts = { topicId, slices, placed, entries, problem: undefined, replicationFactor, brokers }
     return topicStatus(topic, facts, '') === topic.status
   }
 
@@ -168,7 +172,9 @@ export class TopicPlanner {
     })
     // What can't be placed holds up nothing of the partitions that there are.
     const moves = planMoves(topic, shared.brokers, shared.load, this.#allowsUnclean(topic))
-    const problem = placement.isPlaced ? moves.problem(entries) : placement
+    const problem =
+      placementProblem(topic, missing, this.#options.state?.(), shared.brokers) ??
+      (placement.isPlaced ? moves.problem(entries) : placement)
     const moving = { ...plan, moves, isResizing: moves.canResize(entries) }
     if (!placement.isPlaced || problem !== undefined) return { ...moving, slices: recordOf(entries), problem }
     const topicId = plan.topicId ?? randomUuid(this.#options.random)

@@ -9,7 +9,13 @@ import type { LocatedEntry } from './slice-view.ts'
 /** Why a topic is not as its spec wants it; the reason of its condition `Ready=False`. */
 export interface TopicProblem {
   readonly reason:
-    'NameConflict' | 'InvalidConfig' | 'InvalidReplicationFactor' | 'InvalidAssignment' | 'NoBrokers' | 'EntryConflict'
+    | 'NameConflict'
+    | 'InvalidConfig'
+    | 'InvalidReplicationFactor'
+    | 'InvalidAssignment'
+    | 'NoBrokers'
+    | 'EntryConflict'
+    | 'RecoveryNeeded'
   readonly message: string
 }
 
@@ -20,6 +26,7 @@ export interface TopicFacts {
   readonly entries: readonly LocatedEntry[]
   readonly problem: TopicProblem | undefined
   readonly replicationFactor: number | undefined
+  readonly placed?: TopicStatus['placed']
   readonly brokers: Pick<BrokerFacts, 'leaderProblem'>
 }
 
@@ -69,6 +76,7 @@ export function topicStatus(topic: Topic, facts: TopicFacts, now: string): Topic
   const status: TopicStatus = {
     ...(facts.topicId === undefined ? {} : { topicId: facts.topicId }),
     ...(facts.slices === undefined ? {} : { slices: facts.slices }),
+    ...(facts.placed === undefined ? {} : { placed: facts.placed }),
     ...(facts.replicationFactor === undefined ? {} : { replicationFactor: facts.replicationFactor }),
     observedGeneration: topic.metadata.generation,
     conditions: [...(old?.conditions ?? []).filter(({ type }) => !own.has(type)), ...conditions],

@@ -18,6 +18,7 @@ import { CLUSTER, SERVICE, type LiveObject } from './api.ts'
 import { BrokerAddresses } from './broker-addresses.ts'
 import { BrokerSize } from './broker-size.ts'
 import { isOfDeleted, noteDeletionPolicy, removeDeletedData } from './cluster-data.ts'
+import { countRetainedVolumes, recoveryProblem, sizeDuringRecovery } from './cluster-recovery.ts'
 import { isRestartRequested, nextRollStep, rollCluster } from './cluster-roll.ts'
 import { clusterStatus, type ClusterFindings } from './cluster-status.ts'
 import { readCluster, type ClusterView } from './cluster-view.ts'
@@ -94,7 +95,7 @@ export class ClusterController {
     await setReadinessGates(api, view, clock)
     await setBootstrapLabels(api, view)
     warnOfSharedNodes(this.#options.events, view)
-    const steps = await this.#carryOut(view)
+    const steps = await this.#carryOut(view, state)
     const isRefused = steps.size === undefined
     await this.#addresses.update(view, isRefused)
     // A kubelet that looks before the ConfigMap has changed would see the change much later.
@@ -127,19 +128,22 @@ export class ClusterController {
   }
 
   /** Steps 3 to 5. */
-  async #carryOut(view: ClusterView): Promise<Pick<ClusterFindings, 'size' | 'roll' | 'problem'>> {
+  async #carryOut(view: ClusterView, state: ClusterState): Promise<Pick<ClusterFindings, 'size' | 'roll' | 'problem'>> {
     const { cluster } = view
     const problem = clusterProblem(cluster)
     if (problem !== undefined) return this.#refused(cluster, problem)
-    const size = this.#size.plan(view)
-    await this.#size.drain(view, size)
-    await this.#size.announce(view, size)
+    const recovering = recoveryProblem(state)
+    let size = this.#size.plan(view)
+    if (recovering === undefined) {
+      await this.#size.drain(view, size)
+      await this.#size.announce(view, size)
+    } else size = await sizeDuringRecovery(this.#options.api, cluster, state, size)
     try {
       const { isSettled, problem: hindrance } = await this.#apply(view, size)
       // New pods are made from what the StatefulSet's controller has seen: a change of it comes first.
       const roll = isSettled ? await this.#roll(view) : undefined
       await this.#size.removeGone(view, size)
-      return { size, roll, problem: hindrance }
+      return { size, roll, problem: hindrance ?? recovering }
     } catch (error) {
       if (!(error instanceof RefusedObjectError)) throw error
       return this.#refused(cluster, { reason: error.reason, message: error.message })
@@ -213,15 +217,19 @@ export class ClusterController {
 
   /** Step 1. The id that a Cluster was told before stays, should its ClusterState be lost: volumes know it. */
   async #ensureState(cluster: Cluster): Promise<ClusterState> {
-    const { store, random } = this.#options
+    const { api, store, random, defaultImage } = this.#options
     const ref = clusterStateRef(store.namespace)
     const known = await store.get('ClusterState', ref)
     if (known !== undefined) return known
     const clusterId = cluster.status?.clusterId ?? randomUuid(random)
+    const volumeCount = await countRetainedVolumes(api, cluster)
+    const brokers = Math.max(cluster.spec.brokers, volumeCount)
+    // A pinned image may be too old to report its volume. If it is not, its brokers request the recovery themselves.
+    const isRecovery = volumeCount > 0 && (cluster.spec.image ?? defaultImage) === defaultImage
     return await store.create({
       kind: 'ClusterState',
       metadata: { ...ref, labels: { [CLUSTER_LABEL]: cluster.metadata.name } },
-      spec: { clusterId, brokers: cluster.spec.brokers, config: {}, nextProducerId: 0 },
+      spec: { clusterId, brokers, config: {}, nextProducerId: 0, ...(isRecovery && { recovery: {} }) },
     })
   }
 

@@ -134,6 +134,9 @@ export class ClusterRuntime {
     this.#watches = [
       watchObjects(api, POD, (event) => this.#onPods(event), { selection, logger, random }),
       watchObjects(api, STATEFUL_SET, look, { selection, logger, random }),
+      store.watch('ClusterState', (event) => {
+        if (event.type === 'put' && event.object.spec.recovery !== undefined) look()
+      }),
       store.watch('Broker', (event) => this.#onBrokers(event)),
       store.watch('PartitionSlice', (event) => this.#onSlices(event)),
     ]

@@ -142,6 +142,6 @@ export async function areVolumesKept(api: ApiClient, metadata: ObjectRef, broker
   return false
 }
 
-function isOwned({ metadata }: VolumeClaim): boolean {
+export function isOwned({ metadata }: VolumeClaim): boolean {
   return metadata.ownerReferences?.some(({ kind }) => kind === 'StatefulSet') === true
 }

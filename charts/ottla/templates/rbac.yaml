@@ -17,7 +17,7 @@ rules:
     resources: [clusters/finalizers]
     verbs: [update]
   - apiGroups: [ottla.dev]
-    resources: [topics, brokers, partitionslices, clusterstates, clientquotas, groupconfigs]
+    resources: [topics, brokers, partitionslices, clusterstates, clientquotas, groupconfigs, volumereports]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [ottla.dev]
     resources: [clusters/status, topics/status, brokers/status]

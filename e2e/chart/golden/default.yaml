@@ -56,7 +56,7 @@ rules:
     resources: [clusters/finalizers]
     verbs: [update]
   - apiGroups: [ottla.dev]
-    resources: [topics, brokers, partitionslices, clusterstates, clientquotas, groupconfigs]
+    resources: [topics, brokers, partitionslices, clusterstates, clientquotas, groupconfigs, volumereports]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [ottla.dev]
     resources: [clusters/status, topics/status, brokers/status]
@@ -485,6 +485,7 @@ data:
   groupconfigs.ottla.dev.yaml: ...
   partitionslices.ottla.dev.yaml: ...
   topics.ottla.dev.yaml: ...
+  volumereports.ottla.dev.yaml: ...
 ---
 # Source: ottla/templates/hooks.yaml
 apiVersion: rbac.authorization.k8s.io/v1
@@ -531,6 +532,7 @@ rules:
       - groupconfigs.ottla.dev
       - partitionslices.ottla.dev
       - topics.ottla.dev
+      - volumereports.ottla.dev
     verbs: [get, patch]
 ---
 # Source: ottla/templates/hooks.yaml

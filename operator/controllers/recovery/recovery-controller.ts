@@ -1,0 +1,164 @@
+/**
+ * Rebuilds the metadata from the brokers' volumes while `ClusterState.spec.recovery` is set (docs/design/recovery.md).
+ *
+ *  1. Give the recovery an id, for which the brokers report their volumes.
+ *  2. Wait for all reports; for a single missing one only for a while, if the others describe it.
+ *  3. Read slices, Brokers and Topics, then check that the recovery is still the same. Every change tests what was read, so
+ *     an operator that wakes up after another has finished changes nothing.
+ *  4. Reset the Brokers, rebuild the entries, create the missing resources.
+ *  5. End the recovery, with cluster id and producer ids in the same patch. Delete the reports.
+ * Level-based: after a crash or a conflict, the next pass starts again from the reports.
+ */
+import type { Clock } from '../../../common/clock.ts'
+import type { Logger } from '../../../common/logger.ts'
+import { clusterStateRef, type ClusterState, type ClusterStateSpec } from '../../../crds/cluster-state.ts'
+import { LiveConfig } from '../../../crds/config/live-config.ts'
+import type { BrokerConfig } from '../../../crds/config/resolve.ts'
+import { recordedDeletions } from '../../../crds/deletions.ts'
+import { newRecoveryId, recoveryIdOf } from '../../../crds/recovery.ts'
+import { refOf } from '../../../crds/resource.ts'
+import { topicsByName } from '../../../crds/topic.ts'
+import { decodeVolumeReports } from '../../../crds/volume-report.ts'
+import type { ResourceStore } from '../../../store/resource-store.ts'
+import { rebuiltTopic } from '../../planner/rebuild/rebuilt-topic.ts'
+import { topicsToRecover } from '../../planner/rebuild/topic-evidence.ts'
+import { surveyVolumes, type VolumeSurvey } from '../../planner/rebuild/volume-survey.ts'
+import { BrokerFacts } from '../broker-facts.ts'
+import type { Notice, Notices } from '../notices.ts'
+import type { SliceEdits } from '../slice-edits.ts'
+import { SliceView } from '../slice-view.ts'
+import type { Outcome } from '../work-queue.ts'
+import { createResources, resetBrokers } from './rebuild-resources.ts'
+import { rebuildEntries, removeObsoleteEntries } from './rebuild-slices.ts'
+
+export interface RecoveryControllerOptions {
+  readonly store: ResourceStore
+  readonly clock: Clock
+  readonly logger: Logger
+  readonly config: LiveConfig
+  readonly notices?: Notices | undefined
+}
+
+/** How long the last broker is waited for once the others have reported. */
+const LATE_BROKER_WAIT_MS = 30_000
+/** Far more ids than a cluster hands out, since a volume without a snapshot does not know the counter. */
+const PRODUCER_ID_GAP = 100_000_000_000
+const MAX_NAMED_BROKERS = 5
+
+export class RecoveryController {
+  readonly #options: RecoveryControllerOptions
+  #lateWait: { readonly recoveryId: string; readonly untilMs: number } | undefined
+
+  constructor(options: RecoveryControllerOptions) {
+    this.#options = options
+  }
+
+  /** Errors: StoreError. */
+  async reconcile(): Promise<Outcome> {
+    const { store } = this.#options
+    // Before the ClusterState, so that the reports of a recovery that begins meanwhile are not deleted.
+    const reports = await store.list('VolumeReport')
+    const state = await this.#readState()
+    if (state?.spec.recovery === undefined) {
+      for (const report of reports) await store.delete('VolumeReport', refOf(report))
+      return 'done'
+    }
+    const id = recoveryIdOf(state) ?? newRecoveryId(state)
+    const survey = surveyVolumes(decodeVolumeReports(id, reports), state.spec)
+    if (this.#mayProceed(id, survey)) return await this.#rebuild(id, survey)
+    const waitingFor = [...survey.missing.values()].slice(0, MAX_NAMED_BROKERS).join('; ')
+    const { recovery, brokers } = state.spec
+    if (recovery.id !== id || recovery.waitingFor !== waitingFor || brokers !== survey.brokerCount) {
+      await this.#writeState(state, { ...state.spec, brokers: survey.brokerCount, recovery: { id, waitingFor } })
+      this.#options.logger.info({ waitingFor }, 'recovering the metadata from the volumes')
+    }
+    return 'waiting'
+  }
+
+  #mayProceed(recoveryId: string, { missing, isSufficient }: VolumeSurvey): boolean {
+    if (!isSufficient) return false
+    const nowMs = this.#options.clock.monotonicMs()
+    if (this.#lateWait?.recoveryId !== recoveryId) this.#lateWait = { recoveryId, untilMs: nowMs + LATE_BROKER_WAIT_MS }
+    return missing.size === 0 || nowMs >= this.#lateWait.untilMs
+  }
+
+  async #rebuild(id: string, survey: VolumeSurvey): Promise<Outcome> {
+    const { store, clock } = this.#options
+    const { volumes, snapshots } = survey
+    const slices = await store.list('PartitionSlice')
+    const brokers = new BrokerFacts(await store.list('Broker'))
+    const declared = topicsByName(await store.list('Topic'))
+    const state = await this.#readState()
+    if (state === undefined || recoveryIdOf(state) !== id || state.spec.brokers > survey.brokerCount) return 'again'
+
+    await resetBrokers(store, clock, survey, brokers)
+    const spec = recoveredState(state.spec, id, survey)
+    const config = this.#configUnder(spec)
+    const topics = topicsToRecover(survey, slices, [...recordedDeletions(state).keys()])
+    const view = SliceView.of(slices)
+    const facts = { volumes, defaultMinIsr: config.topic({}).get('min.insync.replicas') }
+    const sliceNames = snapshots.flatMap((snapshot) => snapshot.sliceNames)
+    if (!(await this.#apply(removeObsoleteEntries(view, topics), view))) return 'retry'
+    if (!(await this.#apply(rebuildEntries(view, topics.values(), sliceNames, facts), view))) return 'retry'
+
+    const defaults = { namespace: store.namespace, config, formerDefaults: snapshots[0]?.retentionDefaults ?? {} }
+    const undeclared = [...topics.values()].filter(({ name }) => !declared.has(name))
+    const manifests = undeclared.flatMap((topic) => rebuiltTopic(topic, defaults) ?? [])
+    const refusals = await createResources(store, manifests, snapshots[0])
+    await this.#writeState(state, spec)
+    const summary = `recovered ${topics.size} topics of cluster ${survey.clusterId} from ${volumes.size} volumes`
+    this.#notify(state, {
+      type: 'Normal',
+      reason: 'Recovered',
+      message: [summary, ...survey.missing.values()].join('; '),
+    })
+    if (refusals[0] !== undefined) {
+      const message = `${refusals.length} resources could not be created; apply them yourself. The first is ${refusals[0]}`
+      this.#notify(state, { type: 'Warning', reason: 'ResourcesNotRecovered', message })
+    }
+    return 'more'
+  }
+
+  /** The broker config as it will be once the recovery has ended. */
+  #configUnder({ config: dynamicDefault, brokers: brokerCount }: ClusterStateSpec): BrokerConfig {
+    const config = new LiveConfig(this.#options.config.current, this.#options.logger)
+    config.update({ dynamicDefault, brokerCount })
+    return config.current
+  }
+
+  async #apply(edits: SliceEdits, view: SliceView): Promise<boolean> {
+    const { store } = this.#options
+    const outcomes = await edits.apply(store, store.namespace, view)
+    return [...outcomes.values()].every((outcome) => outcome === 'applied')
+  }
+
+  #readState(): Promise<ClusterState | undefined> {
+    const { store } = this.#options
+    return store.get('ClusterState', clusterStateRef(store.namespace))
+  }
+
+  async #writeState(state: ClusterState, spec: ClusterStateSpec): Promise<void> {
+    await this.#options.store.patch('ClusterState', refOf(state), [
+      { op: 'test', path: '/metadata/resourceVersion', value: state.metadata.resourceVersion },
+      { op: 'add', path: '/spec', value: spec },
+    ])
+  }
+
+  #notify(state: ClusterState, notice: Notice): void {
+    const { notices, logger } = this.#options
+    if (notices === undefined) logger.warn({ reason: notice.reason }, notice.message)
+    else notices.tell(state, notice)
+  }
+}
+
+function recoveredState({ recovery, ...stored }: ClusterStateSpec, id: string, survey: VolumeSurvey): ClusterStateSpec {
+  const { clusterId, brokerCount, snapshots } = survey
+  return {
+    ...stored,
+    clusterId,
+    brokers: brokerCount,
+    config: snapshots[0]?.config ?? stored.config,
+    nextProducerId: Math.max(stored.nextProducerId, ...snapshots.map((each) => each.nextProducerId)) + PRODUCER_ID_GAP,
+    lastRecoveryId: id,
+  }
+}

@@ -1,0 +1,65 @@
+/** The entry of a recovered partition: no leader and no ISR, so that the longest log is elected (docs/design/recovery.md, V9 to V11). Pure. */
+import { effectiveMinIsr } from '../../../crds/in-sync-replicas.ts'
+import { FENCED_EPOCH, NO_LEADER, type PartitionEntry } from '../../../crds/partition-slice.ts'
+import { isBlank, type SavedPartition } from '../../../crds/volume-contents.ts'
+import type { TopicEvidence } from './topic-evidence.ts'
+import type { VolumeSurvey } from './volume-survey.ts'
+
+/** More epochs than can have been granted without reaching a volume. */
+export const EPOCH_GAP = 1000
+
+export interface RebuildFacts {
+  readonly volumes: VolumeSurvey['volumes']
+  readonly defaultMinIsr: number
+}
+
+/** Returns `stored` itself if it is already what a recovery writes. */
+export function rebuiltEntry(
+  topic: TopicEvidence,
+  index: number,
+  stored: PartitionEntry | undefined,
+  { volumes, defaultMinIsr }: RebuildFacts,
+): PartitionEntry {
+  const { holders = [], leaderEpoch: seenEpoch = 0, assignment: known } = topic.partitions.get(index) ?? {}
+  const assignment =
+    known ?? inferredAssignment(holders.length > 0 ? holders : siblingReplicas(topic), index, defaultMinIsr)
+  // The assignment may be older than a move. Every log takes part in the election, and leaves by an ordinary reassignment.
+  const unassigned = holders.filter((brokerId) => !assignment.replicas.includes(brokerId))
+  const replicas = [...assignment.replicas, ...unassigned]
+  if (stored !== undefined && isRebuilt(stored, replicas, seenEpoch)) return stored
+  const leaderEpoch = Math.max(seenEpoch, stored?.leaderEpoch ?? 0) + EPOCH_GAP
+  const entry: PartitionEntry = {
+    ...assignment,
+    ...(unassigned.length > 0 && { removingReplicas: [...(assignment.removingReplicas ?? []), ...unassigned] }),
+    topicId: topic.topicId,
+    replicas,
+    brokerEpochs: replicas.map(() => FENCED_EPOCH),
+    leader: NO_LEADER,
+    leaderEpoch,
+    isr: [],
+    elr: [],
+    partitionEpoch: assignment.partitionEpoch + EPOCH_GAP,
+  }
+  const blankCount = replicas.flatMap((brokerId) => volumes.get(brokerId) ?? []).filter(isBlank).length
+  const mayHaveLostRecords = !topic.partitions.has(index) || blankCount >= effectiveMinIsr(entry)
+  // Without the mark only an unclean election gives the partition a leader.
+  return mayHaveLostRecords ? entry : { ...entry, recovery: leaderEpoch }
+}
+
+function isRebuilt(entry: PartitionEntry, replicas: readonly number[], seenEpoch: number): boolean {
+  const hasNoCandidate = entry.isr.length + entry.elr.length === 0
+  return hasNoCandidate && entry.leaderEpoch >= seenEpoch + EPOCH_GAP && entry.replicas.join() === replicas.join()
+}
+
+/** Rotated by the partition index, to spread the preferred leaders. */
+function inferredAssignment(brokerIds: readonly number[], index: number, minIsr: number): SavedPartition {
+  const first = index % brokerIds.length
+  const replicas = [...brokerIds.slice(first), ...brokerIds.slice(0, first)]
+  return { replicas, minIsr, leaderEpoch: 0, partitionEpoch: 0 }
+}
+
+/** For a partition of which nothing is left. */
+function siblingReplicas({ partitions }: TopicEvidence): readonly number[] {
+  const [sibling] = partitions.values()
+  return sibling?.assignment?.replicas ?? sibling?.holders ?? []
+}

@@ -1,0 +1,50 @@
+/** The Topic to create for a recovered topic that has none. It never deletes records that were kept before (docs/design/recovery.md, V12). Pure. */
+import type { BrokerConfig } from '../../../crds/config/resolve.ts'
+import { INTERNAL_LABEL, isInternalTopic, topicObjectName } from '../../../crds/topic.ts'
+import type { TopicManifest } from '../../../crds/volume-contents.ts'
+import { partitionCountOf, type TopicEvidence } from './topic-evidence.ts'
+
+/** On a Topic whose configs no volume had. */
+export const CONFIG_LOST_LABEL = 'ottla.dev/config-lost'
+
+export interface TopicDefaults {
+  readonly namespace: string
+  readonly config: BrokerConfig
+  /** The cluster's retention defaults before the loss. */
+  readonly formerDefaults: Readonly<Record<string, string>>
+}
+
+/** Undefined for retained data, which had no Topic before either. */
+export function rebuiltTopic(topic: TopicEvidence, defaults: TopicDefaults): TopicManifest | undefined {
+  if (topic.saved === undefined) return inferredTopic(topic, defaults)
+  if (topic.saved.resource === undefined) return undefined
+  const { metadata, spec } = topic.saved.resource
+  const current = defaults.config.topic({})
+  const changed = Object.entries(defaults.formerDefaults).filter(([name, value]) => current.text(name) !== value)
+  const partitions = Math.max(spec.partitions, partitionCountOf(topic))
+  return { metadata, spec: { ...spec, partitions, config: { ...Object.fromEntries(changed), ...spec.config } } }
+}
+
+function inferredTopic(topic: TopicEvidence, { namespace, config }: TopicDefaults): TopicManifest {
+  const name = topicObjectName(topic.name)
+  const isInternal = isInternalTopic(topic.name)
+  const counts = [...topic.partitions.values()].map(
+    ({ assignment, holders }) => (assignment?.replicas ?? holders).length,
+  )
+  return {
+    metadata: { namespace, name, labels: { [isInternal ? INTERNAL_LABEL : CONFIG_LOST_LABEL]: 'true' } },
+    spec: {
+      ...(name !== topic.name && { topicName: topic.name }),
+      partitions: partitionCountOf(topic),
+      // The median: a move adds copies of some partitions, and a lost volume takes some away.
+      replicas: counts.sort((a, b) => a - b)[counts.length >> 1] ?? 1,
+      config: isInternal
+        ? {
+            'cleanup.policy': 'compact',
+            'compression.type': 'producer',
+            'segment.bytes': String(config.get('offsets.topic.segment.bytes')),
+          }
+        : { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'retention.bytes': '-1' },
+    },
+  }
+}

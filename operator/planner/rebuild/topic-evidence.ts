@@ -1,0 +1,116 @@
+/** Merges what logs, snapshots and the store say about topics, and picks one topic id per name (docs/design/recovery.md, V8). Pure. */
+import { parsePartitionKey, type PartitionSlice } from '../../../crds/partition-slice.ts'
+import { savedPartition, type SavedPartition, type SavedTopic } from '../../../crds/volume-contents.ts'
+import type { VolumeSurvey } from './volume-survey.ts'
+
+export interface TopicEvidence {
+  readonly name: string
+  readonly topicId: string
+  /** From the newest snapshot that lists the topic. */
+  saved: SavedTopic | undefined
+  /** When that snapshot was saved; without one, when the newest log was created. */
+  seenAtMs: number
+  isInStore: boolean
+  /** The brokers that have a log of it. */
+  readonly holders: Set<number>
+  readonly partitions: Map<number, PartitionEvidence>
+}
+
+export interface PartitionEvidence {
+  /** The copy with the highest partition epoch. */
+  assignment: SavedPartition | undefined
+  readonly holders: number[]
+  /** The highest on any volume. */
+  leaderEpoch: number
+}
+
+/** The topics to recover, by name. `deletedTopicIds`: the deletions that the store has on record. */
+export function topicsToRecover(
+  survey: VolumeSurvey,
+  slices: readonly PartitionSlice[],
+  deletedTopicIds: readonly string[],
+): Map<string, TopicEvidence> {
+  const deleted = new Set([...deletedTopicIds, ...survey.snapshots.flatMap((each) => each.deletedTopicIds)])
+  const topics = new Map<string, TopicEvidence>()
+  for (const topic of collectEvidence(survey, slices).sort(byPrecedence)) {
+    const exists = topic.holders.size > 0 || topic.isInStore || topic.seenAtMs === survey.snapshots[0]?.savedAtMs
+    if (exists && !deleted.has(topic.topicId) && !topics.has(topic.name)) topics.set(topic.name, topic)
+  }
+  return topics
+}
+
+function byPrecedence(a: TopicEvidence, b: TopicEvidence): number {
+  return (
+    Math.sign(b.holders.size) - Math.sign(a.holders.size) ||
+    b.seenAtMs - a.seenAtMs ||
+    b.holders.size - a.holders.size ||
+    (a.topicId < b.topicId ? -1 : 1)
+  )
+}
+
+function collectEvidence({ volumes, snapshots }: VolumeSurvey, slices: readonly PartitionSlice[]): TopicEvidence[] {
+  const topics = new Map<string, TopicEvidence>()
+  const topicOf = (name: string, topicId: string): TopicEvidence => {
+    let topic = topics.get(topicId)
+    if (topic === undefined) {
+      topic = {
+        name,
+        topicId,
+        saved: undefined,
+        seenAtMs: -1,
+        isInStore: false,
+        holders: new Set(),
+        partitions: new Map(),
+      }
+      topics.set(topicId, topic)
+    }
+    return topic
+  }
+  for (const snapshot of snapshots.toReversed()) {
+    for (const saved of snapshot.topics) {
+      const topic = topicOf(saved.name, saved.topicId)
+      // A broker may see the entries before the Topic.
+      const older = topic.saved?.resource
+      topic.saved =
+        older === undefined || older.spec.deletionPolicy === 'Retain' ? saved : { resource: older, ...saved }
+      topic.seenAtMs = snapshot.savedAtMs
+      for (const [index, assignment] of Object.entries(saved.partitions)) {
+        addEvidence(topic, Number(index), assignment.leaderEpoch, assignment)
+      }
+    }
+  }
+  for (const [brokerId, { logs }] of volumes) {
+    for (const { topicName, topicId, partition, leaderEpoch, createdAtMs } of logs) {
+      const topic = topicOf(topicName, topicId)
+      topic.holders.add(brokerId)
+      if (topic.saved === undefined) topic.seenAtMs = Math.max(topic.seenAtMs, createdAtMs)
+      addEvidence(topic, partition, leaderEpoch).holders.push(brokerId)
+    }
+  }
+  for (const [key, entry] of slices.flatMap(({ spec }) => Object.entries(spec.entries))) {
+    const parsed = parsePartitionKey(key)
+    if (parsed === undefined) continue
+    const topic = topicOf(parsed.topicName, entry.topicId)
+    topic.isInStore = true
+    addEvidence(topic, parsed.partition, 0, savedPartition(entry))
+  }
+  return [...topics.values()]
+}
+
+function addEvidence(
+  topic: TopicEvidence,
+  index: number,
+  leaderEpoch: number,
+  assignment?: SavedPartition,
+): PartitionEvidence {
+  const partition = topic.partitions.get(index) ?? { assignment, holders: [], leaderEpoch: 0 }
+  topic.partitions.set(index, partition)
+  partition.leaderEpoch = Math.max(partition.leaderEpoch, leaderEpoch)
+  if ((assignment?.partitionEpoch ?? -1) > (partition.assignment?.partitionEpoch ?? -1))
+    partition.assignment = assignment
+  return partition
+}
+
+export function partitionCountOf({ partitions }: TopicEvidence): number {
+  return Math.max(...partitions.keys()) + 1
+}

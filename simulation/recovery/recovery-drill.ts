@@ -1,0 +1,255 @@
+/** A simulated cluster for scripted disasters: it remembers what clients were told, and verifies that all of it comes back. */
+import assert from 'node:assert/strict'
+import { produceRequest, produceResponse } from '../../broker/protocol/messages/00-produce.ts'
+import { offsetCommitRequest, offsetCommitResponse } from '../../broker/protocol/messages/08-offset-commit.ts'
+import { offsetFetchRequest, offsetFetchResponse } from '../../broker/protocol/messages/09-offset-fetch.ts'
+import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
+import { silentLogger } from '../../common/logger.ts'
+import { SeededRandom } from '../../common/random.ts'
+import { clusterStateRef, type ClusterState } from '../../crds/cluster-state.ts'
+import { NO_LEADER, type PartitionEntry } from '../../crds/partition-slice.ts'
+import { LOCAL_NAMESPACE, refOf } from '../../crds/resource.ts'
+import type { Topic, TopicSpec } from '../../crds/topic.ts'
+import { createIfAbsent } from '../../store/create-if-absent.ts'
+import type { Kind, Kinds, ResourceStore } from '../../store/resource-store.ts'
+import { BrokerNode, CLUSTER_ID, type World } from '../broker-node.ts'
+import { SimClient } from '../client.ts'
+import { NO_STORE_FAULTS } from '../faulty-store.ts'
+import { Ledger } from '../invariants.ts'
+import { SimNetwork } from '../network.ts'
+import { OperatorNode } from '../operator-node.ts'
+import { Scheduler } from '../scheduler.ts'
+import { SimProcess } from '../sim-process.ts'
+import { StoreServer } from '../store-server.ts'
+import { Trace } from '../trace.ts'
+import { Workload } from '../workload.ts'
+
+const PRODUCE = { apiVersion: 11, request: produceRequest, response: produceResponse }
+const OFFSET_COMMIT = { apiVersion: 8, request: offsetCommitRequest, response: offsetCommitResponse }
+const OFFSET_FETCH = { apiVersion: 7, request: offsetFetchRequest, response: offsetFetchResponse }
+const GROUP = 'readers'
+const PATIENCE_MS = 180_000
+export const STATE = clusterStateRef(LOCAL_NAMESPACE)
+export const BACKED_UP_KINDS = ['Broker', 'ClusterState', 'Lease', 'PartitionSlice', 'Topic'] as const
+
+export class RecoveryDrill {
+  /** The static config of processes that start from now on. */
+  readonly config: Record<string, string> = { 'offsets.topic.num.partitions': '2', 'min.insync.replicas': '2' }
+  readonly world: World
+  readonly brokers: readonly BrokerNode[]
+  readonly operator: OperatorNode
+  /** Outlives every disaster, and ignores leader epochs that go back, as Kafka's clients do. */
+  readonly client: SimClient
+  readonly #scheduler = new Scheduler()
+  readonly #reader: Workload
+  /** By topic: the values that each of its partitions has acknowledged. */
+  readonly #written = new Map<string, { topicId: string; partitions: number; values: string[] }>()
+
+  /** Runs `script` on simulated time, against a cluster that has just started. */
+  static async run(brokerCount: number, script: (drill: RecoveryDrill) => Promise<void>, seed = 1): Promise<void> {
+    const drill = new RecoveryDrill(brokerCount, seed)
+    const finished = drill.#begin().then(() => script(drill))
+    let isFinished = false
+    void Promise.allSettled([finished]).then(() => (isFinished = true))
+    assert.ok(await drill.#scheduler.run(10 * PATIENCE_MS, () => isFinished), 'the script hangs')
+    await finished
+  }
+
+  private constructor(brokerCount: number, seed: number) {
+    const random = new SeededRandom(seed)
+    const trace = new Trace(this.#scheduler, 20)
+    const network = new SimNetwork(this.#scheduler, random)
+    this.world = {
+      network,
+      trace,
+      random,
+      store: new StoreServer(this.#scheduler, trace, random),
+      storeFaults: { ...NO_STORE_FAULTS },
+      diskFaults: { errorRate: 0, slowRate: 0 },
+      config: this.config,
+      loggerOf: () => silentLogger,
+    }
+    this.brokers = Array.from({ length: brokerCount }, (_, brokerId) => new BrokerNode(brokerId, this.world))
+    this.operator = new OperatorNode('operator', this.world)
+    const process = new SimProcess('client', this.#scheduler, trace)
+    this.client = new SimClient(process, network.of(process), random, trace, brokerCount)
+    const ledger = new Ledger((violation) => assert.fail(violation))
+    this.#reader = new Workload(ledger, { topicIdAt: () => undefined, isCoordinator: () => true }, 0)
+  }
+
+  get store(): ResourceStore {
+    return this.world.store.current ?? assert.fail('the store is down')
+  }
+
+  broker(brokerId: number): BrokerNode {
+    return this.brokers[brokerId] ?? assert.fail(`no broker ${brokerId}`)
+  }
+
+  async state(): Promise<ClusterState['spec']> {
+    return (await this.store.get('ClusterState', STATE))?.spec ?? assert.fail('no ClusterState')
+  }
+
+  topic(name: string): Promise<Topic | undefined> {
+    return this.store.get('Topic', { namespace: LOCAL_NAMESPACE, name })
+  }
+
+  async readyReason(name: string): Promise<string | undefined> {
+    return (await this.topic(name))?.status?.conditions?.find(({ type }) => type === 'Ready')?.reason
+  }
+
+  async entries(): Promise<Record<string, PartitionEntry>> {
+    const slices = await this.store.list('PartitionSlice')
+    return Object.fromEntries(slices.flatMap(({ spec }) => Object.entries(spec.entries)))
+  }
+
+  /** Starts the operator and the brokers. Unless one was restored, a new ClusterState with a new cluster id comes first. */
+  async install({ brokers = 3, late = [] as readonly number[], clusterId = 'new-id' } = {}): Promise<void> {
+    const spec = { clusterId, brokers, config: {}, nextProducerId: 0 }
+    await createIfAbsent(this.store, { kind: 'ClusterState', metadata: STATE, spec })
+    this.operator.start()
+    for (const node of this.brokers) if (!late.includes(node.brokerId)) node.start()
+  }
+
+  async applyTopic(name: string, spec: Partial<TopicSpec> = {}): Promise<void> {
+    const metadata = { namespace: LOCAL_NAMESPACE, name, labels: { team: 'a' } }
+    await this.store.create({ kind: 'Topic', metadata, spec: { partitions: 5, replicas: 3, config: {}, ...spec } })
+  }
+
+  async createTopic(name: string, spec: Partial<TopicSpec> = {}): Promise<void> {
+    await this.applyTopic(name, spec)
+    await this.until(`${name} is ready`, async () => (await this.readyReason(name)) === 'Placed')
+    const topic = await this.topic(name)
+    assert.ok(topic?.status?.topicId !== undefined)
+    this.#written.set(name, { topicId: topic.status.topicId, partitions: topic.spec.partitions, values: [] })
+    await this.write(name)
+  }
+
+  async deleteTopic(name: string): Promise<void> {
+    if ((await this.topic(name))?.spec.deletionPolicy !== 'Retain') this.#written.delete(name)
+    await this.store.delete('Topic', { namespace: LOCAL_NAMESPACE, name })
+    await this.until(`${name} is deleted`, async () => (await this.topic(name)) === undefined)
+  }
+
+  /** Appends a record to every partition, and commits the number of such rounds as a group offset. */
+  async write(name: string): Promise<void> {
+    const { client } = this
+    const { partitions, values, topicId } = this.#written.get(name) ?? assert.fail(`no topic ${name}`)
+    const value = `${topicId}:${values.length}`
+    for (let index = 0; index < partitions; index++) {
+      await this.until(`a write to ${name}-${index}`, async () => {
+        const leader = (await client.topic(name))?.leaders.get(index)
+        if (leader === undefined) return false
+        const records = encodeBatch({
+          records: [{ key: value, value, timestamp: Math.floor(client.process.wallMs()) }],
+        })
+        const body = { acks: -1, timeoutMs: 4000, topicData: [{ name, partitionData: [{ index, records }] }] }
+        return await client.call(
+          leader,
+          PRODUCE,
+          body,
+          ({ responses }) => responses[0]?.partitionResponses[0]?.errorCode === 0,
+        )
+      })
+    }
+    values.push(value)
+    const topics = [
+      { name, partitions: [{ partitionIndex: 0, committedOffset: values.length, committedMetadata: null }] },
+    ]
+    await this.until('a commit', async () => {
+      const body = { groupId: GROUP, memberId: '', topics }
+      return await client.call(
+        await this.#coordinator(),
+        OFFSET_COMMIT,
+        body,
+        (answer) => answer.topics[0]?.partitions[0]?.errorCode === 0,
+      )
+    })
+  }
+
+  /** The first successful read of each partition and group offset must already be complete. */
+  async verify(names: Iterable<string> = this.#written.keys()): Promise<void> {
+    for (const name of names) {
+      const { topicId, partitions, values } = this.#written.get(name) ?? assert.fail(`no topic ${name}`)
+      for (let index = 0; index < partitions; index++) {
+        const { records } = await this.until(`a read of ${name}-${index}`, async () => {
+          const topic = await this.client.topic(name)
+          const leaderId = topic?.leaders.get(index)
+          if (topic === undefined || leaderId === undefined) return undefined
+          assert.equal(topic.topicId, topicId)
+          const isCommitted = this.broker(leaderId).broker?.replicas.partition(name, index)?.isEndOffsetKnown === true
+          return isCommitted && (await this.#reader.fetch(this.client, topic, index, 0, 0))
+        })
+        // A write that timed out was sent again.
+        assert.deepEqual([...new Set(records.values())], values, `${name}-${index}`)
+      }
+      const body = { groupId: GROUP, topics: [{ name, partitionIndexes: [0] }], requireStable: false }
+      const offset = await this.until('the group offset', async () =>
+        this.client.call(await this.#coordinator(), OFFSET_FETCH, body, ({ errorCode, topics }) =>
+          errorCode === 0 ? topics[0]?.partitions[0]?.committedOffset : undefined,
+        ),
+      )
+      assert.equal(offset, values.length, `the group offset of ${name}`)
+    }
+  }
+
+  async untilInSync(): Promise<void> {
+    await this.until('all replicas are in sync', async () =>
+      Object.values(await this.entries()).every(
+        ({ leader, isr, replicas, removingReplicas }) =>
+          leader !== NO_LEADER && isr.length === replicas.length && removingReplicas === undefined,
+      ),
+    )
+  }
+
+  /** Cuts the power of a broker and waits until it has left the ISRs. */
+  async fail(brokerId: number): Promise<void> {
+    this.broker(brokerId).crash(true)
+    await this.until('a failover', async () =>
+      Object.values(await this.entries()).every(({ isr }) => !isr.includes(brokerId)),
+    )
+  }
+
+  /** Every process loses power, and the store comes back empty. By default the snapshots have had their second. */
+  async loseKubernetes(afterMs = 1500): Promise<void> {
+    await this.client.sleep(afterMs)
+    this.operator.crash()
+    for (const node of this.brokers) node.crash(true)
+    await this.world.store.wipe()
+  }
+
+  async backUp(): Promise<Kinds[Kind][]> {
+    return (await Promise.all(BACKED_UP_KINDS.map((kind) => this.store.list(kind)))).flat()
+  }
+
+  /** As a backup tool does it: new UIDs, no status, and what exists is skipped. */
+  async restore(backup: readonly Kinds[Kind][], kinds: readonly Kind[] = BACKED_UP_KINDS): Promise<void> {
+    for (const object of backup.filter(({ kind }) => kinds.includes(kind))) {
+      await createIfAbsent(this.store, { kind: object.kind, metadata: refOf(object), spec: object.spec })
+    }
+  }
+
+  async requestRecovery(): Promise<void> {
+    await this.store.patch('ClusterState', STATE, [{ op: 'add', path: '/spec/recovery', value: {} }])
+    await this.until('the recovery', async () => (await this.state()).recovery === undefined)
+  }
+
+  async until<T>(what: string, probe: () => Promise<T | false | undefined> | T | false): Promise<T> {
+    for (const endMs = this.#scheduler.nowMs + PATIENCE_MS; this.#scheduler.nowMs < endMs;) {
+      const found = await probe()
+      if (found !== undefined && found !== false) return found
+      await this.client.sleep(100)
+    }
+    const found = JSON.stringify([await this.state(), await this.entries()])
+    assert.fail(`timed out waiting for: ${what}\n${found}\n${this.world.trace.lastLines.join('\n')}`)
+  }
+
+  #coordinator(): Promise<number> {
+    return this.until('a coordinator', () => this.client.coordinator(GROUP))
+  }
+
+  async #begin(): Promise<void> {
+    await this.world.store.start()
+    await this.install({ brokers: this.brokers.length, clusterId: CLUSTER_ID })
+    await this.until('all brokers have joined', () => this.brokers.every(({ broker }) => broker !== undefined))
+  }
+}

@@ -1,0 +1,79 @@
+import assert from 'node:assert/strict'
+import { randomInt } from '../../common/random.ts'
+import { refOf } from '../../crds/resource.ts'
+import { CLUSTER_ID } from '../broker-node.ts'
+import { NO_STORE_FAULTS } from '../faulty-store.ts'
+import { OperatorNode } from '../operator-node.ts'
+import { BACKED_UP_KINDS, RecoveryDrill } from './recovery-drill.ts'
+
+const SEEDS = Number(process.env['OTTLA_RESTORE_SEEDS'] ?? 6)
+/** `Cluster` starts the operator's controllers and the brokers. */
+const ALPHABETICAL = ([...BACKED_UP_KINDS, 'Cluster'] as const).toSorted()
+
+/** Takes a backup, then outdates its topic ids, assignments and ISRs. */
+async function staleBackup(drill: RecoveryDrill): ReturnType<RecoveryDrill['backUp']> {
+  await drill.createTopic('orders')
+  await drill.createTopic('replaced', { partitions: 3 })
+  const backup = await drill.backUp()
+  await drill.deleteTopic('replaced')
+  await drill.createTopic('replaced', { partitions: 2 })
+  await drill.createTopic('newer', { partitions: 1 })
+  const broker = (await drill.store.list('Broker')).find(({ spec }) => spec.brokerId === 3) ?? assert.fail()
+  await drill.store.patch('Broker', refOf(broker), [{ op: 'add', path: '/spec/drain', value: true }])
+  await drill.until('the drain', async () =>
+    Object.values(await drill.entries()).every(({ replicas }) => !replicas.includes(3)),
+  )
+  await drill.fail(0)
+  await drill.write('orders')
+  return backup
+}
+
+describe('a restore of an outdated backup', function () {
+  this.timeout(120_000)
+
+  for (const order of [ALPHABETICAL, [...BACKED_UP_KINDS, 'Cluster'] as const]) {
+    it(`in the order ${order.join(', ')}`, () =>
+      RecoveryDrill.run(4, async (drill) => {
+        const backup = await staleBackup(drill)
+        await drill.loseKubernetes()
+        for (const kind of order) {
+          await (kind === 'Cluster' ? drill.install() : drill.restore(backup, [kind]))
+          await drill.client.sleep(2000)
+        }
+        await drill.verify()
+        assert.equal((await drill.state()).clusterId, CLUSTER_ID)
+        await drill.until('Ready', async () => (await drill.readyReason('replaced')) === 'Placed')
+      }))
+  }
+
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const script = async (drill: RecoveryDrill): Promise<void> => {
+      const { random, storeFaults } = drill.world
+      const steps = [...(await staleBackup(drill))].map((object) => () => drill.restore([object]))
+      await drill.loseKubernetes()
+      Object.assign(storeFaults, { unavailableRate: 0.05, unknownRate: 0.05, slowRate: 0.02 })
+      steps.push(async () => {
+        await drill.install()
+        new OperatorNode('second-operator', drill.world).start()
+      })
+      while (steps.length > 0) {
+        await steps.splice(randomInt(random, 0, steps.length - 1), 1)[0]?.()
+        await drill.client.sleep(randomInt(random, 0, 1500))
+        const node = drill.broker(randomInt(random, 0, 3))
+        if (!node.isStarted || random.next() > 0.2) continue
+        for (const victim of [node, drill.operator]) {
+          victim.crash(true)
+          victim.start()
+        }
+      }
+      await drill.client.sleep(5000)
+      Object.assign(storeFaults, NO_STORE_FAULTS)
+      await drill.verify()
+      await drill.untilInSync()
+      await drill.write('replaced')
+      await drill.verify()
+    }
+    it(`object by object in random order, with crashes, two operators and a faulty store (seed ${seed})`, () =>
+      RecoveryDrill.run(4, script, seed))
+  }
+})
