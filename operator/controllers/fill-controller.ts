@@ -51,7 +51,7 @@ export class FillController {
   async #tick(): Promise<void> {
     const seen = new BrokerFacts([...this.#options.brokers()])
     const mayTake = seen.placement().filter(({ isUsable, isLive }) => isUsable && isLive)
-    if (!mayTake.some(({ brokerId }) => isFilling(seen.get(brokerId)))) return
+    if (!mayTake.some(({ brokerId }) => isFilling(seen, brokerId))) return
     try {
       await this.#look()
     } catch (error) {
@@ -70,7 +70,7 @@ export class FillController {
       located.map(({ key, entry }) => [key, entry] as const),
       {
         brokers: brokers.placement(),
-        isFilling: (brokerId) => isFilling(brokers.get(brokerId)),
+        isFilling: (brokerId) => isFilling(brokers, brokerId),
         canLead: (brokerId, key) => brokers.canLead(brokerId, key),
         epoch: (brokerId) => brokers.epoch(brokerId),
       },
@@ -93,6 +93,15 @@ export class FillController {
   }
 }
 
-function isFilling(broker: Broker | undefined): boolean {
-  return broker?.metadata.annotations?.[FILL_ANNOTATION] !== undefined
+/**
+ * A new broker waits until it has an address on every external listener of the live brokers. Otherwise it would take over
+ * partitions that external clients could then no longer reach.
+ */
+function isFilling(brokers: BrokerFacts, brokerId: number): boolean {
+  const broker = brokers.get(brokerId)
+  if (broker?.metadata.annotations?.[FILL_ANNOTATION] === undefined) return false
+  return [...brokers.all()]
+    .filter(({ spec }) => brokers.liveness(spec.brokerId) === 'live')
+    .flatMap(({ spec }) => Object.keys(spec.endpoints ?? {}))
+    .every((listener) => broker.spec.endpoints?.[listener] !== undefined)
 }
