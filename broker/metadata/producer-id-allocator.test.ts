@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { systemClock } from '../../common/clock.ts'
 import { silentLogger } from '../../common/logger.ts'
 import { SeededRandom } from '../../common/random.ts'
@@ -78,5 +79,16 @@ describe('ProducerIdAllocator', () => {
     assert.equal(await prepared.next(), 0)
     isAway = false
     assert.equal(await unprepared.next(), 1000)
+  })
+
+  it('prefetches the next block, so that an outage near the end of a block stops no producer', async () => {
+    const ids = allocator()
+    for (let id = 0; id < 999; id++) assert.equal(await ids.next(), id)
+    while ((await store.get('ClusterState', CLUSTER))?.spec.nextProducerId !== 2000) await sleep(1)
+    isAway = true
+    for (let id = 999; id < 2000; id++) assert.equal(await ids.next(), id)
+    await assert.rejects(ids.next(), { code: ErrorCode.COORDINATOR_LOAD_IN_PROGRESS })
+    isAway = false
+    assert.equal(await ids.next(), 2000)
   })
 })

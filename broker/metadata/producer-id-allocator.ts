@@ -10,6 +10,8 @@ import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 
 const BLOCK_SIZE = 1000
+/** The next block is prefetched when this many ids are left, so that they last through a store outage. */
+const PREFETCH_REMAINING_IDS = 500
 /** More than may have been given since a backup, and a tiny part of all ids. */
 const RESTORE_GAP = 1_000_000_000
 /** Half of all ids. None above was given: a client has made it up, and is not to use up those that are left. */
@@ -23,6 +25,8 @@ export class ProducerIdAllocator {
   readonly #logger: Logger
   #next = 0
   #end = 0
+  /** The first id of a block that is reserved but not yet in use. */
+  #reserved: number | undefined
   #refill: Promise<void> | undefined
 
   /** `highestKnownId`: the highest producer id in any broker's logs, or -1. */
@@ -38,16 +42,27 @@ export class ProducerIdAllocator {
    * COORDINATOR_NOT_AVAILABLE they look for a coordinator, which an idempotent producer has none of, and Java's breaks.
    */
   async next(): Promise<number> {
-    while (this.#next >= this.#end) await this.#take()
+    while (this.#next >= this.#end) {
+      if (this.#reserved === undefined) {
+        await this.#take()
+      } else {
+        this.#next = this.#reserved
+        this.#end = this.#reserved + BLOCK_SIZE
+        this.#reserved = undefined
+      }
+    }
+    if (this.#end - this.#next <= PREFETCH_REMAINING_IDS) {
+      this.prepare().catch((error: unknown) => this.#logger.error({ err: error }, 'prefetching producer ids failed'))
+    }
     return this.#next++
   }
 
-  /** Takes the first block before anybody asks, so that producers can begin while the store is away. Never rejects. */
+  /** Takes the next block before anybody asks, so that producers can begin while the store is away. Never rejects. */
   async prepare(): Promise<void> {
     try {
-      if (this.#next >= this.#end) await this.#take()
+      if (this.#reserved === undefined && this.#end - this.#next <= PREFETCH_REMAINING_IDS) await this.#take()
     } catch (error) {
-      // The first producer asks again.
+      // The next producer asks again.
       if (!(error instanceof KafkaError) && !(error instanceof StoreError)) throw error
     }
   }
@@ -70,8 +85,7 @@ export class ProducerIdAllocator {
           { op: 'test', path: '/spec/nextProducerId', value: nextProducerId },
           { op: 'replace', path: '/spec/nextProducerId', value: first + BLOCK_SIZE },
         ])
-        this.#next = first
-        this.#end = first + BLOCK_SIZE
+        this.#reserved = first
         return
       } catch (error) {
         // Invalid: another broker was first. An unknown outcome costs at most a block of ids.
