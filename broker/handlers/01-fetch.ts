@@ -23,6 +23,7 @@ import { NO_SESSION_ID, type FetchPlan, type FetchRequestHead, type SessionParti
 import { currentLeader, nodeEndpoints } from './support/leader-hints.ts'
 import { closestReplica } from './support/replica-selector.ts'
 
+const FIRST_VERSION_WITH_STORAGE_ERROR = 6
 const FIRST_VERSION_WITH_TOPIC_IDS = 13
 const FIRST_VERSION_WITH_RACKS = 11
 const FIRST_VERSION_WITH_BROKER_EPOCHS = 15
@@ -202,6 +203,12 @@ function responseBytes(results: readonly FetchPartitionResult[]): number {
   return bytes
 }
 
+/** Older clients do not know KAFKA_STORAGE_ERROR, and would fail instead of looking for the new leader. */
+function errorForVersion(errorCode: number, apiVersion: number): number {
+  const isUnknownToClient = errorCode === ErrorCode.KAFKA_STORAGE_ERROR && apiVersion < FIRST_VERSION_WITH_STORAGE_ERROR
+  return isUnknownToClient ? ErrorCode.NOT_LEADER_OR_FOLLOWER : errorCode
+}
+
 /** `results` are those of what was read, in its order. */
 function respond(
   broker: BrokerContext,
@@ -228,7 +235,7 @@ function respond(
     if (leader !== undefined) leaders.add(leader.leaderId)
     topic.partitions.push({
       partitionIndex: partition.partition,
-      errorCode: result.errorCode,
+      errorCode: errorForVersion(result.errorCode, context.apiVersion),
       highWatermark: result.highWatermark,
       lastStableOffset: result.lastStableOffset,
       logStartOffset: result.logStartOffset,

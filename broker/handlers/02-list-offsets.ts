@@ -16,6 +16,9 @@ const FIRST_VERSION_WITH_EPOCHS = 4
 
 const FIRST_VERSION_WITH_NOT_AVAILABLE = 5
 
+/** Diagnostic tools send this replica id. They may ask any replica, and see offsets up to its log end. */
+const DEBUGGING_REPLICA_ID = -2
+
 const LATEST = -1
 const EARLIEST = -2
 const MAX_TIMESTAMP = -3
@@ -42,7 +45,6 @@ export function listOffsetsHandler(broker: BrokerContext): ApiHandler {
     request: listOffsetsRequest,
     response: listOffsetsResponse,
     handle: async (request, { apiVersion }) => {
-      const isReadCommitted = request.isolationLevel === 1
       const duplicates = duplicatePartitions(request)
       const topics = []
       for (const { name, partitions } of request.topics) {
@@ -50,7 +52,7 @@ export function listOffsetsHandler(broker: BrokerContext): ApiHandler {
         for (const wanted of partitions) {
           const found = duplicates.has(`${name}-${wanted.partitionIndex}`)
             ? { ...NOTHING, errorCode: ErrorCode.INVALID_REQUEST }
-            : await findOrFail(broker, name, wanted, isReadCommitted, apiVersion)
+            : await findOrFail(broker, name, wanted, request, apiVersion)
           const { leaderEpoch, ...answer } = found
           answers.push({
             partitionIndex: wanted.partitionIndex,
@@ -89,11 +91,11 @@ async function findOrFail(
   broker: BrokerContext,
   topicName: string,
   wanted: Wanted,
-  isReadCommitted: boolean,
+  request: ListOffsetsRequest,
   apiVersion: number,
 ): Promise<Found> {
   try {
-    return await find(broker, topicName, wanted, isReadCommitted, apiVersion)
+    return await find(broker, topicName, wanted, request, apiVersion)
   } catch (error) {
     if (error instanceof InvariantError) throw error
     const partition = partitionKey(topicName, wanted.partitionIndex)
@@ -106,15 +108,21 @@ async function find(
   broker: BrokerContext,
   topicName: string,
   wanted: Wanted,
-  isReadCommitted: boolean,
+  request: ListOffsetsRequest,
   apiVersion: number,
 ): Promise<Found> {
-  const partition = broker.replicas.findLeader(topicName, wanted.partitionIndex, wanted.currentLeaderEpoch)
+  const partition = broker.replicas.find(topicName, wanted.partitionIndex)
   if (typeof partition === 'number') return { ...NOTHING, errorCode: partition }
+  const isDebugging = request.replicaId === DEBUGGING_REPLICA_ID
+  const { currentLeaderEpoch } = wanted
+  const errorCode = isDebugging ? partition.checkReplica(currentLeaderEpoch) : partition.checkLeader(currentLeaderEpoch)
+  if (errorCode !== ErrorCode.NONE) return { ...NOTHING, errorCode }
   const { log } = partition
-  const upperBoundOffset = isReadCommitted ? log.lastStableOffset : log.highWatermark
+  const committedOffset = request.isolationLevel === 1 ? log.lastStableOffset : log.highWatermark
+  const upperBoundOffset = isDebugging ? log.logEndOffset : committedOffset
   // What the next leader might take back is not told to a client, nor that there is nothing where there may be (KIP-207).
-  const nothing = partition.isEndOffsetKnown ? NOTHING : { ...NOTHING, errorCode: notYetKnown(apiVersion) }
+  const nothing =
+    isDebugging || partition.isEndOffsetKnown ? NOTHING : { ...NOTHING, errorCode: notYetKnown(apiVersion) }
   switch (wanted.timestamp) {
     case LATEST:
       if (nothing !== NOTHING) return nothing

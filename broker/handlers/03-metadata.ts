@@ -23,6 +23,7 @@ import type { QuotaClient } from '../quota/client-quotas.ts'
 
 type TopicResponse = NonNullable<MetadataResponseInput['topics']>[number]
 
+const FIRST_VERSION_WITH_LISTENER_ERROR = 6
 const FIRST_VERSION_WITH_NULL_NAMES = 12
 /** How long a request waits for a topic that it creates, before it answers that the topic is not there yet. */
 const AUTO_CREATION_WAIT_MS = 5000
@@ -31,7 +32,7 @@ const MAX_AUTO_CREATED_TOPICS = 100
 const MAX_AUTO_CREATED_PARTITIONS = 10_000
 
 export function metadataHandler(broker: BrokerContext): ApiHandler {
-  const describe = (name: string, includeOperations: boolean): TopicResponse => {
+  const describe = (name: string, includeOperations: boolean, context: RequestContext): TopicResponse => {
     // A client that hears of a part of the partitions keeps to them for minutes: it writes keys elsewhere, and reads no others.
     const topic = broker.metadata.isBeingMade(name) ? undefined : broker.metadata.topic(name)
     if (topic === undefined) {
@@ -39,6 +40,10 @@ export function metadataHandler(broker: BrokerContext): ApiHandler {
         topicNameProblem(name) === undefined ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION
       return { errorCode, name }
     }
+    const listenerError =
+      context.apiVersion >= FIRST_VERSION_WITH_LISTENER_ERROR
+        ? ErrorCode.LISTENER_NOT_FOUND
+        : ErrorCode.LEADER_NOT_AVAILABLE
     return {
       errorCode: ErrorCode.NONE,
       name,
@@ -46,21 +51,21 @@ export function metadataHandler(broker: BrokerContext): ApiHandler {
       isInternal: isInternalTopic(name),
       partitions: [...topic.partitions]
         .sort(([a], [b]) => a - b)
-        .map(([index, entry]) => describePartition(broker.metadata, index, entry)),
+        .map(([index, entry]) => describePartition(broker.metadata, index, entry, context.listener, listenerError)),
       topicAuthorizedOperations: includeOperations ? ALL_TOPIC_OPERATIONS : OPERATIONS_NOT_REQUESTED,
     }
   }
 
-  const describeById = (topicId: string, includeOperations: boolean, apiVersion: number): TopicResponse => {
+  const describeById = (topicId: string, includeOperations: boolean, context: RequestContext): TopicResponse => {
     const name = broker.metadata.topicNameById(topicId)
     // Versions 10 and 11 have the id in the request, but no null for the name in the response.
     if (name === undefined || broker.metadata.isBeingMade(name))
       return {
         errorCode: ErrorCode.UNKNOWN_TOPIC_ID,
-        name: apiVersion >= FIRST_VERSION_WITH_NULL_NAMES ? null : '',
+        name: context.apiVersion >= FIRST_VERSION_WITH_NULL_NAMES ? null : '',
         topicId,
       }
-    return describe(name, includeOperations)
+    return describe(name, includeOperations, context)
   }
 
   const handle = async (request: MetadataRequest, context: RequestContext): Promise<MetadataResponseInput> => {
@@ -74,10 +79,10 @@ export function metadataHandler(broker: BrokerContext): ApiHandler {
       ? broker.metadata
           .topics()
           .filter(({ name }) => !broker.metadata.isBeingMade(name))
-          .map(({ name }) => describe(name, includeOperations))
+          .map(({ name }) => describe(name, includeOperations, context))
       : [
-          ...topicIds.map((topicId) => describeById(topicId, includeOperations, context.apiVersion)),
-          ...names.map((name) => describe(name, includeOperations)),
+          ...topicIds.map((topicId) => describeById(topicId, includeOperations, context)),
+          ...names.map((name) => describe(name, includeOperations, context)),
         ]
     return {
       brokers: broker.metadata.aliveBrokers(context.listener).map(({ brokerId, endpoint, rack }) => ({

@@ -22,7 +22,7 @@ export function describeTopicPartitionsHandler(broker: BrokerContext): ApiHandle
     versions: [0, 0],
     request: describeTopicPartitionsRequest,
     response: describeTopicPartitionsResponse,
-    handle: (request) => describe(broker, request),
+    handle: (request, { listener }) => describe(broker, request, listener),
     errorResponse: (request, errorCode) => ({ topics: request.topics.map(({ name }) => ({ name, errorCode })) }),
   })
 }
@@ -30,6 +30,7 @@ export function describeTopicPartitionsHandler(broker: BrokerContext): ApiHandle
 function describe(
   broker: BrokerContext,
   request: DescribeTopicPartitionsRequest,
+  listener: string,
 ): DescribeTopicPartitionsResponseInput {
   const { cursor } = request
   const { metadata } = broker
@@ -70,7 +71,7 @@ function describe(
         const entry = topic.partitions.get(index)
         if (entry === undefined) return []
         return {
-          ...describePartition(metadata, index, entry),
+          ...describePartition(metadata, index, entry, listener),
           eligibleLeaderReplicas: entry.elr,
           lastKnownElr: [],
         }

@@ -21,6 +21,9 @@ import { deleteTopicsRequest, deleteTopicsResponse } from './messages/20-delete-
 import { deleteRecordsRequest, deleteRecordsResponse } from './messages/21-delete-records.ts'
 import { initProducerIdRequest, initProducerIdResponse } from './messages/22-init-producer-id.ts'
 import { offsetForLeaderEpochRequest, offsetForLeaderEpochResponse } from './messages/23-offset-for-leader-epoch.ts'
+import { describeAclsRequest, describeAclsResponse } from './messages/29-describe-acls.ts'
+import { createAclsRequest, createAclsResponse } from './messages/30-create-acls.ts'
+import { deleteAclsRequest, deleteAclsResponse } from './messages/31-delete-acls.ts'
 import { describeConfigsRequest, describeConfigsResponse } from './messages/32-describe-configs.ts'
 import { alterConfigsRequest, alterConfigsResponse } from './messages/33-alter-configs.ts'
 import { describeLogDirsRequest, describeLogDirsResponse } from './messages/35-describe-log-dirs.ts'
@@ -87,6 +90,9 @@ const apis: ReadonlyMap<number, ApiMessages> = new Map(
     { request: deleteRecordsRequest, response: deleteRecordsResponse },
     { request: initProducerIdRequest, response: initProducerIdResponse },
     { request: offsetForLeaderEpochRequest, response: offsetForLeaderEpochResponse },
+    { request: describeAclsRequest, response: describeAclsResponse },
+    { request: createAclsRequest, response: createAclsResponse },
+    { request: deleteAclsRequest, response: deleteAclsResponse },
     { request: describeConfigsRequest, response: describeConfigsResponse },
     { request: alterConfigsRequest, response: alterConfigsResponse },
     { request: describeLogDirsRequest, response: describeLogDirsResponse },

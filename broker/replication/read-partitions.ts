@@ -90,12 +90,16 @@ function readPartition(
   }
   const { log } = partition
   const divergingEpoch = findDivergence(partition, request)
-  if (divergingEpoch !== undefined) {
+  // As in Kafka, a consumer with an unknown epoch or a deleted offset is out of range. A follower always gets the diverging
+  // epoch, which it needs to detect a leader that has lost records (R19).
+  const isOutOfRange =
+    request.fetchOffset < log.logStartOffset || (divergingEpoch !== undefined && divergingEpoch.endOffset < 0)
+  if (divergingEpoch !== undefined && (params.follower !== undefined || !isOutOfRange)) {
     done({ ...emptyResult(partition), divergingEpoch })
     return
   }
   // A new leader may still be writing what it took as a follower: those offsets are there, and are only not to be read yet.
-  if (request.fetchOffset < log.logStartOffset || request.fetchOffset > log.nextOffset) {
+  if (isOutOfRange || request.fetchOffset > log.nextOffset) {
     partition.stats.failedFetchRequests++
     // What a follower does not have yet its leader may well have.
     const isAhead = !partition.isLeader && request.fetchOffset > log.nextOffset

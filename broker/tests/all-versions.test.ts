@@ -287,6 +287,9 @@ describe('every advertised version', () => {
         ],
       },
     ],
+    29: () => [{ resourceTypeFilter: 1 }],
+    30: () => [{ creations: [{ resourceType: 2, resourceName: 'there' }] }],
+    31: () => [{ filters: [{ resourceTypeFilter: 1 }] }],
     50: () => [{ users: null }, { users: [{ name: 'a' }, { name: 'b' }, { name: 'b' }] }],
     47: () =>
       ['committing', 'nobody', ''].map((groupId) => ({

@@ -1,4 +1,4 @@
-import type { MetadataCache } from '../../metadata/metadata-cache.ts'
+import type { BrokerImage, MetadataCache } from '../../metadata/metadata-cache.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import type { PartitionEntry } from '../../../crds/partition-slice.ts'
 
@@ -13,21 +13,26 @@ export interface PartitionDescription {
   readonly offlineReplicas: readonly number[]
 }
 
+/** A broker without an address on `listener` counts as offline. If it is the leader, the error is `missingListenerError`. */
 export function describePartition(
   metadata: MetadataCache,
   partitionIndex: number,
   entry: PartitionEntry,
+  listener: string,
+  missingListenerError: number = ErrorCode.LEADER_NOT_AVAILABLE,
 ): PartitionDescription {
-  const isAlive = (brokerId: number): boolean =>
-    metadata.brokers().some((broker) => broker.brokerId === brokerId && !broker.isFenced)
-  const hasLeader = entry.leader >= 0 && isAlive(entry.leader)
+  const findAlive = (brokerId: number): BrokerImage | undefined =>
+    metadata.brokers().find((broker) => broker.brokerId === brokerId && !broker.isFenced)
+  const leader = findAlive(entry.leader)
+  const hasLeader = leader?.endpoints[listener] !== undefined
+  const leaderError = leader === undefined ? ErrorCode.LEADER_NOT_AVAILABLE : missingListenerError
   return {
-    errorCode: hasLeader ? ErrorCode.NONE : ErrorCode.LEADER_NOT_AVAILABLE,
+    errorCode: hasLeader ? ErrorCode.NONE : leaderError,
     partitionIndex,
     leaderId: hasLeader ? entry.leader : -1,
     leaderEpoch: entry.leaderEpoch,
     replicaNodes: entry.replicas,
     isrNodes: entry.isr,
-    offlineReplicas: entry.replicas.filter((brokerId) => !isAlive(brokerId)),
+    offlineReplicas: entry.replicas.filter((brokerId) => findAlive(brokerId)?.endpoints[listener] === undefined),
   }
 }
