@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { connect } from 'node:net'
 import { systemClock } from '../common/clock.ts'
 import { silentLogger } from '../common/logger.ts'
 import { SeededRandom } from '../common/random.ts'
@@ -103,6 +105,26 @@ describe('a broker with its ports', () => {
       await closing
     } finally {
       await controllers.close()
+    }
+  })
+
+  it('enables TCP keep-alive on client connections', async function () {
+    if (process.platform !== 'linux') this.skip()
+    const server = makeServer(new BrokerConfig())
+    await server.listen()
+    server.serve()
+    const client = connect(server.port, HOST)
+    try {
+      // Local port, remote address, state 01 (established), queue sizes, timer 02 (keep-alive).
+      const row = new RegExp(`:${server.port.toString(16).padStart(4, '0')} \\S+ 01 \\S+ 02:`, 'i')
+      await waitFor(
+        'the keep-alive timer',
+        ANSWER_TIMEOUT_MS,
+        () => row.test(readFileSync('/proc/net/tcp', 'utf8')) || undefined,
+      )
+    } finally {
+      client.destroy()
+      await server.close()
     }
   })
 })

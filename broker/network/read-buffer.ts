@@ -3,15 +3,15 @@
  *
  * Node gives every read of an accepted socket 64 KiB of new memory, which at broker rates keeps the garbage collector
  * busy. Its `onread` option avoids that, but Node offers it only to sockets that connect. So the accepted socket's handle
- * is moved to a new socket that has the option. The handle is no documented property; where it is missing, reads come as
- * plain `data` events, which is slower and otherwise the same.
+ * is moved to a new socket that has the option. The handle is no documented property; where it is missing or cannot be
+ * moved, reads come as plain `data` events, which is slower and otherwise the same.
  */
 import { Socket, type SocketConstructorOpts } from 'node:net'
 
 /** Called with bytes that are valid only during the call. Returns the most bytes that the next read should take, at least 1. */
 export type BytesListener = (bytes: Buffer) => number
 
-type WithHandle = { _handle?: { readonly writeQueueSize?: number } | null }
+type WithHandle = { _handle?: { readonly writeQueueSize?: number; readonly useUserBuffer?: unknown } | null }
 
 /**
  * `accepted` must be paused (`pauseOnConnect`) and is not to be used any more; the returned socket takes its place and is
@@ -19,12 +19,8 @@ type WithHandle = { _handle?: { readonly writeQueueSize?: number } | null }
  */
 export function readIntoBuffer(accepted: Socket, buffer: Buffer, onBytes: BytesListener): Socket {
   const { _handle: handle } = accepted as unknown as WithHandle
-  if (typeof handle !== 'object' || handle === null) {
-    accepted.on('data', onBytes)
-    accepted.pause()
-    return accepted
-  }
-  ;(accepted as unknown as WithHandle)._handle = null
+  const fallBack = (): Socket => accepted.on('data', onBytes).pause()
+  if (typeof handle?.useUserBuffer !== 'function') return fallBack()
   let maxBytes = Infinity
   const options = {
     handle,
@@ -39,7 +35,10 @@ export function readIntoBuffer(accepted: Socket, buffer: Buffer, onBytes: BytesL
       },
     },
   }
-  return new Socket(options as unknown as SocketConstructorOpts)
+  const socket = new Socket(options as unknown as SocketConstructorOpts)
+  if ((socket as unknown as WithHandle)._handle !== handle) return fallBack()
+  ;(accepted as unknown as WithHandle)._handle = null
+  return socket
 }
 
 /**

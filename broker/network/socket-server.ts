@@ -28,6 +28,15 @@ export interface SocketServerOptions {
   readonly maxIdleMs: number
 }
 
+/** Keep-alive closes the connections of vanished peers even if `connections.max.idle.ms` is disabled. */
+const SOCKET_OPTIONS = {
+  allowHalfOpen: true,
+  noDelay: true,
+  pauseOnConnect: true,
+  keepAlive: true,
+  keepAliveInitialDelay: 300_000,
+}
+
 const READ_BUFFER_BYTES = 1024 * 1024
 
 /** How often connections are looked at. */
@@ -84,7 +93,7 @@ export class SocketServer {
     this.#logger = logger
     this.#options = options
     this.#listeners = options.listeners.map((each) => {
-      const server = createServer({ allowHalfOpen: true, noDelay: true, pauseOnConnect: true }, (socket) => {
+      const server = createServer(SOCKET_OPTIONS, (socket) => {
         this.#accept(socket, listener)
       })
       const listener: OpenListener = { options: each, server, connectionCount: 0 }

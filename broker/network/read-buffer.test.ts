@@ -1,0 +1,57 @@
+/** Uses real sockets, to detect a Node release that changes the undocumented behaviour that the module relies on. */
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { readIntoBuffer, unwrittenBytes } from './read-buffer.ts'
+
+describe('reading sockets into a shared buffer', () => {
+  const buffer = Buffer.allocUnsafeSlow(1024)
+  let client: Socket
+  let socket: Socket
+
+  beforeEach(async () => {
+    const server = createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1')
+    await once(server, 'listening')
+    client = connect((server.address() as AddressInfo).port, '127.0.0.1')
+    ;[socket] = (await once(server, 'connection')) as [Socket]
+    server.close()
+  })
+  afterEach(() => {
+    socket.destroy()
+    client.destroy()
+  })
+
+  function firstRead(): Promise<{ text: string; isShared: boolean }> {
+    return new Promise((resolve) => {
+      socket = readIntoBuffer(socket, buffer, (bytes) => {
+        resolve({ text: bytes.toString(), isShared: bytes.buffer === buffer.buffer })
+        return Infinity
+      })
+      socket.resume()
+      client.write('hello')
+    })
+  }
+
+  it('uses the buffer on this Node release', async () => {
+    assert.deepEqual(await firstRead(), { text: 'hello', isShared: true })
+  })
+
+  it('falls back to data events if the handle cannot read into a buffer', async () => {
+    Object.assign(Reflect.get(socket, '_handle') as object, { useUserBuffer: undefined })
+    assert.deepEqual(await firstRead(), { text: 'hello', isShared: false })
+  })
+
+  it('reports progress within one large write', async () => {
+    await firstRead()
+    const totalBytes = 64 * 1024 * 1024
+    socket.write(Buffer.alloc(totalBytes))
+    const before = unwrittenBytes(socket)
+    while (unwrittenBytes(socket) === before) {
+      client.read()
+      await sleep(1)
+    }
+    assert.equal(socket.writableLength, totalBytes)
+    assert.ok(unwrittenBytes(socket) < before)
+  })
+})
