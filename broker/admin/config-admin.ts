@@ -99,7 +99,8 @@ export class ConfigAdmin {
   async #alterBrokers(name: string, change: SettingsChange, isValidateOnly: boolean): Promise<void> {
     const { brokerId, metadata, cluster } = this.#dependencies
     if (name === '') {
-      const changed = await this.#change('ClusterState', cluster, isValidateOnly, change, (config) => {
+      const changed = await this.#change('ClusterState', cluster, isValidateOnly, change, (config, before) => {
+        this.#checkUnlocked(config, before)
         this.#validateBrokerConfig(config, true)
       })
       await this.#whenSeen(() => metadata.cluster, changed)
@@ -107,7 +108,8 @@ export class ConfigAdmin {
     }
     this.#checkBrokerId(name)
     const broker = { namespace: this.#dependencies.store.namespace, name: brokerObjectName(brokerId) }
-    const changed = await this.#change('Broker', broker, isValidateOnly, change, (config) => {
+    const changed = await this.#change('Broker', broker, isValidateOnly, change, (config, before) => {
+      this.#checkUnlocked(config, before)
       this.#validateBrokerConfig(config, false)
     })
     await this.#whenSeen(() => metadata.brokerResource(brokerId), changed)
@@ -118,6 +120,18 @@ export class ConfigAdmin {
     if (!/^-?\d{1,10}$/.test(name)) throw invalidRequest(`Node id must be an integer, but it is: ${name}`)
     if (parseBrokerId(name) === brokerId) return
     throw invalidRequest(`Unexpected broker id, expected ${brokerId}, but received ${name}`)
+  }
+
+  /** Overrides stored before a config was locked may stay or be deleted. */
+  #checkUnlocked(config: Settings, before: Settings): void {
+    const { current } = this.#dependencies.configs
+    const locked = Object.keys(config)
+      .filter(isBrokerConfigName)
+      .filter((name) => current.isLocked(name) && config[name] !== before[name])
+    if (locked.length === 0) return
+    throw invalidRequest(
+      `Cannot update these configs dynamically: [${locked.join(', ')}]. They are set in the Cluster's spec.config or at startup; change them there.`,
+    )
   }
 
   /** Kafka answers INVALID_REQUEST to what is wrong with broker configs, where it answers INVALID_CONFIG for topics. */
@@ -155,7 +169,7 @@ export class ConfigAdmin {
     ref: ObjectRef,
     isValidateOnly: boolean,
     change: SettingsChange,
-    validate: (config: Settings) => void,
+    validate: (config: Settings, before: Settings) => void,
   ): Promise<Kinds[K] | undefined> {
     const { store } = this.#dependencies
     const read = (): Promise<Kinds[K] | undefined> => store.get(kind, ref)
@@ -163,7 +177,7 @@ export class ConfigAdmin {
       if (object === undefined) throw new Error(`there is no ${kind} ${ref.name}`)
       const before: Settings | undefined = object.spec.config
       const config = change(before ?? {})
-      validate(config)
+      validate(config, before ?? {})
       if (isValidateOnly || sameSettings(before ?? {}, config)) return undefined
       return store.patch(kind, ref, [
         // Where nothing was set yet, there is nothing smaller to test than the whole.

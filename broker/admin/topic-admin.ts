@@ -26,7 +26,7 @@ import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 import { failureOutcome, outcomeOf, SUCCESS, VISIBLE_TIMEOUT_MS, type AdminOutcome } from './admin-outcome.ts'
 import { duplicatesOf } from './duplicates.ts'
-import { checkIsDeletable, checkIsOwn, checkIsWritable } from './own-topic.ts'
+import { checkIsDeletable, checkIsOwn, checkIsWritable, isGrantedAway } from './own-topic.ts'
 import { replicasProblem } from './replica-assignment.ts'
 import { againOnRaces } from './store-races.ts'
 import { TopicLimits } from './topic-limits.ts'
@@ -232,6 +232,12 @@ export class TopicAdmin {
       throw new KafkaError(ErrorCode.INVALID_TOPIC_EXCEPTION, `Topic name is invalid: ${problem}`)
     if (metadata.topic(name) !== undefined || metadata.topicResource(name) !== undefined) {
       throw new KafkaError(ErrorCode.TOPIC_ALREADY_EXISTS, `Topic '${name}' already exists.`)
+    }
+    if (isGrantedAway(this.#dependencies.store, name)) {
+      throw new KafkaError(
+        ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+        `The prefix of '${name}' is granted to another namespace in the Cluster's topicNamespaces. Create a Topic resource there.`,
+      )
     }
     // Metric names can't tell these apart, so Kafka refuses them.
     const colliding = metadata.topicNameColliding(name)

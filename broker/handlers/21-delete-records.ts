@@ -1,5 +1,6 @@
 /** DeleteRecords, versions 0 to 2 (KIP-107). */
 import { partitionKey } from '../../crds/partition-slice.ts'
+import { isGrantedAway } from '../admin/own-topic.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import { deleteRecordsRequest, deleteRecordsResponse } from '../protocol/messages/21-delete-records.ts'
@@ -17,6 +18,10 @@ export function deleteRecordsHandler(broker: BrokerContext): ApiHandler {
     offset: number,
     timeoutMs: number,
   ): Promise<DeleteRecordsResult> => {
+    const owner = broker.metadata.topicResource(topic)?.metadata.namespace
+    // A retained topic has no Topic resource, so its prefix decides.
+    const isForeign = owner === undefined ? isGrantedAway(broker.store, topic) : owner !== broker.store.namespace
+    if (isForeign) return failedDeletion(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     const found = broker.replicas.findLeader(topic, partition, -1)
     if (typeof found === 'number') return failedDeletion(found)
     try {

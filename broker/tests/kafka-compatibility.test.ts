@@ -23,7 +23,7 @@ describe('compatibility with Kafka in edge cases', () => {
   afterEach(() => cluster.close())
 
   async function produce(count: number, broker = cluster.broker) {
-    const topicData = [{ name: 't', partitionData: [{ index: 0, records: batchOf(count) }] }]
+    const topicData = [{ name: 't', partitionData: [{ index: 0, records: batchOf(count, { timestamp: Date.now() }) }] }]
     const body = { acks: -1, timeoutMs: 5000, topicData }
     const { responses } = await cluster.call([produceRequest, produceResponse], 9, body, undefined, broker)
     return responses[0]?.partitionResponses[0]?.errorCode

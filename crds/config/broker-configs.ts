@@ -27,6 +27,11 @@ export interface BrokerConfigDef extends ConfigDef {
   readonly update: 'read-only' | 'per-broker' | 'cluster-wide'
   /** The controllers decide by it too, so that one broker alone can't have another value while it runs. */
   readonly isOfWholeCluster?: true
+  /**
+   * Marks an access control, and gives its most restrictive value. A static value locks such a config against Kafka clients.
+   * An override that is already stored then applies only if it has this value, so that locking never undoes it.
+   */
+  readonly restrictiveValue?: string
   /** The default of a cluster that has a broker to spare, where it is another one. */
   readonly replicatedDefault?: string
   /** The default is at most this part of the broker's memory limit. */
@@ -721,6 +726,7 @@ export const BROKER_CONFIGS = {
       'When this many produced bytes wait for the disk or for followers, the broker pauses the connections that hold more than an equal share.',
   },
   'ottla.web.hosts': {
+    restrictiveValue: '',
     type: 'list',
     defaultValue: '',
     importance: 'medium',
@@ -729,6 +735,7 @@ export const BROKER_CONFIGS = {
       'Host names under which browsers may open the page of the web port, beside localhost, addresses and the name that it listens on; * allows all. Others are refused, so that no foreign site can pose as the page.',
   },
   'ottla.web.records.enable': {
+    restrictiveValue: 'false',
     type: 'boolean',
     defaultValue: 'true',
     importance: 'high',

@@ -120,6 +120,11 @@ export class BrokerConfig {
     return value as BrokerConfigValue<K>
   }
 
+  /** Whether `name` is an access control with a static value, which Kafka clients cannot override. */
+  isLocked(name: BrokerConfigName): boolean {
+    return brokerConfigDef(name).restrictiveValue !== undefined && this.layers.staticBroker?.[name] !== undefined
+  }
+
   /** What a topic has that doesn't set the config itself. */
   topicDefault(name: TopicConfigName): ParsedConfig {
     let parsed = this.#topicDefaults.get(name)
@@ -150,7 +155,7 @@ export class BrokerConfig {
         const def = brokerConfigDef(name)
         const isSensitive = def.type === 'password'
         const synonyms = this.#synonyms([{ name }])
-        return described(name, def, isSensitive, def.update === 'read-only', synonyms, undefined)
+        return described(name, def, isSensitive, def.update === 'read-only' || this.isLocked(name), synonyms, undefined)
       })
   }
 
@@ -204,7 +209,12 @@ export class BrokerConfig {
     const found: { synonym: Synonym; value: string; source: ConfigSource }[] = []
     const add = (synonym: Synonym, text: string | null | undefined, source: ConfigSource): void => {
       if (text === null || text === undefined) return
-      found.push({ synonym, value: parseBrokerConfig(synonym.name, text).text, source })
+      const { name } = synonym
+      const value = parseBrokerConfig(name, text).text
+      const isDynamic = source === 'DYNAMIC_BROKER_CONFIG' || source === 'DYNAMIC_DEFAULT_BROKER_CONFIG'
+      const overridesLock = isDynamic && isBrokerConfigName(name) && this.isLocked(name)
+      if (overridesLock && value !== brokerConfigDef(name).restrictiveValue) return
+      found.push({ synonym, value, source })
     }
     for (const [layer, source] of LAYERS) {
       for (const synonym of synonyms) add(synonym, this.layers[layer]?.[synonym.name], source)
