@@ -5,7 +5,7 @@ metadata:
   name: brokers.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 950621daa8f5e8a6
+    ottla.dev/definition: 9f7d82b1ede569df
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -24,7 +24,7 @@ spec:
       storage: true
       schema:
         openAPIV3Schema:
-          description: One broker of the cluster. Made by the broker itself; cordon and drain it here.
+          description: A broker's registration, created automatically. Use it to cordon or drain the broker.
           type: object
           required:
             - spec
@@ -36,25 +36,25 @@ spec:
             metadata:
               type: object
             spec:
-              description: What you and the operator say of the broker.
+              description: Settings from users and the operator.
               type: object
               required:
                 - brokerId
               properties:
                 brokerId:
-                  description: The ordinal of its pod. Immutable.
+                  description: The broker id, which is the pod ordinal. Immutable.
                   type: integer
                   format: int64
                   minimum: 0
                   maximum: 2147483647
                 cordoned:
-                  description: Set it to keep new partitions away; those that are there stay.
+                  description: Stops new replicas from being placed on the broker. Existing replicas stay.
                   type: boolean
                 drain:
-                  description: Set it to have all partitions moved to other brokers; the condition Drained tells when that is done.
+                  description: Moves all replicas to other brokers. The Drained condition reports completion.
                   type: boolean
                 config:
-                  description: Kafka's broker configs for this broker alone, set while it runs; most often by Kafka's tools.
+                  description: Dynamic configs for this broker, usually set by Kafka admin clients.
                   type: object
                   maxProperties: 200
                   additionalProperties:
@@ -79,7 +79,7 @@ spec:
                   type: string
                   maxLength: 253
                 endpoints:
-                  description: 'Written by the operator: where clients outside of Kubernetes find the broker, by listener.'
+                  description: 'Written by the operator: the advertised address of each external listener.'
                   type: object
                   maxProperties: 64
                   additionalProperties:
@@ -101,27 +101,27 @@ spec:
                 - rule: has(self.brokerId) == has(oldSelf.brokerId) && (!has(self.brokerId) || self.brokerId == oldSelf.brokerId)
                   message: brokerId is immutable
             status:
-              description: What the broker says of itself, and the operator of it.
+              description: State reported by the broker and the operator.
               type: object
               properties:
                 incarnation:
-                  description: Another one with each start.
+                  description: A unique id for each start of the process.
                   type: string
                 podUid:
-                  description: The pod that it runs in.
+                  description: The UID of the broker's pod.
                   type: string
                 startedAt:
                   description: When the process started.
                   type: string
                 directoryId:
-                  description: The id that it found on its volume.
+                  description: The directory id found on the volume.
                   type: string
                 cleanShutdownEpoch:
-                  description: The epoch in which it last stopped in order.
+                  description: The broker epoch of the last clean shutdown.
                   type: integer
                   format: int64
                 endpoints:
-                  description: Where it listens, by listener.
+                  description: The advertised address of each listener.
                   type: object
                   maxProperties: 64
                   additionalProperties:
@@ -140,22 +140,22 @@ spec:
                         minimum: 0
                         maximum: 65535
                 rack:
-                  description: Where it stands, by its own config.
+                  description: The value of broker.rack.
                   type: string
                 version:
-                  description: Of Ottla.
+                  description: The Ottla version.
                   type: string
                 shuttingDown:
-                  description: The incarnation that wants to stop.
+                  description: The incarnation that requested a controlled shutdown.
                   type: string
                 offline:
-                  description: Partitions that it can't serve.
+                  description: Partitions that the broker cannot serve.
                   type: array
                   x-kubernetes-list-type: atomic
                   items:
                     type: string
                 logEnds:
-                  description: Where logs end that elections may have to compare.
+                  description: Log end offsets, reported for leader elections.
                   type: object
                   required:
                     - brokerEpoch
@@ -165,7 +165,7 @@ spec:
                       type: integer
                       format: int64
                     partitions:
-                      description: By topic and partition.
+                      description: Keyed by topic and partition.
                       type: object
                       x-kubernetes-map-type: atomic
                       additionalProperties:
@@ -192,29 +192,29 @@ spec:
                             type: integer
                             format: int64
                           isRegressed:
-                            description: Its leader lacks what was acknowledged.
+                            description: Whether the replica's leader is missing acknowledged records.
                             type: boolean
                 lost:
-                  description: Partitions whose durable data is gone from its volume.
+                  description: Partitions that lost flushed data from the volume.
                   type: object
                   required:
                     - tails
                     - logs
                   properties:
                     tails:
-                      description: The end of it.
+                      description: Partitions that lost the end of their log.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
                         type: string
                     logs:
-                      description: All of it.
+                      description: Partitions that lost their whole log.
                       type: array
                       x-kubernetes-list-type: atomic
                       items:
                         type: string
                 highestProducerId:
-                  description: In its logs.
+                  description: The highest producer id in the broker's logs.
                   type: integer
                   format: int64
                 storage:
@@ -288,7 +288,7 @@ spec:
                       items:
                         type: string
                 acknowledged:
-                  description: The incarnation that the operator lets work.
+                  description: The registration that the operator has accepted.
                   type: object
                   required:
                     - incarnation
@@ -300,7 +300,7 @@ spec:
                       type: integer
                       format: int64
                 conditions:
-                  description: What is so at present.
+                  description: Standard Kubernetes conditions.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
@@ -315,23 +315,23 @@ spec:
                       - lastTransitionTime
                     properties:
                       type:
-                        description: What the condition is about.
+                        description: The condition type.
                         type: string
                       status:
-                        description: Whether it is so.
+                        description: Whether the condition holds.
                         type: string
                         enum:
                           - 'True'
                           - 'False'
                           - Unknown
                       reason:
-                        description: Why, in one word, for programs.
+                        description: A machine-readable reason.
                         type: string
                       message:
-                        description: Why, and what to do.
+                        description: The cause, and how to fix it.
                         type: string
                       observedGeneration:
-                        description: The metadata.generation that this is about.
+                        description: The metadata.generation that this condition reflects.
                         type: integer
                         format: int64
                       lastTransitionTime:

@@ -5,7 +5,7 @@ metadata:
   name: clientquotas.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 5bfd687a50a8e962
+    ottla.dev/definition: 5c92be5a928299fd
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -22,7 +22,7 @@ spec:
       storage: true
       schema:
         openAPIV3Schema:
-          description: The quotas of a user, a client or an address.
+          description: The quotas of a user, a client id or an IP address.
           type: object
           required:
             - spec
@@ -41,7 +41,7 @@ spec:
                 - quotas
               properties:
                 entity:
-                  description: 'Whom the quotas are for: a user, a client id, both, or an address. Immutable.'
+                  description: 'The quota entity: a user, a client id, both, or an IP address. Immutable.'
                   type: array
                   x-kubernetes-list-type: atomic
                   minItems: 1
@@ -52,21 +52,21 @@ spec:
                       - type
                     properties:
                       type:
-                        description: What is named.
+                        description: The entity type.
                         type: string
                         enum:
                           - user
                           - client-id
                           - ip
                       name:
-                        description: 'Default: all that have no quota of their own.'
+                        description: The entity name. Omit it for the default quota of this type.
                         type: string
                         maxLength: 1000
                   x-kubernetes-validations:
                     - rule: size(self) == 1 || (self[0].type == 'user' && self[1].type == 'client-id')
                       message: two parts must be a user and a client-id, in this order
                 quotas:
-                  description: By Kafka's names, such as `producer_byte_rate`.
+                  description: Quota values by name, such as `producer_byte_rate`.
                   type: object
                   maxProperties: 20
                   additionalProperties:

@@ -5,7 +5,7 @@ metadata:
   name: clusterstates.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 38382212ddc61521
+    ottla.dev/definition: 1598ed4cf2c62c86
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -22,7 +22,7 @@ spec:
       storage: true
       schema:
         openAPIV3Schema:
-          description: What the brokers of a cluster share. Never delete or change it by hand.
+          description: State shared by all brokers of a cluster. Do not delete it, and edit it only to request a recovery.
           type: object
           required:
             - spec
@@ -43,18 +43,18 @@ spec:
                 - nextProducerId
               properties:
                 clusterId:
-                  description: Kafka's id of the cluster. Only a recovery changes it.
+                  description: The Kafka cluster id. Only a recovery changes it.
                   type: string
                   minLength: 1
                   maxLength: 253
                 brokers:
-                  description: How many brokers there are to be now.
+                  description: The current target number of brokers.
                   type: integer
                   format: int64
                   minimum: 1
                   maximum: 2147483647
                 config:
-                  description: Kafka's broker configs for all brokers, as set by Kafka's tools while they run.
+                  description: Cluster-wide dynamic broker configs, set by Kafka admin clients.
                   type: object
                   maxProperties: 200
                   additionalProperties:
@@ -90,7 +90,7 @@ spec:
                         type: string
                         maxLength: 249
                 nextProducerId:
-                  description: The first that no broker has taken yet.
+                  description: The first producer id not yet allocated to a broker.
                   type: integer
                   format: int64
                   minimum: 0

@@ -15,68 +15,59 @@ const endpoints = (description: string) =>
   )
 
 const spec = object<BrokerSpec>(
-  'What you and the operator say of the broker.',
+  'Settings from users and the operator.',
   {
-    brokerId: integer('The ordinal of its pod. Immutable.', { min: 0, max: MAX_INT }),
-    cordoned: optional(truth('Set it to keep new partitions away; those that are there stay.')),
-    drain: optional(
-      truth('Set it to have all partitions moved to other brokers; the condition Drained tells when that is done.'),
-    ),
-    config: optional(
-      configMap(
-        "Kafka's broker configs for this broker alone, set while it runs; most often by Kafka's tools.",
-        BROKER_CONFIGS,
-      ),
-    ),
+    brokerId: integer('The broker id, which is the pod ordinal. Immutable.', { min: 0, max: MAX_INT }),
+    cordoned: optional(truth('Stops new replicas from being placed on the broker. Existing replicas stay.')),
+    drain: optional(truth('Moves all replicas to other brokers. The Drained condition reports completion.')),
+    config: optional(configMap('Dynamic configs for this broker, usually set by Kafka admin clients.', BROKER_CONFIGS)),
     directoryId: optional(text("Written by the operator: the id of the broker's volume.", { maxSize: 253 })),
     rack: optional(text('Written by the operator: the zone of the node.', { maxSize: 253 })),
-    endpoints: optional(
-      endpoints('Written by the operator: where clients outside of Kubernetes find the broker, by listener.'),
-    ),
+    endpoints: optional(endpoints('Written by the operator: the advertised address of each external listener.')),
   },
   { rules: immutable<BrokerSpec>('brokerId') },
 )
 
 const partitionKeys = (description: string) => list(description, text(), { isAtomic: true })
 
-const status = object<BrokerStatus>('What the broker says of itself, and the operator of it.', {
-  incarnation: optional(text('Another one with each start.')),
-  podUid: optional(text('The pod that it runs in.')),
+const status = object<BrokerStatus>('State reported by the broker and the operator.', {
+  incarnation: optional(text('A unique id for each start of the process.')),
+  podUid: optional(text("The UID of the broker's pod.")),
   startedAt: optional(text('When the process started.')),
-  directoryId: optional(text('The id that it found on its volume.')),
-  cleanShutdownEpoch: optional(integer('The epoch in which it last stopped in order.')),
-  endpoints: optional(endpoints('Where it listens, by listener.')),
-  rack: optional(text('Where it stands, by its own config.')),
-  version: optional(text('Of Ottla.')),
-  shuttingDown: optional(text('The incarnation that wants to stop.')),
-  offline: optional(partitionKeys("Partitions that it can't serve.")),
+  directoryId: optional(text('The directory id found on the volume.')),
+  cleanShutdownEpoch: optional(integer('The broker epoch of the last clean shutdown.')),
+  endpoints: optional(endpoints('The advertised address of each listener.')),
+  rack: optional(text('The value of broker.rack.')),
+  version: optional(text('The Ottla version.')),
+  shuttingDown: optional(text('The incarnation that requested a controlled shutdown.')),
+  offline: optional(partitionKeys('Partitions that the broker cannot serve.')),
   logEnds: optional(
-    object<NonNullable<BrokerStatus['logEnds']>>('Where logs end that elections may have to compare.', {
+    object<NonNullable<BrokerStatus['logEnds']>>('Log end offsets, reported for leader elections.', {
       brokerEpoch: integer(),
       partitions: map(
-        'By topic and partition.',
+        'Keyed by topic and partition.',
         object<ReplicaLogEnd>('', {
           topicId: text(),
           leaderEpoch: integer(),
           lastEpoch: integer(),
           endOffset: integer(),
           highWatermark: integer(),
-          isRegressed: optional(truth('Its leader lacks what was acknowledged.')),
+          isRegressed: optional(truth("Whether the replica's leader is missing acknowledged records.")),
         }),
         { isAtomic: true },
       ),
     }),
   ),
   lost: optional(
-    object<NonNullable<BrokerStatus['lost']>>('Partitions whose durable data is gone from its volume.', {
-      tails: partitionKeys('The end of it.'),
-      logs: partitionKeys('All of it.'),
+    object<NonNullable<BrokerStatus['lost']>>('Partitions that lost flushed data from the volume.', {
+      tails: partitionKeys('Partitions that lost the end of their log.'),
+      logs: partitionKeys('Partitions that lost their whole log.'),
     }),
   ),
-  highestProducerId: optional(integer('In its logs.')),
+  highestProducerId: optional(integer("The highest producer id in the broker's logs.")),
   storage: optional(brokerStorage),
   acknowledged: optional(
-    object<NonNullable<BrokerStatus['acknowledged']>>('The incarnation that the operator lets work.', {
+    object<NonNullable<BrokerStatus['acknowledged']>>('The registration that the operator has accepted.', {
       incarnation: text(),
       brokerEpoch: integer(),
     }),

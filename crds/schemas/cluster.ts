@@ -25,7 +25,7 @@ const texts = (description: string) => map(description, text(undefined, { maxSiz
 const storage = object<ClusterStorage>(
   'The volume of each broker.',
   {
-    size: text('Such as 100Gi. Volumes grow with it, if their storage class can do that, and never shrink.', {
+    size: text('The volume size, such as 100Gi. Volumes expand if their StorageClass allows it, and never shrink.', {
       maxSize: 32,
       rules: [
         {
@@ -34,9 +34,9 @@ const storage = object<ClusterStorage>(
         },
       ],
     }),
-    storageClassName: optional(text('Default: that of the Kubernetes cluster. Immutable.', { maxSize: 253 })),
+    storageClassName: optional(text('Default: the default StorageClass. Immutable.', { maxSize: 253 })),
     deletionPolicy: optional(
-      oneOf('What becomes of the volumes when the Cluster is deleted.', ['Retain', 'Delete'], { default: 'Retain' }),
+      oneOf('Whether the volumes are kept when the Cluster is deleted.', ['Retain', 'Delete'], { default: 'Retain' }),
     ),
   },
   {
@@ -55,18 +55,18 @@ const serviceOverride = {
 }
 
 const listener = object<ExternalListener>('', {
-  name: text("The name that Kafka's tools show, such as EXTERNAL; in lower case a part of the Services' names.", {
+  name: text('The listener name, such as EXTERNAL. Used in lower case in Service names.', {
     minSize: 1,
     maxSize: 15,
     pattern: /^[A-Za-z]([-A-Za-z0-9]*[A-Za-z0-9])?$/,
     rules: [{ cel: "!(self.upperAscii() in ['PLAINTEXT', 'HTTP'])", message: 'the brokers have a port of this name' }],
   }),
-  type: oneOf("How clients get in: by the nodes' addresses, or by a load balancer for each broker and one more.", [
+  type: oneOf('The Service type. Each broker gets a Service, and there is one for bootstrap.', [
     'NodePort',
     'LoadBalancer',
   ]),
   port: optional(
-    integer('The port in the pods. Default: 9094 and on, in the order of the list.', {
+    integer('The container port. Default: assigned from 9094 in list order.', {
       min: 1024,
       max: 65_535,
       rules: [{ cel: '!(self in [8080, 9092])', message: 'the brokers use this port themselves' }],
@@ -74,17 +74,17 @@ const listener = object<ExternalListener>('', {
   ),
   advertisedHost: optional(
     text(
-      'The name or address that clients are told, with {ordinal} for the number of the broker and {node} for the name of its node. Default: the address of the node or load balancer.',
+      'The host advertised to clients. {ordinal} expands to the broker id and {node} to its node name. Default: the address of the node or load balancer.',
       { minSize: 1, maxSize: 253, pattern: /^([-A-Za-z0-9.:]|\{ordinal\}|\{node\})+$/ },
     ),
   ),
   advertisedPort: optional(
     integerOrText(
-      "The port that clients are told. A number is that of broker 0, and the others count on from it; a text is the same for all but for {ordinal}. Default: the Service's.",
+      "The port advertised to clients. A number is a base to which each broker adds its id. A string is used as is, with {ordinal} expanded. Default: the Service's port.",
       { maxSize: 32 },
     ),
   ),
-  annotations: optional(texts("Of the listener's Services; load balancers are often set up by these.")),
+  annotations: optional(texts("Annotations for the listener's Services, such as load balancer settings.")),
   bootstrap: optional(object<ServiceOverride>('Settings for the bootstrap Service.', serviceOverride)),
   brokers: optional(
     list(
@@ -108,16 +108,16 @@ const listener = object<ExternalListener>('', {
 
 const resources = (description: string) => map(description, integerOrText(undefined, { maxSize: 32 }), { maxSize: 20 })
 
-const spec = object<ClusterSpec>('What you want of the cluster.', {
-  brokers: integer('How many brokers there are. With fewer, the last ones first give what they have to the others.', {
+const spec = object<ClusterSpec>('The desired state of the cluster.', {
+  brokers: integer('The number of brokers. On scale-in, the highest-numbered brokers are drained first.', {
     min: 1,
     max: MAX_BROKERS,
     default: 3,
   }),
-  image: optional(text('The image of the brokers. Default: that of the operator.', { minSize: 1, maxSize: 1000 })),
+  image: optional(text("The broker image. Default: the operator's image.", { minSize: 1, maxSize: 1000 })),
   storage,
   listeners: optional(
-    list('For clients outside of Kubernetes.', listener, {
+    list('Listeners for clients outside Kubernetes.', listener, {
       maxSize: 8,
       uniqueBy: 'name',
       rules: [
@@ -134,38 +134,38 @@ const spec = object<ClusterSpec>('What you want of the cluster.', {
   ),
   config: optional(
     configMap(
-      "Kafka's broker configs by their names; values are texts: `log.retention.hours: '72'`. Those that can change while brokers run do; others restart the brokers, one at a time.",
+      "Kafka broker configs. Values are strings: `log.retention.hours: '72'`. Dynamic configs apply immediately; others trigger a rolling restart.",
       BROKER_CONFIGS,
     ),
   ),
   rack: optional(
-    object<NonNullable<ClusterSpec['rack']>>('How replicas are spread.', {
-      topologyKey: text('The label of the nodes that tells where they are.', { minSize: 1, maxSize: 317 }),
+    object<NonNullable<ClusterSpec['rack']>>('Rack awareness for replica placement.', {
+      topologyKey: text("The node label whose value is the broker's rack.", { minSize: 1, maxSize: 317 }),
     }),
   ),
   resources: optional(
-    object<ContainerResources>("Of the broker's container, as in a Pod.", {
-      requests: optional(resources('What it gets in any case.')),
-      limits: optional(resources('What it gets at most.')),
+    object<ContainerResources>('Compute resources of the broker container.', {
+      requests: optional(resources('Resource requests, as in a Pod.')),
+      limits: optional(resources('Resource limits, as in a Pod.')),
     }),
   ),
   template: optional(
-    object<PodTemplate>('Merged into the pods of the brokers.', {
+    object<PodTemplate>('Overrides merged into the broker pod template.', {
       metadata: optional(
-        object<NonNullable<PodTemplate['metadata']>>('Of the pods.', {
-          labels: optional(texts('More labels.')),
-          annotations: optional(texts('More annotations.')),
+        object<NonNullable<PodTemplate['metadata']>>('Pod metadata.', {
+          labels: optional(texts('Additional pod labels.')),
+          annotations: optional(texts('Additional pod annotations.')),
         }),
       ),
-      spec: optional(open('Part of the spec of a Pod, such as `nodeSelector` or `tolerations`.')),
+      spec: optional(open('A partial Pod spec, such as `nodeSelector` or `tolerations`.')),
     }),
   ),
   topicNamespaces: optional(
     list(
       'Other namespaces whose Topics may belong to the cluster.',
       object<TopicNamespace>('', {
-        namespace: text('Where the Topics are.', NAMESPACE),
-        topicPrefix: text('How the names of its topics begin; no other namespace may use them.', {
+        namespace: text('The namespace that receives the grant.', NAMESPACE),
+        topicPrefix: text('The topic name prefix reserved for this namespace.', {
           minSize: 1,
           maxSize: MAX_TOPIC_NAME_LENGTH - 1,
           pattern: /^[a-zA-Z0-9.-][a-zA-Z0-9._-]*$/,
@@ -197,20 +197,20 @@ const spec = object<ClusterSpec>('What you want of the cluster.', {
   ),
 })
 
-const status = object<ClusterStatus>('What the operator has made of it.', {
-  observedGeneration: optional(integer('The metadata.generation that this is about.')),
+const status = object<ClusterStatus>('The observed state of the cluster.', {
+  observedGeneration: optional(integer('The metadata.generation that this status reflects.')),
   conditions: optional(conditions),
-  brokers: optional(integer('Those that exist, ready or not.')),
-  readyBrokers: optional(integer('Those that serve clients.')),
-  selector: optional(text('The labels of the pods.')),
-  version: optional(text('Of Ottla, once all brokers run it.')),
-  clusterId: optional(text("Kafka's id of the cluster.")),
+  brokers: optional(integer('The number of brokers, ready or not.')),
+  readyBrokers: optional(integer('The number of brokers serving clients.')),
+  selector: optional(text('The label selector for broker pods.')),
+  version: optional(text('The Ottla version, once all brokers run it.')),
+  clusterId: optional(text('The Kafka cluster id.')),
   listeners: optional(
     list(
-      'Where clients find the cluster.',
+      'The bootstrap address of each listener.',
       object<NonNullable<ClusterStatus['listeners']>[number]>('', {
-        name: text('Of the listener.'),
-        bootstrapServers: text("For clients' `bootstrap.servers`."),
+        name: text('The listener name.'),
+        bootstrapServers: text('The value for `bootstrap.servers`.'),
       }),
       { uniqueBy: 'name' },
     ),

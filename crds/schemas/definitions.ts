@@ -112,7 +112,7 @@ export const RESOURCES: Readonly<Record<Kind | 'Cluster', ResourceDefinition>> =
     custom: {
       plural: 'topics',
       shortNames: ['olt'],
-      description: "A topic of Kafka's. Made here or by Kafka's tools: it is the same object.",
+      description: 'A Kafka topic, whether created with kubectl or by a Kafka client.',
       columns: [
         number('Partitions', '.spec.partitions'),
         number('Replicas', '.spec.replicas'),
@@ -131,7 +131,7 @@ export const RESOURCES: Readonly<Record<Kind | 'Cluster', ResourceDefinition>> =
     custom: {
       plural: 'brokers',
       shortNames: ['olb'],
-      description: 'One broker of the cluster. Made by the broker itself; cordon and drain it here.',
+      description: "A broker's registration, created automatically. Use it to cordon or drain the broker.",
       columns: [
         condition('Fenced'),
         { name: 'Cordoned', type: 'boolean', path: '.spec.cordoned' },
@@ -149,8 +149,7 @@ export const RESOURCES: Readonly<Record<Kind | 'Cluster', ResourceDefinition>> =
     custom: {
       plural: 'partitionslices',
       shortNames: ['ols'],
-      description:
-        'Where partitions are and who leads them. It knows where the data of topics is: never delete or change it by hand.',
+      description: 'Replica assignments and leaders for a set of partitions. Do not edit or delete it.',
       columns: [number('Allocations', '.spec.allocationEpoch')],
     },
   },
@@ -159,7 +158,8 @@ export const RESOURCES: Readonly<Record<Kind | 'Cluster', ResourceDefinition>> =
     custom: {
       plural: 'clusterstates',
       shortNames: [],
-      description: 'What the brokers of a cluster share. Never delete or change it by hand.',
+      description:
+        'State shared by all brokers of a cluster. Do not delete it, and edit it only to request a recovery.',
       columns: [text('Cluster ID', '.spec.clusterId')],
     },
   },
@@ -169,7 +169,7 @@ export const RESOURCES: Readonly<Record<Kind | 'Cluster', ResourceDefinition>> =
     custom: {
       plural: 'clientquotas',
       shortNames: [],
-      description: 'The quotas of a user, a client or an address.',
+      description: 'The quotas of a user, a client id or an IP address.',
       columns: [text('Of', '.spec.entity[*].type'), text('Name', '.spec.entity[*].name')],
     },
   },

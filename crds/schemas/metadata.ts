@@ -19,14 +19,14 @@ export const clusterStateSchema = {
   spec: object<ClusterStateSpec>(
     'Written by brokers and operator.',
     {
-      clusterId: text("Kafka's id of the cluster. Only a recovery changes it.", { minSize: 1, maxSize: 253 }),
-      brokers: integer('How many brokers there are to be now.', { min: 1, max: MAX_INT }),
-      config: configMap(
-        "Kafka's broker configs for all brokers, as set by Kafka's tools while they run.",
-        BROKER_CONFIGS,
-      ),
+      clusterId: text('The Kafka cluster id. Only a recovery changes it.', { minSize: 1, maxSize: 253 }),
+      brokers: integer('The current target number of brokers.', { min: 1, max: MAX_INT }),
+      config: configMap('Cluster-wide dynamic broker configs, set by Kafka admin clients.', BROKER_CONFIGS),
       deletions: optional(deletions),
-      nextProducerId: integer('The first that no broker has taken yet.', { min: 0, max: Number.MAX_SAFE_INTEGER }),
+      nextProducerId: integer('The first producer id not yet allocated to a broker.', {
+        min: 0,
+        max: Number.MAX_SAFE_INTEGER,
+      }),
       recovery: optional(
         object<NonNullable<ClusterStateSpec['recovery']>>(
           'Present while the metadata is rebuilt from the volumes. Set it to `{}` to request that; all brokers restart.',
@@ -58,10 +58,10 @@ export const clientQuotaSchema = {
     "Set by Kafka's tools.",
     {
       entity: list(
-        'Whom the quotas are for: a user, a client id, both, or an address. Immutable.',
+        'The quota entity: a user, a client id, both, or an IP address. Immutable.',
         object<QuotaEntityPart>('', {
-          type: oneOf('What is named.', QUOTA_ENTITY_TYPES),
-          name: optional(text('Default: all that have no quota of their own.', { maxSize: 1000 })),
+          type: oneOf('The entity type.', QUOTA_ENTITY_TYPES),
+          name: optional(text('The entity name. Omit it for the default quota of this type.', { maxSize: 1000 })),
         }),
         {
           minSize: 1,
@@ -78,7 +78,7 @@ export const clientQuotaSchema = {
           ],
         },
       ),
-      quotas: map("By Kafka's names, such as `producer_byte_rate`.", number({ above: 0 }), {
+      quotas: map('Quota values by name, such as `producer_byte_rate`.', number({ above: 0 }), {
         maxSize: 20,
       }),
     },
@@ -99,8 +99,8 @@ export const groupConfigSchema = {
   spec: object<GroupConfigSpec>(
     "Set by Kafka's tools.",
     {
-      groupId: text('The name of the consumer group. Immutable.', { minSize: 1, maxSize: 1000 }),
-      config: configMap("Kafka's group configs by their names.", GROUP_CONFIGS),
+      groupId: text('The consumer group id. Immutable.', { minSize: 1, maxSize: 1000 }),
+      config: configMap('Kafka group configs. Values are strings.', GROUP_CONFIGS),
     },
     { rules: immutable<GroupConfigSpec>('groupId') },
   ),

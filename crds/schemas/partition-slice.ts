@@ -13,35 +13,35 @@ import { integer, list, map, object, optional, text } from './schema.ts'
 const MAX_EPOCH = Number.MAX_SAFE_INTEGER
 
 const entry = object<PartitionEntry>(
-  'One partition. Each change tests all of it as it was read, and adds 1 to partitionEpoch.',
+  'The state of one partition. Each update compares the whole entry and increments partitionEpoch.',
   {
     topicId: text(undefined, { pattern: /^[A-Za-z0-9_-]{22}$/, maxSize: 22 }),
-    replicas: brokerIds('The brokers that have it; the first is the preferred leader.', {
+    replicas: brokerIds('The assigned broker ids. The first is the preferred leader.', {
       min: 1,
       max: MAX_REPLICAS_WHILE_MOVING,
     }),
     brokerEpochs: list(
-      'The epoch of each of `replicas`; -1: it is fenced.',
+      'The broker epoch of each replica, or -1 if it is fenced.',
       integer(undefined, { min: FENCED_EPOCH, max: MAX_EPOCH }),
       { maxSize: MAX_REPLICAS_WHILE_MOVING },
     ),
-    addingReplicas: optional(brokerIds('Replicas on their way here.')),
-    removingReplicas: optional(brokerIds('Replicas that go once the others are in sync.')),
-    leader: integer('-1: nobody.', { min: NO_LEADER, max: MAX_INT }),
-    leaderEpoch: integer('How often the leader has changed.', { min: 0, max: MAX_INT }),
+    addingReplicas: optional(brokerIds('Replicas that a reassignment is adding.')),
+    removingReplicas: optional(brokerIds('Replicas that a reassignment removes once the others are in sync.')),
+    leader: integer("The leader's broker id, or -1 if there is none.", { min: NO_LEADER, max: MAX_INT }),
+    leaderEpoch: integer('Increases with each leader change.', { min: 0, max: MAX_INT }),
     isr: brokerIds('The replicas that are in sync.', { max: MAX_REPLICAS_WHILE_MOVING }),
-    elr: brokerIds('Replicas that are not in sync, and yet have all that was acknowledged (KIP-966).', {
+    elr: brokerIds('Eligible leader replicas: outside the ISR, but with every acknowledged record (KIP-966).', {
       max: MAX_REPLICAS_WHILE_MOVING,
     }),
-    minIsr: integer('With fewer replicas in sync nothing is acknowledged.', { min: 1, max: MAX_INT }),
+    minIsr: integer('The value of min.insync.replicas.', { min: 1, max: MAX_INT }),
     unclean: optional(integer('The leader epoch of an unclean election.', { min: 0, max: MAX_INT })),
     recovery: optional(
-      integer('The leader epoch in which the partition was stopped, to be led by its longest log.', {
+      integer('The leader epoch in which the partition was taken offline to elect its longest log.', {
         min: 0,
         max: MAX_INT,
       }),
     ),
-    partitionEpoch: integer('How often the entry has changed.', { min: 0, max: MAX_EPOCH }),
+    partitionEpoch: integer('Increases with each update of the entry.', { min: 0, max: MAX_EPOCH }),
   },
   {
     fieldsForServer: ['topicId', 'leaderEpoch', 'partitionEpoch'],
@@ -74,8 +74,8 @@ const entry = object<PartitionEntry>(
 const spec = object<PartitionSliceSpec>(
   'Written by the operator and by leaders.',
   {
-    allocationEpoch: integer('How often entries were added or removed.', { min: 0, max: MAX_EPOCH }),
-    entries: map('By topic and partition: `orders-0`.', entry, {
+    allocationEpoch: integer('Increases whenever entries are added or removed.', { min: 0, max: MAX_EPOCH }),
+    entries: map('Partition state, keyed by topic and partition, such as `orders-0`.', entry, {
       maxSize: MAX_ENTRIES_PER_SLICE,
       isAtomic: true,
       rules: [

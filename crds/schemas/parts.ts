@@ -14,13 +14,13 @@ export function brokerIds(description: string, { min = 0, max = MAX_REPLICAS } =
 }
 
 export const conditions: Schema<readonly Condition[]> = list(
-  'What is so at present.',
+  'Standard Kubernetes conditions.',
   object<Condition>('', {
-    type: text('What the condition is about.'),
-    status: oneOf('Whether it is so.', ['True', 'False', 'Unknown']),
-    reason: text('Why, in one word, for programs.'),
-    message: text('Why, and what to do.'),
-    observedGeneration: optional(integer('The metadata.generation that this is about.')),
+    type: text('The condition type.'),
+    status: oneOf('Whether the condition holds.', ['True', 'False', 'Unknown']),
+    reason: text('A machine-readable reason.'),
+    message: text('The cause, and how to fix it.'),
+    observedGeneration: optional(integer('The metadata.generation that this condition reflects.')),
     lastTransitionTime: text('When `status` last changed.'),
   }),
   { uniqueBy: 'type' },

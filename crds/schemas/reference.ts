@@ -2,12 +2,12 @@ import { API_VERSION } from '../resource.ts'
 import { RESOURCES, type CustomResource, type ResourceDefinition } from './definitions.ts'
 import type { AnySchema } from './schema.ts'
 
-const HEAD = `# The resources, field by field
+const HEAD = `# Resource reference
 
-All are of \`${API_VERSION}\`; \`kubectl explain\` says the same, and \`kubectl get ottla\` shows all objects of these kinds. You
-write the \`spec\`; the \`status\` tells what became of it. Fields in **bold** are required.
+All kinds have the API version \`${API_VERSION}\`; \`kubectl explain\` shows the same descriptions, and \`kubectl get ottla\` lists all
+Ottla resources. Fields in **bold** are required.
 
-[kubernetes.md](kubernetes.md) shows how they are used.
+For examples, see [Installing on Kubernetes](kubernetes.md).
 `
 
 /** The page for users, in Markdown. */
@@ -23,9 +23,9 @@ function section(kind: string, { spec, status }: ResourceDefinition, custom: Cus
   return [
     `## ${kind}`,
     '',
-    `${custom.description} For kubectl: ${names}.`,
+    `${custom.description} kubectl names: ${names}.`,
     '',
-    '| field | type | |',
+    '| Field | Type | Description |',
     '|---|---|---|',
     ...rows('spec', spec),
     ...(status === undefined ? [] : rows('status', status)),

@@ -15,11 +15,11 @@ import { brokerIds, celList, conditions, configMap, immutable, neverSmaller } fr
 import { integer, list, map, object, oneOf, optional, text } from './schema.ts'
 
 const spec = object<TopicSpec>(
-  'What you want of the topic.',
+  'The desired state of the topic.',
   {
     topicName: optional(
       text(
-        'The name of the topic in Kafka, where it is no valid name of a Kubernetes object; metadata.name then has to be one that is made from it, which a wrong one is told in the condition Ready. Default: metadata.name. Immutable.',
+        'The Kafka topic name, if it is not a valid Kubernetes name. metadata.name must then be derived from it; the Ready condition reports the expected name. Default: metadata.name. Immutable.',
         {
           minSize: 1,
           maxSize: MAX_TOPIC_NAME_LENGTH,
@@ -36,28 +36,28 @@ const spec = object<TopicSpec>(
     ),
     clusterNamespace: optional(
       text(
-        "The namespace of the Cluster that the topic belongs to. Default: the Topic's own. The Cluster has to grant it, by its `topicNamespaces`.",
+        "The namespace of the Cluster, which must grant access in `topicNamespaces`. Default: the Topic's namespace.",
         { minSize: 1, maxSize: 63 },
       ),
     ),
     partitions: integer(
-      'How many partitions the topic has. It can only grow, and then keys go to other partitions than before.',
+      'The number of partitions. It can only increase, which changes the mapping of keys to partitions.',
       {
         min: 1,
         max: MAX_PARTITIONS_PER_TOPIC,
         default: 1,
       },
     ),
-    replicas: integer('How many brokers have a copy of each partition.', { min: 1, max: MAX_REPLICAS, default: 3 }),
+    replicas: integer('The replication factor.', { min: 1, max: MAX_REPLICAS, default: 3 }),
     config: {
       ...configMap(
-        "Kafka's topic configs by their names; values are texts: `retention.ms: '604800000'`. What is not here has the default of the cluster.",
+        "Kafka topic configs. Values are strings: `retention.ms: '604800000'`. Unset configs use the cluster's defaults.",
         TOPIC_CONFIGS,
       ),
       default: {},
     },
     deletionPolicy: optional(
-      oneOf('What becomes of the data when the Topic is deleted. Default: Delete.', ['Delete', 'Retain']),
+      oneOf('Whether the records are kept when the Topic is deleted. Default: Delete.', ['Delete', 'Retain']),
     ),
     adminAccess: optional(
       oneOf(
@@ -67,8 +67,8 @@ const spec = object<TopicSpec>(
     ),
     assignments: optional(
       list(
-        'The brokers of each partition, the preferred leader first. Partitions that are not here are placed by the operator.',
-        brokerIds('Of one partition; empty: placed by the operator.'),
+        'Broker ids for each partition, preferred leader first. The operator places unlisted partitions.',
+        brokerIds('The replicas of one partition. If empty, the operator places it.'),
         { maxSize: MAX_PARTITIONS_PER_TOPIC },
       ),
     ),
@@ -87,16 +87,14 @@ const spec = object<TopicSpec>(
   },
 )
 
-const status = object<TopicStatus>('What the operator has made of it.', {
-  topicId: optional(text("Kafka's id of the topic.")),
-  observedGeneration: optional(integer('The metadata.generation that this is about.')),
+const status = object<TopicStatus>('The observed state of the topic.', {
+  topicId: optional(text('The Kafka topic id.')),
+  observedGeneration: optional(integer('The metadata.generation that this status reflects.')),
   conditions: optional(conditions),
   slices: optional(
     map('The PartitionSlices that hold the partitions.', list('Partitions.', integer()), { isAtomic: true }),
   ),
-  replicationFactor: optional(
-    integer('The number of replicas that the partitions were last given; 0 while that changes.'),
-  ),
+  replicationFactor: optional(integer('The last applied replication factor, or 0 while it is changing.')),
   placed: optional(
     object('Lets the operator tell a partition whose entry was lost from a new one.', {
       timeline: text('The ClusterState, or its last recovery, that the count applies to.'),
@@ -104,22 +102,22 @@ const status = object<TopicStatus>('What the operator has made of it.', {
     }),
   ),
   summary: optional(
-    object('The state of the partitions, counted.', {
-      partitions: integer('All that exist.'),
-      offline: integer('Those without a leader: they take and give nothing.'),
-      underReplicated: integer('Those with a replica that lags or is gone.'),
+    object('Partition counts.', {
+      partitions: integer('All partitions.'),
+      offline: integer('Partitions without a leader, which cannot be read or written.'),
+      underReplicated: integer('Partitions with a lagging or offline replica.'),
     }),
   ),
   partitions: optional(
     list(
-      'Where the partitions are, for topics with at most 100.',
+      'The state of each partition, for topics with at most 100.',
       object<PartitionStatus>('A partition.', {
-        partition: integer('Its number.'),
-        leader: integer('The broker that leads it; -1: none.'),
-        replicas: brokerIds('The brokers that have a copy, the preferred leader first.', {
+        partition: integer('The partition index.'),
+        leader: integer("The leader's broker id, or -1 if there is none."),
+        replicas: brokerIds('The assigned broker ids, preferred leader first.', {
           max: MAX_REPLICAS_WHILE_MOVING,
         }),
-        isr: brokerIds('Those of them that are in sync.', { max: MAX_REPLICAS_WHILE_MOVING }),
+        isr: brokerIds('The in-sync replicas.', { max: MAX_REPLICAS_WHILE_MOVING }),
       }),
       { maxSize: 100 },
     ),

@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: f0fd390f882bac86
+    ottla.dev/definition: 6780c22b329738a6
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -36,20 +36,20 @@ spec:
             metadata:
               type: object
             spec:
-              description: What you want of the cluster.
+              description: The desired state of the cluster.
               type: object
               required:
                 - storage
               properties:
                 brokers:
-                  description: How many brokers there are. With fewer, the last ones first give what they have to the others.
+                  description: The number of brokers. On scale-in, the highest-numbered brokers are drained first.
                   type: integer
                   format: int64
                   default: 3
                   minimum: 1
                   maximum: 1000
                 image:
-                  description: 'The image of the brokers. Default: that of the operator.'
+                  description: "The broker image. Default: the operator's image."
                   type: string
                   minLength: 1
                   maxLength: 1000
@@ -60,18 +60,18 @@ spec:
                     - size
                   properties:
                     size:
-                      description: Such as 100Gi. Volumes grow with it, if their storage class can do that, and never shrink.
+                      description: The volume size, such as 100Gi. Volumes expand if their StorageClass allows it, and never shrink.
                       type: string
                       maxLength: 32
                       x-kubernetes-validations:
                         - rule: isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))
                           message: must be a quantity, such as 100Gi
                     storageClassName:
-                      description: 'Default: that of the Kubernetes cluster. Immutable.'
+                      description: 'Default: the default StorageClass. Immutable.'
                       type: string
                       maxLength: 253
                     deletionPolicy:
-                      description: What becomes of the volumes when the Cluster is deleted.
+                      description: Whether the volumes are kept when the Cluster is deleted.
                       type: string
                       default: Retain
                       enum:
@@ -81,7 +81,7 @@ spec:
                     - rule: has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
                       message: storageClassName is immutable
                 listeners:
-                  description: For clients outside of Kubernetes.
+                  description: Listeners for clients outside Kubernetes.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
@@ -94,7 +94,7 @@ spec:
                       - type
                     properties:
                       name:
-                        description: The name that Kafka's tools show, such as EXTERNAL; in lower case a part of the Services' names.
+                        description: The listener name, such as EXTERNAL. Used in lower case in Service names.
                         type: string
                         pattern: ^[A-Za-z]([-A-Za-z0-9]*[A-Za-z0-9])?$
                         minLength: 1
@@ -103,13 +103,13 @@ spec:
                           - rule: "!(self.upperAscii() in ['PLAINTEXT', 'HTTP'])"
                             message: the brokers have a port of this name
                       type:
-                        description: "How clients get in: by the nodes' addresses, or by a load balancer for each broker and one more."
+                        description: The Service type. Each broker gets a Service, and there is one for bootstrap.
                         type: string
                         enum:
                           - NodePort
                           - LoadBalancer
                       port:
-                        description: 'The port in the pods. Default: 9094 and on, in the order of the list.'
+                        description: 'The container port. Default: assigned from 9094 in list order.'
                         type: integer
                         format: int64
                         minimum: 1024
@@ -118,17 +118,17 @@ spec:
                           - rule: '!(self in [8080, 9092])'
                             message: the brokers use this port themselves
                       advertisedHost:
-                        description: 'The name or address that clients are told, with {ordinal} for the number of the broker and {node} for the name of its node. Default: the address of the node or load balancer.'
+                        description: 'The host advertised to clients. {ordinal} expands to the broker id and {node} to its node name. Default: the address of the node or load balancer.'
                         type: string
                         pattern: ^([-A-Za-z0-9.:]|\{ordinal\}|\{node\})+$
                         minLength: 1
                         maxLength: 253
                       advertisedPort:
-                        description: "The port that clients are told. A number is that of broker 0, and the others count on from it; a text is the same for all but for {ordinal}. Default: the Service's."
+                        description: "The port advertised to clients. A number is a base to which each broker adds its id. A string is used as is, with {ordinal} expanded. Default: the Service's port."
                         x-kubernetes-int-or-string: true
                         maxLength: 32
                       annotations:
-                        description: Of the listener's Services; load balancers are often set up by these.
+                        description: Annotations for the listener's Services, such as load balancer settings.
                         type: object
                         maxProperties: 100
                         additionalProperties:
@@ -313,7 +313,7 @@ spec:
                     - rule: self.all(a, !has(a.port) || self.exists_one(b, has(b.port) && a.port == b.port))
                       message: each listener needs a port of its own
                 config:
-                  description: "Kafka's broker configs by their names; values are texts: `log.retention.hours: '72'`. Those that can change while brokers run do; others restart the brokers, one at a time."
+                  description: "Kafka broker configs. Values are strings: `log.retention.hours: '72'`. Dynamic configs apply immediately; others trigger a rolling restart."
                   type: object
                   maxProperties: 200
                   additionalProperties:
@@ -330,58 +330,58 @@ spec:
                       message: must be true or false
                       messageExpression: "self.filter(name, !(!(name in ['auto.create.topics.enable', 'auto.leader.rebalance.enable', 'controlled.shutdown.enable', 'delete.topic.enable', 'log.cleaner.enable', 'log.preallocate', 'ottla.web.records.enable', 'unclean.leader.election.enable']) || self[name].matches('^\\\\s*([tT][rR][uU][eE]|[fF][aA][lL][sS][eE])\\\\s*$')))[0] + ': must be true or false'"
                 rack:
-                  description: How replicas are spread.
+                  description: Rack awareness for replica placement.
                   type: object
                   required:
                     - topologyKey
                   properties:
                     topologyKey:
-                      description: The label of the nodes that tells where they are.
+                      description: The node label whose value is the broker's rack.
                       type: string
                       minLength: 1
                       maxLength: 317
                 resources:
-                  description: Of the broker's container, as in a Pod.
+                  description: Compute resources of the broker container.
                   type: object
                   properties:
                     requests:
-                      description: What it gets in any case.
+                      description: Resource requests, as in a Pod.
                       type: object
                       maxProperties: 20
                       additionalProperties:
                         x-kubernetes-int-or-string: true
                         maxLength: 32
                     limits:
-                      description: What it gets at most.
+                      description: Resource limits, as in a Pod.
                       type: object
                       maxProperties: 20
                       additionalProperties:
                         x-kubernetes-int-or-string: true
                         maxLength: 32
                 template:
-                  description: Merged into the pods of the brokers.
+                  description: Overrides merged into the broker pod template.
                   type: object
                   properties:
                     metadata:
-                      description: Of the pods.
+                      description: Pod metadata.
                       type: object
                       properties:
                         labels:
-                          description: More labels.
+                          description: Additional pod labels.
                           type: object
                           maxProperties: 100
                           additionalProperties:
                             type: string
                             maxLength: 10000
                         annotations:
-                          description: More annotations.
+                          description: Additional pod annotations.
                           type: object
                           maxProperties: 100
                           additionalProperties:
                             type: string
                             maxLength: 10000
                     spec:
-                      description: Part of the spec of a Pod, such as `nodeSelector` or `tolerations`.
+                      description: A partial Pod spec, such as `nodeSelector` or `tolerations`.
                       type: object
                       x-kubernetes-preserve-unknown-fields: true
                 topicNamespaces:
@@ -395,13 +395,13 @@ spec:
                       - topicPrefix
                     properties:
                       namespace:
-                        description: Where the Topics are.
+                        description: The namespace that receives the grant.
                         type: string
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                         minLength: 1
                         maxLength: 63
                       topicPrefix:
-                        description: How the names of its topics begin; no other namespace may use them.
+                        description: The topic name prefix reserved for this namespace.
                         type: string
                         pattern: ^[a-zA-Z0-9.-][a-zA-Z0-9._-]*$
                         minLength: 1
@@ -634,15 +634,15 @@ spec:
                                   minLength: 1
                                   maxLength: 49
             status:
-              description: What the operator has made of it.
+              description: The observed state of the cluster.
               type: object
               properties:
                 observedGeneration:
-                  description: The metadata.generation that this is about.
+                  description: The metadata.generation that this status reflects.
                   type: integer
                   format: int64
                 conditions:
-                  description: What is so at present.
+                  description: Standard Kubernetes conditions.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
@@ -657,47 +657,47 @@ spec:
                       - lastTransitionTime
                     properties:
                       type:
-                        description: What the condition is about.
+                        description: The condition type.
                         type: string
                       status:
-                        description: Whether it is so.
+                        description: Whether the condition holds.
                         type: string
                         enum:
                           - 'True'
                           - 'False'
                           - Unknown
                       reason:
-                        description: Why, in one word, for programs.
+                        description: A machine-readable reason.
                         type: string
                       message:
-                        description: Why, and what to do.
+                        description: The cause, and how to fix it.
                         type: string
                       observedGeneration:
-                        description: The metadata.generation that this is about.
+                        description: The metadata.generation that this condition reflects.
                         type: integer
                         format: int64
                       lastTransitionTime:
                         description: When `status` last changed.
                         type: string
                 brokers:
-                  description: Those that exist, ready or not.
+                  description: The number of brokers, ready or not.
                   type: integer
                   format: int64
                 readyBrokers:
-                  description: Those that serve clients.
+                  description: The number of brokers serving clients.
                   type: integer
                   format: int64
                 selector:
-                  description: The labels of the pods.
+                  description: The label selector for broker pods.
                   type: string
                 version:
-                  description: Of Ottla, once all brokers run it.
+                  description: The Ottla version, once all brokers run it.
                   type: string
                 clusterId:
-                  description: Kafka's id of the cluster.
+                  description: The Kafka cluster id.
                   type: string
                 listeners:
-                  description: Where clients find the cluster.
+                  description: The bootstrap address of each listener.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
@@ -709,10 +709,10 @@ spec:
                       - bootstrapServers
                     properties:
                       name:
-                        description: Of the listener.
+                        description: The listener name.
                         type: string
                       bootstrapServers:
-                        description: For clients' `bootstrap.servers`.
+                        description: The value for `bootstrap.servers`.
                         type: string
           x-kubernetes-validations:
             - rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$') && size(self.metadata.name) <= 52

@@ -5,7 +5,7 @@ metadata:
   name: groupconfigs.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 9a69bce4608a86c9
+    ottla.dev/definition: 576a10c4ac748e7f
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -41,12 +41,12 @@ spec:
                 - config
               properties:
                 groupId:
-                  description: The name of the consumer group. Immutable.
+                  description: The consumer group id. Immutable.
                   type: string
                   minLength: 1
                   maxLength: 1000
                 config:
-                  description: Kafka's group configs by their names.
+                  description: Kafka group configs. Values are strings.
                   type: object
                   maxProperties: 200
                   additionalProperties:

@@ -5,7 +5,7 @@ metadata:
   name: partitionslices.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: d4cc33a39e54dafb
+    ottla.dev/definition: 7abbf45877e6affc
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -24,7 +24,7 @@ spec:
       storage: true
       schema:
         openAPIV3Schema:
-          description: 'Where partitions are and who leads them. It knows where the data of topics is: never delete or change it by hand.'
+          description: Replica assignments and leaders for a set of partitions. Do not edit or delete it.
           type: object
           required:
             - spec
@@ -43,18 +43,18 @@ spec:
                 - entries
               properties:
                 allocationEpoch:
-                  description: How often entries were added or removed.
+                  description: Increases whenever entries are added or removed.
                   type: integer
                   format: int64
                   minimum: 0
                   maximum: 9007199254740991
                 entries:
-                  description: 'By topic and partition: `orders-0`.'
+                  description: Partition state, keyed by topic and partition, such as `orders-0`.
                   type: object
                   x-kubernetes-map-type: atomic
                   maxProperties: 64
                   additionalProperties:
-                    description: One partition. Each change tests all of it as it was read, and adds 1 to partitionEpoch.
+                    description: The state of one partition. Each update compares the whole entry and increments partitionEpoch.
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                     required:
@@ -67,13 +67,13 @@ spec:
                         pattern: ^[A-Za-z0-9_-]{22}$
                         maxLength: 22
                       leaderEpoch:
-                        description: How often the leader has changed.
+                        description: Increases with each leader change.
                         type: integer
                         format: int64
                         minimum: 0
                         maximum: 2147483647
                       partitionEpoch:
-                        description: How often the entry has changed.
+                        description: Increases with each update of the entry.
                         type: integer
                         format: int64
                         minimum: 0

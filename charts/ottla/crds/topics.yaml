@@ -5,7 +5,7 @@ metadata:
   name: topics.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 371afc7afbb79843
+    ottla.dev/definition: 97ab0f3846dae3d3
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -24,7 +24,7 @@ spec:
       storage: true
       schema:
         openAPIV3Schema:
-          description: "A topic of Kafka's. Made here or by Kafka's tools: it is the same object."
+          description: A Kafka topic, whether created with kubectl or by a Kafka client.
           type: object
           required:
             - spec
@@ -36,11 +36,11 @@ spec:
             metadata:
               type: object
             spec:
-              description: What you want of the topic.
+              description: The desired state of the topic.
               type: object
               properties:
                 topicName:
-                  description: 'The name of the topic in Kafka, where it is no valid name of a Kubernetes object; metadata.name then has to be one that is made from it, which a wrong one is told in the condition Ready. Default: metadata.name. Immutable.'
+                  description: 'The Kafka topic name, if it is not a valid Kubernetes name. metadata.name must then be derived from it; the Ready condition reports the expected name. Default: metadata.name. Immutable.'
                   type: string
                   pattern: ^[a-zA-Z0-9._-]+$
                   minLength: 1
@@ -49,26 +49,26 @@ spec:
                     - rule: self != '.' && self != '..'
                       message: "'.' and '..' are no names of topics"
                 clusterNamespace:
-                  description: "The namespace of the Cluster that the topic belongs to. Default: the Topic's own. The Cluster has to grant it, by its `topicNamespaces`."
+                  description: "The namespace of the Cluster, which must grant access in `topicNamespaces`. Default: the Topic's namespace."
                   type: string
                   minLength: 1
                   maxLength: 63
                 partitions:
-                  description: How many partitions the topic has. It can only grow, and then keys go to other partitions than before.
+                  description: The number of partitions. It can only increase, which changes the mapping of keys to partitions.
                   type: integer
                   format: int64
                   default: 1
                   minimum: 1
                   maximum: 10000
                 replicas:
-                  description: How many brokers have a copy of each partition.
+                  description: The replication factor.
                   type: integer
                   format: int64
                   default: 3
                   minimum: 1
                   maximum: 32
                 config:
-                  description: "Kafka's topic configs by their names; values are texts: `retention.ms: '604800000'`. What is not here has the default of the cluster."
+                  description: "Kafka topic configs. Values are strings: `retention.ms: '604800000'`. Unset configs use the cluster's defaults."
                   type: object
                   default: {}
                   maxProperties: 200
@@ -86,7 +86,7 @@ spec:
                       message: must be true or false
                       messageExpression: "self.filter(name, !(!(name in ['preallocate', 'remote.log.copy.disable', 'remote.log.delete.on.disable', 'remote.storage.enable', 'unclean.leader.election.enable']) || self[name].matches('^\\\\s*([tT][rR][uU][eE]|[fF][aA][lL][sS][eE])\\\\s*$')))[0] + ': must be true or false'"
                 deletionPolicy:
-                  description: 'What becomes of the data when the Topic is deleted. Default: Delete.'
+                  description: 'Whether the records are kept when the Topic is deleted. Default: Delete.'
                   type: string
                   enum:
                     - Delete
@@ -98,11 +98,11 @@ spec:
                     - ReadWrite
                     - ReadOnly
                 assignments:
-                  description: The brokers of each partition, the preferred leader first. Partitions that are not here are placed by the operator.
+                  description: Broker ids for each partition, preferred leader first. The operator places unlisted partitions.
                   type: array
                   maxItems: 10000
                   items:
-                    description: 'Of one partition; empty: placed by the operator.'
+                    description: The replicas of one partition. If empty, the operator places it.
                     type: array
                     x-kubernetes-list-type: set
                     minItems: 0
@@ -120,18 +120,18 @@ spec:
                 - rule: "!has(self.topicName) || !(self.topicName in ['__consumer_offsets', '__transaction_state']) || self.partitions == oldSelf.partitions"
                   message: 'the partitions of an internal topic never change: its keys would go to others'
             status:
-              description: What the operator has made of it.
+              description: The observed state of the topic.
               type: object
               properties:
                 topicId:
-                  description: Kafka's id of the topic.
+                  description: The Kafka topic id.
                   type: string
                 observedGeneration:
-                  description: The metadata.generation that this is about.
+                  description: The metadata.generation that this status reflects.
                   type: integer
                   format: int64
                 conditions:
-                  description: What is so at present.
+                  description: Standard Kubernetes conditions.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
@@ -146,23 +146,23 @@ spec:
                       - lastTransitionTime
                     properties:
                       type:
-                        description: What the condition is about.
+                        description: The condition type.
                         type: string
                       status:
-                        description: Whether it is so.
+                        description: Whether the condition holds.
                         type: string
                         enum:
                           - 'True'
                           - 'False'
                           - Unknown
                       reason:
-                        description: Why, in one word, for programs.
+                        description: A machine-readable reason.
                         type: string
                       message:
-                        description: Why, and what to do.
+                        description: The cause, and how to fix it.
                         type: string
                       observedGeneration:
-                        description: The metadata.generation that this is about.
+                        description: The metadata.generation that this condition reflects.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -179,7 +179,7 @@ spec:
                       type: integer
                       format: int64
                 replicationFactor:
-                  description: The number of replicas that the partitions were last given; 0 while that changes.
+                  description: The last applied replication factor, or 0 while it is changing.
                   type: integer
                   format: int64
                 placed:
@@ -197,7 +197,7 @@ spec:
                       type: integer
                       format: int64
                 summary:
-                  description: The state of the partitions, counted.
+                  description: Partition counts.
                   type: object
                   required:
                     - partitions
@@ -205,19 +205,19 @@ spec:
                     - underReplicated
                   properties:
                     partitions:
-                      description: All that exist.
+                      description: All partitions.
                       type: integer
                       format: int64
                     offline:
-                      description: 'Those without a leader: they take and give nothing.'
+                      description: Partitions without a leader, which cannot be read or written.
                       type: integer
                       format: int64
                     underReplicated:
-                      description: Those with a replica that lags or is gone.
+                      description: Partitions with a lagging or offline replica.
                       type: integer
                       format: int64
                 partitions:
-                  description: Where the partitions are, for topics with at most 100.
+                  description: The state of each partition, for topics with at most 100.
                   type: array
                   maxItems: 100
                   items:
@@ -230,15 +230,15 @@ spec:
                       - isr
                     properties:
                       partition:
-                        description: Its number.
+                        description: The partition index.
                         type: integer
                         format: int64
                       leader:
-                        description: 'The broker that leads it; -1: none.'
+                        description: The leader's broker id, or -1 if there is none.
                         type: integer
                         format: int64
                       replicas:
-                        description: The brokers that have a copy, the preferred leader first.
+                        description: The assigned broker ids, preferred leader first.
                         type: array
                         x-kubernetes-list-type: set
                         minItems: 0
@@ -249,7 +249,7 @@ spec:
                           minimum: 0
                           maximum: 2147483647
                       isr:
-                        description: Those of them that are in sync.
+                        description: The in-sync replicas.
                         type: array
                         x-kubernetes-list-type: set
                         minItems: 0
