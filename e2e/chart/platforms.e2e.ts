@@ -30,7 +30,12 @@ describe('the chart on different platforms', () => {
     assert.match(text, /kind load docker-image docker.io\/ottla\/ottla:\d/)
     assert.match(text, /'watchNamespaces=\{kafka\}'/)
     assert.match(text, /kafkaPeers, .*httpPeers, cluster.listeners\[0\].networkPolicyPeers/)
-    const confined = ['image.repository="registry.example/ottla"', 'watchNamespaces=["kafka"]']
+    assert.match(text, /can read all records/)
+    const confined = [
+      'cluster.config={"ottla.web.records.enable":"false"}',
+      'image.repository="registry.example/ottla"',
+      'watchNamespaces=["kafka"]',
+    ]
     for (const policy of ['{"kafkaPeers":[{"podSelector":{}}],"httpPeers":[]}', '{"enabled":false}']) {
       assert.doesNotMatch(await notes(...confined, `cluster.networkPolicy=${policy}`), /WARNING|NOTE/)
     }
