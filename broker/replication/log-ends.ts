@@ -1,4 +1,6 @@
 import type { ReplicaLogEnd } from '../../crds/broker.ts'
+import { effectiveMinIsr } from '../../crds/in-sync-replicas.ts'
+import { FENCED_EPOCH, type PartitionEntry } from '../../crds/partition-slice.ts'
 import { ELECT_ANNOTATION } from '../../crds/topic-commands.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { Partition } from './partition.ts'
@@ -12,13 +14,21 @@ export function logEnds(
   metadata: MetadataCache,
   maxCount: number,
 ): Record<string, ReplicaLogEnd> {
-  const now: [string, ReplicaLogEnd][] = []
-  const maybe: [string, ReplicaLogEnd][] = []
+  const ends: { rank: number; key: string; logEnd: ReplicaLogEnd }[] = []
   for (const partition of partitions) {
-    const { key, logEnd } = partition
-    if (logEnd !== undefined) (isCompared(partition, metadata) ? now : maybe).push([key, logEnd])
+    const { key, logEnd, entry } = partition
+    if (logEnd !== undefined)
+      ends.push({ rank: isCompared(partition, metadata) ? (lacksQuorum(entry) ? 1 : 0) : 2, key, logEnd })
   }
-  return Object.fromEntries([...now, ...maybe].slice(0, maxCount))
+  // The same order on every broker: an election needs the reports of all its replicas at once.
+  ends.sort((a, b) => a.rank - b.rank || (a.key < b.key ? -1 : 1))
+  return Object.fromEntries(ends.slice(0, maxCount).map(({ key, logEnd }) => [key, logEnd]))
+}
+
+/** Whether a recovery has to wait for a fenced replica. */
+function lacksQuorum(entry: PartitionEntry): boolean {
+  const fencedCount = entry.brokerEpochs.filter((epoch) => epoch === FENCED_EPOCH).length
+  return entry.recovery !== undefined && fencedCount >= effectiveMinIsr(entry)
 }
 
 /** Whether the ends of logs decide who leads a partition: the metadata went back, or the topic, or a person, allows it. */

@@ -84,6 +84,21 @@ describe('recovery with every resource lost', function () {
       assert.equal((await drill.state()).lastRecoveryId, lastRecoveryId)
     }))
 
+  it('elects leaders although more partitions wait for the late broker than fit into one status report', () =>
+    RecoveryDrill.run(3, async (drill) => {
+      const assignments = Array.from({ length: 1001 }, () => [0, 2])
+      await drill.applyTopic('blocked', {
+        partitions: 1001,
+        replicas: 2,
+        assignments,
+        config: { 'min.insync.replicas': '1' },
+      })
+      await drill.createTopic('orders')
+      await drill.loseKubernetes()
+      await drill.install({ late: [2] })
+      await drill.verify()
+    }))
+
   it('waits for every volume if they have no snapshots, and then keeps all records', () =>
     RecoveryDrill.run(5, async (drill) => {
       await drill.createTopic('orders')
