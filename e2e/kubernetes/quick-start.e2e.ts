@@ -1,11 +1,10 @@
 /** The quick start of the README: its commands, word for word, where a registry has the images that they name. */
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { parse } from 'yaml'
 import { rootFolder } from '../lib/paths.ts'
 import { KubernetesCluster } from './lib/cluster.ts'
-import { clientsImage, ottlaImage } from './lib/images.ts'
+import { clientsImage } from './lib/images.ts'
+import { commandsOf, loadDefaultImage } from './lib/manual.ts'
 import { removeInstallation } from './lib/world.ts'
 
 const removeAll = (cluster: KubernetesCluster): Promise<void> =>
@@ -13,17 +12,14 @@ const removeAll = (cluster: KubernetesCluster): Promise<void> =>
 
 describe('the quick start of the README', () => {
   let cluster: KubernetesCluster
-  const [install, produce] = commandsOf('On Kubernetes')
+  const [install, produce] = commandsOf('README.md', 'On Kubernetes')
 
   before(async function () {
     cluster = await KubernetesCluster.open()
     // Another cluster has no such images, and may have an installation of this name.
     if (!cluster.isOwn) this.skip()
-    const { appVersion } = parse(readFileSync(join(rootFolder, 'charts/ottla/Chart.yaml'), 'utf8')) as {
-      appVersion: string
-    }
     const client = / --image=(\S+)/.exec(produce ?? '')?.[1]
-    await cluster.tagImage(await ottlaImage(cluster), `docker.io/ottla/ottla:${appVersion}`)
+    await loadDefaultImage(cluster)
     await cluster.tagImage(await clientsImage(cluster), `docker.io/${client}`)
     await removeAll(cluster)
   })
@@ -49,10 +45,3 @@ describe('the quick start of the README', () => {
     await cluster.run('helm', ['rollback', ...release], { timeoutMs: 300_000 })
   })
 })
-
-/** The blocks of code in a section of the README. */
-function commandsOf(section: string): readonly string[] {
-  const text = readFileSync(join(rootFolder, 'README.md'), 'utf8')
-  const body = text.split(/^## /m).find((part) => part.startsWith(`${section}\n`)) ?? ''
-  return Array.from(body.matchAll(/^```\n(.*?)^```$/gms), ([, code = '']) => code)
-}

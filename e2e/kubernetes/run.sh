@@ -7,8 +7,8 @@ export PATH=$PWD/node_modules/.bin:$PATH
 
 files=()
 if [[ "$*" != *.e2e.ts* ]]; then
-  # The quick start needs a cluster without another operator, and `operations` ends by removing the shared installation.
-  files=(e2e/kubernetes/{quick-start,install}.e2e.ts)
+  # The first two need a cluster without another operator, and `operations` ends by removing the shared installation.
+  files=(e2e/kubernetes/{quick-start,recovery,install}.e2e.ts)
   last=(e2e/kubernetes/{failures,operations,store}.e2e.ts)
   for file in e2e/kubernetes/*.e2e.ts; do [[ "${files[*]} ${last[*]}" == *"$file"* ]] || files+=("$file"); done
   files+=("${last[@]}")
