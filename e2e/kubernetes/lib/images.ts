@@ -113,6 +113,11 @@ async function makeClientsImage(folder: string, { jars, classes, log4jConfig }: 
   const flags = ['--no-header-files', '--no-man-pages', '--compress=1', '--generate-cds-archive']
   execFileSync('jlink', ['--add-modules', JAVA_MODULES, ...flags, '--output', java], { stdio: ['ignore', 2, 2] })
   image.copyLibrariesOf([join(java, 'bin', 'java'), ...filesIn(join(java, 'lib'), '.so')])
+  // The native codecs inside Kafka's jars link against these parts of glibc, which Java itself does not load.
+  for (const libc of filesIn(folder, '/libc.so.6')) {
+    const directory = join('/', relative(folder, libc), '..')
+    for (const name of ['libpthread.so.0', 'libdl.so.2', 'librt.so.1']) image.copy(join(directory, name))
+  }
   cpSync(jars, image.path(IMAGE_TOOLS.jars), { recursive: true })
   cpSync(classes, image.path(IMAGE_TOOLS.classes), { recursive: true })
   image.copy(log4jConfig, IMAGE_TOOLS.log4jConfig)
