@@ -18,7 +18,7 @@ const BYSTANDER = 'bystander'
 const SETTLE_MS = 20_000
 const LIMIT_MS = 3_600_000
 
-const DRILLS = { brokerDown, teardown, restoredRecord, strayRemoval, internalTopic }
+const DRILLS = { brokerDown, teardown, onlyTopicsLeft, restoredRecord, strayRemoval, internalTopic }
 export type DeletionDrill = keyof typeof DRILLS
 export const DELETION_DRILLS = Object.keys(DRILLS) as DeletionDrill[]
 
@@ -101,6 +101,14 @@ async function teardown(cluster: DeletionCluster): Promise<void> {
       node.start()
     }
   }
+}
+
+/** The ClusterState and then the slices vanish. The Topics must not be placed again, which would turn their replicas into moved ones. */
+async function onlyTopicsLeft(cluster: DeletionCluster): Promise<void> {
+  await cluster.deleteAll('ClusterState')
+  await cluster.deleteAll('PartitionSlice')
+  await cluster.sleep(SETTLE_MS)
+  assert.deepEqual(await cluster.store.list('PartitionSlice'), [])
 }
 
 /** A backup of the ClusterState holds a deletion record, and is restored before the slices over volumes that have the topic. */

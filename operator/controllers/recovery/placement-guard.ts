@@ -27,7 +27,11 @@ export function placementProblem(
   brokers: BrokerFacts,
 ): TopicProblem | undefined {
   const [first] = missing
-  if (first === undefined || state === undefined) return undefined
+  if (first === undefined) return undefined
+  if (state === undefined) {
+    const message = `the ClusterState and the PartitionSlice entry of partition ${first} are missing`
+    return first < (topic.status?.placed?.partitions ?? 0) ? { reason: 'RecoveryNeeded', message } : undefined
+  }
   const { name, namespace } = state.metadata
   const remedy = `To recover from the volumes, which restarts all brokers, run: kubectl patch clusterstate ${name} -n ${namespace} --type merge -p '{"spec":{"recovery":{}}}'`
   if (first < placedCount(topic, state)) {
