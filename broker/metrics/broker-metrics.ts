@@ -10,6 +10,8 @@ import type { CleanerStats } from '../storage/log-cleaner/log-cleaner.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { Broker } from '../broker.ts'
 import { addCoordinatorMetrics } from './coordinator-metrics.ts'
+import { idleShare } from './idle-share.ts'
+import { errorInfo } from '../protocol/error-codes.ts'
 import type { MemoryBudget } from '../network/memory-budget.ts'
 import type { SocketServer } from '../network/socket-server.ts'
 
@@ -241,20 +243,28 @@ function addRequestMetrics(registry: Registry, { broker: { requests } }: Metrics
   }
   times('totaltimems', 'Milliseconds from the arrival of a request to its response', 'total')
   times('localtimems', 'Milliseconds in which a request was worked on before it first waited', 'local')
-  const counts = (name: string, help: string, field: 'count' | 'errorCount'): void => {
-    new Counter({
-      name: `kafka_network_requestmetrics_${name}_total`,
-      help,
-      labelNames: ['request'],
-      registers: [registry],
-      collect() {
-        this.reset()
-        for (const [request, measured] of requests.entries()) this.inc({ request }, measured[field])
-      },
-    })
-  }
-  counts('requests', 'Requests answered', 'count')
-  counts('errors', 'Requests that failed as a whole', 'errorCount')
+  new Counter({
+    name: 'kafka_network_requestmetrics_requests_total',
+    help: 'Requests answered',
+    labelNames: ['request'],
+    registers: [registry],
+    collect() {
+      this.reset()
+      for (const [request, { count }] of requests.entries()) this.inc({ request }, count)
+    },
+  })
+  new Counter({
+    name: 'kafka_network_requestmetrics_errors_total',
+    help: 'Error codes in responses, including those of single partitions',
+    labelNames: ['request', 'error'],
+    registers: [registry],
+    collect() {
+      this.reset()
+      for (const [request, { errorCounts }] of requests.entries()) {
+        for (const [code, count] of errorCounts) this.inc({ request, error: errorInfo(code).name }, count)
+      }
+    },
+  })
 }
 
 function addServerMetrics(registry: Registry, { broker: { fetchSessions }, server, memory }: MetricsSources): void {
@@ -267,27 +277,15 @@ function addServerMetrics(registry: Registry, { broker: { fetchSessions }, serve
       for (const [listener, count] of server.connectionCounts) this.set({ listener }, count)
     },
   })
-  // One event loop does both kinds of work, so both gauges show what it has left.
-  let last = performance.eventLoopUtilization()
-  let idle = 1
-  const measureIdle = (): number => {
-    const now = performance.eventLoopUtilization()
-    idle = 1 - performance.eventLoopUtilization(now, last).utilization
-    last = now
-    return idle
-  }
-  gauge(
-    registry,
+  // One event loop does both kinds of work, so all these gauges show what it has left.
+  const idle = idleShare(() => performance.eventLoopUtilization())
+  for (const name of [
+    'kafka_network_socketserver_networkprocessoravgidle_percent',
     'kafka_server_socketserver_networkprocessoravgidle_percent',
-    'Idle share of the event loop since the last scrape',
-    measureIdle,
-  )
-  gauge(
-    registry,
     'kafka_server_kafkarequesthandlerpool_requesthandleravgidle_percent',
-    'Idle share of the event loop since the last scrape',
-    () => idle,
-  )
+  ]) {
+    gauge(registry, name, 'Idle share of the event loop, over at least the last 30 seconds', idle)
+  }
   gauge(
     registry,
     'ottla_server_client_memory_bytes',

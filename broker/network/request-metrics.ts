@@ -1,4 +1,5 @@
 import { createHistogram, type RecordableHistogram } from 'node:perf_hooks'
+import { ErrorCode } from '../protocol/error-codes.ts'
 
 /** Times of one API's requests, in microseconds, over the current and the previous window. */
 export class RequestTimes {
@@ -7,7 +8,8 @@ export class RequestTimes {
   /** The part in which the handler ran before it first waited. */
   readonly local = new WindowedHistogram()
   count = 0
-  errorCount = 0
+  /** By error code. One starts at zero, so that every API has a series. */
+  readonly errorCounts = new Map<number, number>([[ErrorCode.UNKNOWN_SERVER_ERROR, 0]])
 }
 
 /** Quantiles over the last one to two windows: old spikes leave, and a quiet API still shows its last values. */

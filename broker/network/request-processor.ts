@@ -17,7 +17,8 @@ import type { ClientSignal } from '../replication/client-signal.ts'
 import type { ApiHandler, RequestContext } from './api-handler.ts'
 import { legacyProduceResponse } from './legacy-produce.ts'
 import type { ClientQuotas } from '../quota/client-quotas.ts'
-import type { RequestMetrics, RequestTimes } from './request-metrics.ts'
+import type { RequestMetrics } from './request-metrics.ts'
+import { countErrors } from './response-errors.ts'
 
 /**
  * Takes the response's buffers (null where the request has no response) and what they lie in, to be released
@@ -149,13 +150,14 @@ export class RequestProcessor {
           ? null
           : encodeResponse(handler.responseSchema, context.apiVersion, context.correlationId, told as object)
       times.count++
+      countErrors(handler.responseSchema.fields, response, times.errorCounts)
       times.total.record(this.#clock.monotonicMs() - startMs)
       respond(buffers)
     }
     const fail = (error: unknown): void => {
       // What can't even be said as an error response ends the connection, so that the client does not wait for ever.
       try {
-        finish(this.#errorResponse(handler, body, context, error, times))
+        finish(this.#errorResponse(handler, body, context, error))
       } catch (encodingError) {
         if (encodingError instanceof InvariantError) throw encodingError
         if (!(encodingError instanceof EncodeError)) this.#logUnforeseen(handler, context, encodingError)
@@ -218,15 +220,8 @@ export class RequestProcessor {
     return { ...(response as object), throttleTimeMs }
   }
 
-  #errorResponse(
-    handler: ApiHandler,
-    body: unknown,
-    context: RequestContext,
-    error: unknown,
-    times: RequestTimes,
-  ): unknown {
+  #errorResponse(handler: ApiHandler, body: unknown, context: RequestContext, error: unknown): unknown {
     if (error instanceof InvariantError) throw error
-    times.errorCount++
     if (error instanceof KafkaError) return handler.errorResponse(body, error.code, error.message, context)
     return handler.errorResponse(body, ErrorCode.UNKNOWN_SERVER_ERROR, null, context)
   }

@@ -14,6 +14,7 @@ describe('the options of ottla broker', () => {
       brokerId: 12,
       pod: { name: 'my-ottla-12', namespace: 'kafka', uid: 'u' },
     })
+    assert.equal(parseBrokerOptions(ARGS, { ...POD, OTTLA_CLUSTER_DOMAIN: 'east' })?.clusterDomain, 'east')
     assert.equal(parseBrokerOptions(['--help'], {}), undefined)
   })
 

@@ -68,12 +68,12 @@ describe('a broker in its pod', () => {
     rmSync(folder, { recursive: true })
   })
 
-  const start = (): Promise<BrokerServer> => {
+  const start = (more: { clusterDomain?: string } = {}): Promise<BrokerServer> => {
     const pod = { name: 'ottla-0', namespace: 'kafka', uid: 'pod-uid' }
     return runBroker(
       {
         ...{ configFile: file, dataDir: join(folder, 'data'), logLevel: 'silent', brokerId: 0, pod },
-        ...{ host: HOST, port, httpPort: port + 2 },
+        ...{ host: HOST, port, httpPort: port + 2, ...more },
       },
       (_pod, topicNamespaces) => {
         granted.push(topicNamespaces)
@@ -111,6 +111,26 @@ describe('a broker in its pod', () => {
       PLAINTEXT: { host: 'ottla-0.kafka.svc', port },
       HTTP: { host: 'ottla-0.kafka.svc', port: port + 2 },
     })
+  })
+
+  it('advertises a fully qualified name with a cluster domain', async () => {
+    await createClusterState()
+    await start({ clusterDomain: 'east.example' })
+    const [broker] = await store.list('Broker')
+    assert.equal(broker?.status?.endpoints?.['PLAINTEXT']?.host, 'ottla-0.kafka.svc.east.example')
+  })
+
+  it('exports the errors of single topics by code, and the idle share under its usual name', async () => {
+    await createClusterState()
+    await start()
+    const connection = new PeerClient({ clientId: 'test', maxFrameBytes: 1e6, timers }).connect({ host: HOST, port })
+    const api = { apiVersion: 9, request: metadataRequest, response: metadataResponse }
+    const request = { topics: [{ name: 'a' }, { name: 'b' }], allowAutoTopicCreation: false }
+    await new Promise((resolve) => connection.send(api, request, 5000, resolve))
+    connection.close()
+    const text = await (await fetch(`http://${HOST}:${port + 2}/metrics`)).text()
+    assert.match(text, /requestmetrics_errors_total\{request="Metadata",error="UNKNOWN_TOPIC_OR_PARTITION"\} 2$/m)
+    assert.match(text, /^kafka_network_socketserver_networkprocessoravgidle_percent \d/m)
   })
 
   it('keeps the mark of its last clean stop when it is stopped before an operator answers', async () => {
