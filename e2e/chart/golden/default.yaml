@@ -127,7 +127,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
   - apiGroups: [ottla.dev]
-    resources: [clusters, topics, brokers, partitionslices, clusterstates, clientquotas, groupconfigs]
+    resources: [clusters, topics, brokers, partitionslices, clusterstates, volumereports, clientquotas, groupconfigs]
     verbs: [get, list, watch]
 ---
 # Source: ottla/templates/user-roles.yaml
