@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { randomInt } from '../../common/random.ts'
 import { refOf } from '../../crds/resource.ts'
+import { EPOCH_GAP } from '../../operator/planner/rebuild/rebuilt-entry.ts'
 import { CLUSTER_ID } from '../broker-node.ts'
 import { NO_STORE_FAULTS } from '../faulty-store.ts'
 import { OperatorNode } from '../operator-node.ts'
@@ -38,6 +39,10 @@ describe('a restore of an outdated backup', function () {
         await drill.loseKubernetes()
         for (const kind of order) {
           await (kind === 'Cluster' ? drill.install() : drill.restore(backup, [kind]))
+          if (order === ALPHABETICAL && kind === 'PartitionSlice') {
+            const stale = Object.values(await drill.entries()).filter(({ leaderEpoch }) => leaderEpoch < EPOCH_GAP)
+            assert.deepEqual(stale, [], 'slices that are restored after the recovery add nothing')
+          }
           await drill.client.sleep(2000)
         }
         await drill.verify()
