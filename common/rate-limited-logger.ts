@@ -1,11 +1,11 @@
 import type { Logger } from './logger.ts'
 import type { Timers } from './timers.ts'
 
-const WINDOW_MS = 10_000
-const MAX_LINES_PER_WINDOW = 100
+const WINDOW_MS = 60_000
+const MAX_LINES_PER_WINDOW = 500
 
 /**
- * A logger for lines that clients can cause at will. Each message, whatever its fields, is logged at most 100 times in 10 s by
+ * A logger for lines that clients can cause at will. Each message, whatever its fields, is logged at most 500 times a minute by
  * this logger and its children together; one line then reports how many were dropped. Debug lines are not limited.
  */
 export function rateLimitedLogger(root: Logger, timers: Timers): Logger {
