@@ -2,6 +2,7 @@
 import type { BrokerConfig } from '../../crds/config/resolve.ts'
 import { DEFAULT_MAX_DECOMPRESSED_BYTES } from '../protocol/compression/compression.ts'
 import { DEFAULT_SETTINGS } from '../storage/log-manager-options.ts'
+import { READ_PART } from './memory-budget.ts'
 
 export interface BudgetSizes {
   /** Requests in progress and unsent responses. */
@@ -25,7 +26,7 @@ export function budgetSizesOf(config: BrokerConfig): BudgetSizes {
   return {
     requestBytes,
     receiveBytes: Math.max(requestBytes, config.get('socket.request.max.bytes')),
-    readBytes: Math.floor(requestBytes / 2),
+    readBytes: Math.floor(requestBytes * READ_PART),
     tailCacheBytes: share(1 / 32, DEFAULT_SETTINGS.tailCacheBytes),
     indexCacheBytes: share(1 / 32, DEFAULT_SETTINGS.indexCacheBytes),
     maxDecompressedBytes: share(1 / 8, DEFAULT_MAX_DECOMPRESSED_BYTES),

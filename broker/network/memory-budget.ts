@@ -1,6 +1,8 @@
 import { ProduceWindow } from './produce-window.ts'
 import { ReceiveBudget } from './receive-budget.ts'
 
+/** The part of the limit that consumers' fetches may fill before they are shortened. */
+export const READ_PART = 1 / 2
 /** Beyond the limit, this part of it is reserved for small requests. */
 const RESERVE_PART = 1 / 4
 const SMALL_REQUEST_BYTES = 16 * 1024

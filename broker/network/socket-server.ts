@@ -4,7 +4,7 @@ import type { Clock } from '../../common/clock.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import { Connection } from './connection.ts'
-import type { MemoryBudget } from './memory-budget.ts'
+import { READ_PART, type MemoryBudget } from './memory-budget.ts'
 import { readIntoBuffer } from './read-buffer.ts'
 import type { RequestProcessor } from './request-processor.ts'
 
@@ -45,6 +45,8 @@ const CHECK_INTERVAL_MS = 10_000
 const MEMORY_CHECK_INTERVAL_MS = 250
 /** How long a client may take nothing of its responses while memory is short and everybody waits for it. */
 const MAX_STALL_MS = 1000
+/** The same while others only get shorter fetch responses: clients' default request timeout. */
+const MAX_READ_STALL_MS = 30_000
 
 /** Of a connection that is not opened: it closes, and that is all. */
 const ignore = (): void => undefined
@@ -234,7 +236,9 @@ export class SocketServer {
 
   #checkMemory(): void {
     this.#memoryTimer = this.#timers.schedule(MEMORY_CHECK_INTERVAL_MS, () => {
-      if (this.#memory.isExhausted) this.#closeStalled(this.#clock.monotonicMs() - MAX_STALL_MS)
+      const nowMs = this.#clock.monotonicMs()
+      this.#closeStalled(nowMs - MAX_STALL_MS, this.#memory.limitBytes)
+      this.#closeStalled(nowMs - MAX_READ_STALL_MS, this.#memory.limitBytes * READ_PART)
       this.#checkMemory()
     })
   }
@@ -245,9 +249,9 @@ export class SocketServer {
   }
 
   /** Memory is held by responses that are not taken, and others wait for it. */
-  #closeStalled(oldestMs: number): void {
+  #closeStalled(oldestMs: number, limitBytes: number): void {
     for (const connection of this.#connections) {
-      if (!this.#memory.isExhausted) return
+      if (this.#memory.usedBytes < limitBytes) return
       if ((connection.stalledSinceMs() ?? Infinity) < oldestMs) {
         connection.fail('it does not take its responses, and memory is short')
       }

@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict'
+import { connect } from 'node:net'
+import { silentLogger } from '../../common/logger.ts'
+import { ManualTime } from '../../common/testing/manual-time.ts'
+import { waitFor } from '../../e2e/lib/wait.ts'
+import { MemoryBudget } from './memory-budget.ts'
+import type { RequestProcessor } from './request-processor.ts'
+import { SocketServer } from './socket-server.ts'
+
+describe('the socket server', () => {
+  it('disconnects a client whose unread responses use up the read budget, but not at once', async () => {
+    const time = new ManualTime()
+    const memory = new MemoryBudget(100e6)
+    const processor: Pick<RequestProcessor, 'process'> = {
+      process: (_frame, _connection, _listener, respond) => {
+        respond([Buffer.alloc(60e6)], [])
+        return { isPipelined: false }
+      },
+    }
+    const server = new SocketServer(processor as RequestProcessor, memory, time, time, silentLogger, {
+      host: '127.0.0.1',
+      listeners: [{ name: 'L', port: 0 }],
+      maxFrameBytes: 100,
+      maxInFlightRequests: 1,
+      maxIdleMs: -1,
+      throttleConnectionMs: () => 0,
+      limits: () => ({ maxConnections: 1, maxConnectionsPerAddress: 1 }),
+    })
+    const [port = 0] = await server.listen()
+    server.serve()
+    const client = connect(port, '127.0.0.1').pause()
+    try {
+      client.write(Buffer.alloc(4))
+      await waitFor('the response', 5000, () => memory.usedBytes > 0 || undefined)
+      await time.advance(20_000)
+      assert.equal(memory.usedBytes, 60e6)
+      await time.advance(300_000)
+      assert.equal(memory.usedBytes, 0)
+    } finally {
+      client.destroy()
+      await server.close(0)
+    }
+  })
+})
