@@ -33,7 +33,7 @@ export function kubeconfigConnection(environment: Environment = process.env): Ku
 function kubeConfigOf({ cluster, user }: CurrentContext): KubeConfig {
   const config = new KubeConfig()
   // The library accepts plain HTTP, as of `kubectl proxy`, only with this flag.
-  const skipTLSVerify = cluster.skipTLSVerify === true || cluster.server.startsWith('http:')
+  const skipTLSVerify = cluster.skipTLSVerify || cluster.server.startsWith('http:')
   config.loadFromClusterAndUser({ ...cluster, skipTLSVerify }, withExecInfo(user))
   return config
 }
