@@ -51,7 +51,8 @@ export const INTERNAL_LABEL = 'ottla.dev/internal'
 
 /** Where the group coordinators keep their state, in Kafka's format. */
 export const GROUP_METADATA_TOPIC = '__consumer_offsets'
-export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([GROUP_METADATA_TOPIC, '__transaction_state'])
+export const TRANSACTION_STATE_TOPIC = '__transaction_state'
+export const INTERNAL_TOPICS: ReadonlySet<string> = new Set([GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC])
 
 /** Topics that belong to the brokers: clients may read them, and don't write to them. */
 export function isInternalTopic(topicName: string): boolean {

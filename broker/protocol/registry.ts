@@ -21,6 +21,11 @@ import { deleteTopicsRequest, deleteTopicsResponse } from './messages/20-delete-
 import { deleteRecordsRequest, deleteRecordsResponse } from './messages/21-delete-records.ts'
 import { initProducerIdRequest, initProducerIdResponse } from './messages/22-init-producer-id.ts'
 import { offsetForLeaderEpochRequest, offsetForLeaderEpochResponse } from './messages/23-offset-for-leader-epoch.ts'
+import { addPartitionsToTxnRequest, addPartitionsToTxnResponse } from './messages/24-add-partitions-to-txn.ts'
+import { addOffsetsToTxnRequest, addOffsetsToTxnResponse } from './messages/25-add-offsets-to-txn.ts'
+import { endTxnRequest, endTxnResponse } from './messages/26-end-txn.ts'
+import { writeTxnMarkersRequest, writeTxnMarkersResponse } from './messages/27-write-txn-markers.ts'
+import { txnOffsetCommitRequest, txnOffsetCommitResponse } from './messages/28-txn-offset-commit.ts'
 import { describeAclsRequest, describeAclsResponse } from './messages/29-describe-acls.ts'
 import { createAclsRequest, createAclsResponse } from './messages/30-create-acls.ts'
 import { deleteAclsRequest, deleteAclsResponse } from './messages/31-delete-acls.ts'
@@ -52,6 +57,8 @@ import {
 import { describeClusterRequest, describeClusterResponse } from './messages/60-describe-cluster.ts'
 import { describeProducersRequest, describeProducersResponse } from './messages/61-describe-producers.ts'
 import { unregisterBrokerRequest, unregisterBrokerResponse } from './messages/64-unregister-broker.ts'
+import { describeTransactionsRequest, describeTransactionsResponse } from './messages/65-describe-transactions.ts'
+import { listTransactionsRequest, listTransactionsResponse } from './messages/66-list-transactions.ts'
 import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
@@ -90,6 +97,11 @@ const apis: ReadonlyMap<number, ApiMessages> = new Map(
     { request: deleteRecordsRequest, response: deleteRecordsResponse },
     { request: initProducerIdRequest, response: initProducerIdResponse },
     { request: offsetForLeaderEpochRequest, response: offsetForLeaderEpochResponse },
+    { request: addPartitionsToTxnRequest, response: addPartitionsToTxnResponse },
+    { request: addOffsetsToTxnRequest, response: addOffsetsToTxnResponse },
+    { request: endTxnRequest, response: endTxnResponse },
+    { request: writeTxnMarkersRequest, response: writeTxnMarkersResponse },
+    { request: txnOffsetCommitRequest, response: txnOffsetCommitResponse },
     { request: describeAclsRequest, response: describeAclsResponse },
     { request: createAclsRequest, response: createAclsResponse },
     { request: deleteAclsRequest, response: deleteAclsResponse },
@@ -109,6 +121,8 @@ const apis: ReadonlyMap<number, ApiMessages> = new Map(
     { request: describeClusterRequest, response: describeClusterResponse },
     { request: describeProducersRequest, response: describeProducersResponse },
     { request: unregisterBrokerRequest, response: unregisterBrokerResponse },
+    { request: describeTransactionsRequest, response: describeTransactionsResponse },
+    { request: listTransactionsRequest, response: listTransactionsResponse },
     { request: consumerGroupHeartbeatRequest, response: consumerGroupHeartbeatResponse },
     { request: consumerGroupDescribeRequest, response: consumerGroupDescribeResponse },
     { request: listConfigResourcesRequest, response: listConfigResourcesResponse },

@@ -62,6 +62,9 @@ export interface Field<Decoded = unknown, Input = unknown> {
 /** Fields by name, in the order in which they are encoded. */
 export type Fields = Readonly<Record<string, Field>>
 
+/** Tags from this one on are Ottla's own. Kafka numbers its tags from 0 and skips unknown ones. */
+export const FIRST_PRIVATE_TAG = 10_000
+
 interface CommonOptions {
   /** Makes the field a tagged one. */
   readonly tag?: number

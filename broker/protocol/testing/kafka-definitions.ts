@@ -6,7 +6,15 @@
 import assert from 'node:assert/strict'
 import { strFromU8, unzipSync } from 'fflate'
 import { kafkaJar, type KafkaArtifact } from '../../../scripts/kafka-jars.ts'
-import { includes, type Field, type Fields, type FieldType, type Message, type VersionRange } from '../schema.ts'
+import {
+  FIRST_PRIVATE_TAG,
+  includes,
+  type Field,
+  type Fields,
+  type FieldType,
+  type Message,
+  type VersionRange,
+} from '../schema.ts'
 import { ZERO_UUID } from '../wire/uuid.ts'
 
 /** A field as Kafka writes it. */
@@ -67,7 +75,9 @@ export function assertDescribedAs(definition: KafkaDefinition, message: Message)
 }
 
 function factsOfFields(fields: Fields, versions: readonly number[]): Facts[] {
-  return Object.entries(fields).map(([name, field]) => factsOfField(name, field, versions))
+  return Object.entries(fields)
+    .filter(([, { tag = 0 }]) => tag < FIRST_PRIVATE_TAG)
+    .map(([name, field]) => factsOfField(name, field, versions))
 }
 
 function factsOfField(name: string, field: Field, versions: readonly number[]): Facts {

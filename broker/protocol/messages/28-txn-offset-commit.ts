@@ -1,0 +1,50 @@
+/**
+ * TxnOffsetCommit (API key 28): commits a group's offsets in a transaction.
+ *
+ * Version 3 names the member (KIP-447); version 5 needs no AddOffsetsToTxn (KIP-890).
+ */
+import { array, int16, int32, int64, request, response, string, type Decoded, type Input } from '../schema.ts'
+
+export const txnOffsetCommitRequest = request(28, {
+  name: 'TxnOffsetCommitRequest',
+  versions: '0-5',
+  flexible: '3+',
+  fields: {
+    transactionalId: string('0+'),
+    groupId: string('0+'),
+    producerId: int64('0+'),
+    producerEpoch: int16('0+'),
+    generationId: int32('3+', { default: -1 }),
+    memberId: string('3+'),
+    groupInstanceId: string('3+', { nullable: true, default: null }),
+    topics: array('0+', {
+      name: string('0+'),
+      partitions: array('0+', {
+        partitionIndex: int32('0+'),
+        committedOffset: int64('0+'),
+        committedLeaderEpoch: int32('2+', { default: -1, ignorable: true }),
+        committedMetadata: string('0+', { nullable: true }),
+      }),
+    }),
+  },
+})
+export type TxnOffsetCommitRequest = Decoded<typeof txnOffsetCommitRequest>
+export type TxnOffsetCommitRequestInput = Input<typeof txnOffsetCommitRequest>
+
+export const txnOffsetCommitResponse = response(28, {
+  name: 'TxnOffsetCommitResponse',
+  versions: '0-5',
+  flexible: '3+',
+  fields: {
+    throttleTimeMs: int32('0+'),
+    topics: array('0+', {
+      name: string('0+'),
+      partitions: array('0+', {
+        partitionIndex: int32('0+'),
+        errorCode: int16('0+'),
+      }),
+    }),
+  },
+})
+export type TxnOffsetCommitResponse = Decoded<typeof txnOffsetCommitResponse>
+export type TxnOffsetCommitResponseInput = Input<typeof txnOffsetCommitResponse>
