@@ -196,12 +196,14 @@ export class Partition {
   update(entry: PartitionEntry, brokerEpoch: number): void {
     this.#entry = entry
     this.#brokerEpoch = brokerEpoch
+    this.log.isFullyReplicated = entry.replicas.every((brokerId) => entry.isr.includes(brokerId))
     this.#takeRole()
   }
 
   /** The broker no longer holds this replica, or its log failed. */
   stop(errorCode: number): void {
     this.#isStopped = true
+    this.log.isFullyReplicated = false
     this.#leader = undefined
     for (const waiters of [this.#committed, this.#written, this.#flushed, this.#deleted]) waiters.failAll(errorCode)
     this.#wake(this.#readers)

@@ -1,6 +1,7 @@
 /** One pass over the partitions of a fetch: checks each, reads what there is within the limits. */
-import { type Block, type Releasable, releaseAll } from '../../common/block-pool.ts'
+import type { Block, Releasable } from '../../common/block-pool.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
+import type { ReadResult } from '../storage/log/log-types.ts'
 import { upperBoundOf, type FetchParams, type FetchPartition, type FetchPartitionResult } from './fetch-types.ts'
 import type { Partition } from './partition.ts'
 import type { ReadBudget } from './read-budget.ts'
@@ -130,26 +131,21 @@ function readPartition(
     done({ ...emptyResult(partition), isLeftOut: true })
     return
   }
-  log.read(request.fetchOffset, { maxBytes, minOneMessage, upperBoundOffset }, (read) => {
+  const onRead = (read: ReadResult, abortedTransactions = NO_TRANSACTIONS): void => {
     if (!read.ok) {
       partition.stats.failedFetchRequests++
       done({ ...emptyResult(partition), errorCode: read.errorCode })
       return
     }
     if (params.follower === undefined) partition.stats.bytesOut += read.sizeBytes
-    const result = { ...emptyResult(partition), records: read.buffers, sizeBytes: read.sizeBytes }
-    if (!params.isReadCommitted || read.sizeBytes === 0) {
-      done(result, read.blocks)
-      return
-    }
-    log.abortedTransactions(request.fetchOffset, upperBoundOffset).then(
-      (abortedTransactions) => done({ ...result, abortedTransactions }, read.blocks),
-      () => {
-        releaseAll(read.blocks)
-        done({ ...emptyResult(partition), errorCode: ErrorCode.KAFKA_STORAGE_ERROR })
-      },
+    done(
+      { ...emptyResult(partition), records: read.buffers, sizeBytes: read.sizeBytes, abortedTransactions },
+      read.blocks,
     )
-  })
+  }
+  const options = { maxBytes, minOneMessage, upperBoundOffset }
+  if (params.isReadCommitted && params.follower === undefined) log.readCommitted(request.fetchOffset, options, onRead)
+  else log.read(request.fetchOffset, options, onRead)
 }
 
 function isMoved(before: FetchPartition, { highWatermark, logStartOffset }: FetchPartitionResult): boolean {

@@ -33,6 +33,8 @@ export interface LastRecord {
 export interface FilterRules {
   readonly nowMs: number
   readonly deleteRetentionMs: number
+  /** What stays beyond its delete horizon, because a replica may not have it yet (T12). */
+  readonly keeps?: { readonly markers: boolean; readonly tombstones: boolean }
   /** The pass covers what is below: the batch that ends there stays. */
   readonly roundEndOffset: number
   /** Where leader epochs begin: the batches that begin there stay. */
@@ -63,6 +65,7 @@ export class BatchFilter {
   #maxTimestamp = 0
   recordsRead = 0
   recordsRetained = 0
+  lastRemovedMarkerOffset = -1
 
   constructor(rules: FilterRules, passMap: PassMap, hash: KeyHash, transactions: CleanedTransactions) {
     this.#rules = rules
@@ -78,13 +81,15 @@ export class BatchFilter {
       ? this.#transactions.onControlBatch(buffer, position)
       : this.#transactions.onBatch(buffer, position)
     const hasHorizon = recordBatch.hasDeleteHorizon(buffer, position)
-    const isHorizonOver = hasHorizon && recordBatch.baseTimestamp(buffer, position) <= this.#rules.nowMs
+    const isKept = (isControl ? this.#rules.keeps?.markers : this.#rules.keeps?.tombstones) === true
+    const isHorizonOver = hasHorizon && !isKept && recordBatch.baseTimestamp(buffer, position) <= this.#rules.nowMs
     const dropsRecords = isObsolete && (!isControl || isHorizonOver)
     const staysEmpty = this.#staysEmpty(buffer, position, isControl)
     const count = recordBatch.recordsCount(buffer, position)
     const whole = buffer.subarray(position, position + recordBatch.sizeInBytes(buffer, position))
     this.recordsRead += count
     if (count === 0) return staysEmpty ? whole : undefined
+    if (dropsRecords && isControl) this.lastRemovedMarkerOffset = recordBatch.baseOffset(buffer, position)
     if (dropsRecords) return staysEmpty ? emptied(whole) : undefined
     if (recordBatch.baseOffset(buffer, position) > this.#passMap.latestOffset) {
       this.recordsRetained += count

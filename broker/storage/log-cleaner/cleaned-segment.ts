@@ -3,7 +3,7 @@ import type { DiskFile } from '../../../common/disk.ts'
 import { datasync, writeFully } from '../segment/disk-calls.ts'
 import type { FilePool } from '../segment/file-pool.ts'
 import { LogSegment, segmentFileName } from '../segment/log-segment.ts'
-import { encodeTransactionIndex, type AbortedTxn } from './cleaned-transactions.ts'
+import { encodeTransactionIndex, TransactionIndex, type AbortedTxn } from '../segment/transaction-index.ts'
 import { CLEANED_SUFFIX, discardCleaned } from './segment-swap.ts'
 
 /** Written bytes are synced in portions: one fsync of a whole segment would hold up those of the producers. */
@@ -11,12 +11,16 @@ const SYNC_EVERY_BYTES = 4 * 1024 * 1024
 
 export class CleanedSegment {
   readonly segment: LogSegment
+  /** -1 if compaction removed no transaction marker. */
+  lastRemovedMarkerOffset = -1
   readonly #pool: FilePool
   readonly #folder: string
   readonly #file: DiskFile
   readonly #indexIntervalBytes: number
   readonly #txns: AbortedTxn[] = []
   #isTaken = false
+  /** The swap replaces an old transaction index by renaming, so it needs a new one, even if that is empty. */
+  #replacesTransactionIndex = false
 
   private constructor(pool: FilePool, folder: string, segment: LogSegment, file: DiskFile, indexIntervalBytes: number) {
     this.#pool = pool
@@ -39,7 +43,9 @@ export class CleanedSegment {
     segment.isOnDisk = true
     await discardCleaned(pool.disk, folder, baseOffset)
     const file = await pool.disk.open(segment.path('.log') + CLEANED_SUFFIX, 'create')
-    return new CleanedSegment(pool, folder, segment, file, indexIntervalBytes)
+    const cleaned = new CleanedSegment(pool, folder, segment, file, indexIntervalBytes)
+    cleaned.#replacesTransactionIndex = replaced[0]?.transactionIndex !== undefined
+    return cleaned
   }
 
   /** Adds whole batches. */
@@ -53,7 +59,7 @@ export class CleanedSegment {
   }
 
   addTransactions(txns: readonly AbortedTxn[]): void {
-    this.#txns.push(...txns)
+    for (const txn of txns) this.#txns.push(txn)
   }
 
   /** Makes the segment and its indexes durable under their passing names. */
@@ -64,7 +70,10 @@ export class CleanedSegment {
     const { indexes } = segment
     await this.#writeIndex('.index', indexes?.offsetIndex.content() ?? Buffer.alloc(0))
     await this.#writeIndex('.timeindex', indexes?.timeIndex.content() ?? Buffer.alloc(0))
-    if (this.#txns.length > 0) await this.#writeIndex('.txnindex', encodeTransactionIndex(this.#txns))
+    if (this.#txns.length > 0 || this.#replacesTransactionIndex) {
+      await this.#writeIndex('.txnindex', encodeTransactionIndex(this.#txns))
+      segment.transactionIndex = new TransactionIndex(this.#pool.disk, segment.path('.txnindex'), this.#txns, false)
+    }
     segment.noteIndexFilesWritten()
   }
 

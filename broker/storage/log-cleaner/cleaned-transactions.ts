@@ -7,14 +7,7 @@
  */
 import { readEndTransactionMarker } from '../../protocol/records/control-record.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
-
-/** One entry of a transaction index (`.txnindex`). */
-export interface AbortedTxn {
-  readonly producerId: number
-  readonly firstOffset: number
-  readonly lastOffset: number
-  readonly lastStableOffset: number
-}
+import type { AbortedTxn } from '../segment/transaction-index.ts'
 
 interface OngoingAbort {
   readonly txn: AbortedTxn
@@ -23,7 +16,7 @@ interface OngoingAbort {
 }
 
 export class CleanedTransactions {
-  /** Known and not reached yet, by first offset. */
+  /** Known and not reached yet, by descending first offset. */
   readonly #upcoming: AbortedTxn[] = []
   readonly #ongoingAborts = new Map<number, OngoingAbort>()
   /** Producers of transactions that end in a commit, as far as is known, and of which a batch is there. */
@@ -32,8 +25,8 @@ export class CleanedTransactions {
 
   addAborted(txns: readonly AbortedTxn[]): void {
     if (txns.length === 0) return
-    this.#upcoming.push(...txns)
-    this.#upcoming.sort((a, b) => a.firstOffset - b.firstOffset)
+    for (const txn of txns) this.#upcoming.push(txn)
+    this.#upcoming.sort((a, b) => b.firstOffset - a.firstOffset)
   }
 
   /** Takes out the aborted transactions that ended since the last call and of which something is left. */
@@ -75,39 +68,12 @@ export class CleanedTransactions {
   }
 
   #reach(offset: number): void {
-    while ((this.#upcoming[0]?.firstOffset ?? Infinity) <= offset) {
-      const txn = this.#upcoming.shift()
-      if (txn !== undefined && !this.#ongoingAborts.has(txn.producerId)) {
+    while ((this.#upcoming.at(-1)?.firstOffset ?? Infinity) <= offset) {
+      const txn = this.#upcoming.pop()
+      // A pass may start behind a marker, and gets a transaction once for each segment that it overlaps.
+      if (txn !== undefined && txn.lastOffset >= offset && !this.#ongoingAborts.has(txn.producerId)) {
         this.#ongoingAborts.set(txn.producerId, { txn, hasBatch: false })
       }
     }
   }
-}
-
-/** Version int16, producerId, firstOffset, lastOffset, lastStableOffset int64. */
-const ENTRY_BYTES = 34
-
-export function decodeTransactionIndex(content: Buffer): AbortedTxn[] {
-  const txns: AbortedTxn[] = []
-  for (let position = 0; position + ENTRY_BYTES <= content.length; position += ENTRY_BYTES) {
-    txns.push({
-      producerId: recordBatch.readInt64(content, position + 2),
-      firstOffset: recordBatch.readInt64(content, position + 10),
-      lastOffset: recordBatch.readInt64(content, position + 18),
-      lastStableOffset: recordBatch.readInt64(content, position + 26),
-    })
-  }
-  return txns
-}
-
-export function encodeTransactionIndex(txns: readonly AbortedTxn[]): Buffer {
-  const content = Buffer.alloc(txns.length * ENTRY_BYTES)
-  for (const [i, txn] of txns.entries()) {
-    const position = i * ENTRY_BYTES
-    recordBatch.writeInt64(content, txn.producerId, position + 2)
-    recordBatch.writeInt64(content, txn.firstOffset, position + 10)
-    recordBatch.writeInt64(content, txn.lastOffset, position + 18)
-    recordBatch.writeInt64(content, txn.lastStableOffset, position + 26)
-  }
-  return content
 }

@@ -5,7 +5,7 @@ import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { decodeRecords } from '../../protocol/records/record.ts'
 import type { LastRecord } from './batch-filter.ts'
 import { groupSegments } from './cleanable.ts'
-import { decodeTransactionIndex, encodeTransactionIndex, type AbortedTxn } from './cleaned-transactions.ts'
+import { decodeTransactionIndex, encodeTransactionIndex, type AbortedTxn } from '../segment/transaction-index.ts'
 import { CleanerKernel } from './cleaner-kernel.ts'
 
 const NOW = 1_000_000
@@ -190,7 +190,7 @@ describe('cleaner kernel', () => {
   it('reads and writes transaction indexes', () => {
     const txns = [
       { producerId: 2 ** 40, firstOffset: 1, lastOffset: 2 ** 35, lastStableOffset: 3 },
-      { producerId: 4, firstOffset: 5, lastOffset: 6, lastStableOffset: 7 },
+      { producerId: 4, firstOffset: 5, lastOffset: 2 ** 36, lastStableOffset: 7 },
     ]
     assert.deepEqual(decodeTransactionIndex(encodeTransactionIndex(txns)), txns)
     assert.equal(encodeTransactionIndex(txns).length, 68)

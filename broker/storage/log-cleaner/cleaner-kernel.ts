@@ -10,8 +10,9 @@ import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { decompressedRecords } from '../../protocol/records/record.ts'
 import { RecordsError } from '../../protocol/records/records-error.ts'
 import { invariant } from '../../../common/invariant.ts'
-import { BatchFilter, type LastRecord } from './batch-filter.ts'
-import { CleanedTransactions, type AbortedTxn } from './cleaned-transactions.ts'
+import { BatchFilter, type FilterRules, type LastRecord } from './batch-filter.ts'
+import type { AbortedTxn } from '../segment/transaction-index.ts'
+import { CleanedTransactions } from './cleaned-transactions.ts'
 import { KeyHash } from './key-hash.ts'
 import { OffsetMap } from './offset-map.ts'
 import { RecordWalker } from './record-walker.ts'
@@ -29,7 +30,7 @@ export interface BeginPass {
 
 export interface IndexChunk {
   readonly chunk: Buffer
-  /** Of the segment, with its first chunk. */
+  /** Those that overlap the segment, with its first chunk. */
   readonly abortedTxns: readonly AbortedTxn[]
 }
 
@@ -48,7 +49,7 @@ export interface IndexedChunk extends ChunkRead {
   readonly mapUtilization: number
 }
 
-export interface BeginFilter {
+export interface BeginFilter extends Pick<FilterRules, 'keeps'> {
   readonly nowMs: number
   readonly deleteRetentionMs: number
   readonly roundEndOffset: number
@@ -62,7 +63,7 @@ export interface FilterChunk {
   readonly chunk: Buffer
   /** Of the group of segments, with its first chunk. */
   readonly lastRecords?: readonly LastRecord[]
-  /** Of the segment, with its first chunk. */
+  /** Those that overlap the segment, with its first chunk. */
   readonly abortedTxns: readonly AbortedTxn[]
 }
 
@@ -73,6 +74,8 @@ export interface FilteredChunk extends ChunkRead {
   readonly isChanged: boolean
   readonly recordsRead: number
   readonly recordsRetained: number
+  /** In the group of segments so far; -1 if none. */
+  readonly lastRemovedMarkerOffset: number
   /** Aborted transactions that ended in the chunk, and of which something is left. */
   readonly retainedTxns: readonly AbortedTxn[]
 }
@@ -150,6 +153,7 @@ export class CleanerKernel {
       isChanged,
       recordsRead: filter.recordsRead,
       recordsRetained: filter.recordsRetained,
+      lastRemovedMarkerOffset: filter.lastRemovedMarkerOffset,
       retainedTxns: this.#transactions.takeRetained(),
     }
   }

@@ -15,13 +15,14 @@
  * It runs beside appends, reads, retention and truncation. On the event loop it only moves chunks between disk and kernel.
  */
 import type { Random } from '../../../common/random.ts'
+import { TRANSACTION_STATE_TOPIC } from '../../../crds/topic.ts'
 import { readAt } from '../segment/disk-calls.ts'
 import { DroppedFileError, type FilePool } from '../segment/file-pool.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type { ByteBudget } from './byte-budget.ts'
 import { groupSegments, type LogToClean } from './cleanable.ts'
 import { CleanedSegment } from './cleaned-segment.ts'
-import { decodeTransactionIndex, type AbortedTxn } from './cleaned-transactions.ts'
+import type { AbortedTxn } from '../segment/transaction-index.ts'
 import type { CleanerConfig } from './cleaner-config.ts'
 import type { ChunkRead } from './cleaner-kernel.ts'
 import type { KernelHost } from './kernel-host.ts'
@@ -93,6 +94,7 @@ class CleaningPass {
   async run(): Promise<PassResult> {
     const { log, firstDirtyOffset, firstUncleanableOffset, segments } = this.#target
     const { kernel, nowMs } = this.#dependencies
+    if (log.lastStableOffset < firstUncleanableOffset) throw new CleaningAbortedError('the log was cut meanwhile')
     const latestOffset = await this.#buildMap()
     const endOffset = latestOffset + 1
     if (endOffset <= firstDirtyOffset) {
@@ -103,7 +105,9 @@ class CleaningPass {
     const roundEndOffset = firstUncleanableOffset
     const epochStartOffsets = new Set(log.epochStartOffsets())
     const rules = { nowMs, deleteRetentionMs, roundEndOffset, epochStartOffsets, latestOffset, compressionLevels }
-    await kernel.beginFilter(rules)
+    const markers = !log.isFullyReplicated
+    const keeps = { markers, tombstones: markers && log.topicName === TRANSACTION_STATE_TOPIC }
+    await kernel.beginFilter({ ...rules, keeps })
     await log.persistRecoveryPoint()
     const covered = segments.filter((segment) => segment.baseOffset < endOffset)
     for (const group of groupSegments(covered, firstUncleanableOffset, log.config)) await this.#cleanGroup(group)
@@ -164,6 +168,7 @@ class CleaningPass {
           const filtered = await kernel.filter({ chunk, abortedTxns, ...lastRecords })
           lastRecords = {}
           cleaned.addTransactions(filtered.retainedTxns)
+          cleaned.lastRemovedMarkerOffset = filtered.lastRemovedMarkerOffset
           isChanged ||= filtered.isChanged
           this.#bytesRead += filtered.validBytes
           this.#bytesWritten += filtered.output.length
@@ -195,7 +200,7 @@ class CleaningPass {
   }
 
   /**
-   * Reads a segment from `position` on and hands it over chunk by chunk, with its transaction index first; `work` says what
+   * Reads a segment from `position` on and hands it over chunk by chunk, with its aborted transactions first; `work` says what
    * it took of a chunk, or undefined to end here. Returns whether all was taken.
    */
   async #eachChunk(
@@ -203,9 +208,10 @@ class CleaningPass {
     fromPosition: number,
     work: (chunk: Buffer, abortedTxns: readonly AbortedTxn[]) => Promise<ChunkRead | undefined>,
   ): Promise<boolean> {
-    const { kernel, budget, config, checkAborted, pool } = this.#dependencies
-    const content = await pool.disk.readFile(segment.path('.txnindex'))
-    let abortedTxns = content === undefined ? [] : decodeTransactionIndex(content)
+    const { kernel, budget, config, checkAborted } = this.#dependencies
+    const { log, segments, firstUncleanableOffset } = this.#target
+    const endOffset = segments[segments.indexOf(segment) + 1]?.baseOffset ?? firstUncleanableOffset
+    let abortedTxns = await log.abortedTransactions(segment.baseOffset, endOffset)
     const endPosition = segment.writtenBytes
     let position = fromPosition
     let chunkBytes = config.ioBufferBytes

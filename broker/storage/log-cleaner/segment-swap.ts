@@ -28,6 +28,8 @@ export async function prepareSwap(disk: Disk, folder: string, baseOffset: number
     const path = `${folder}/${segmentFileName(baseOffset, suffix)}`
     if ((await disk.stat(path + CLEANED_SUFFIX)) === undefined) continue
     await disk.rename(path + CLEANED_SUFFIX, path + SWAP_SUFFIX)
+    // A start rebuilds the other indexes if they are missing, but cannot tell that this one is.
+    if (suffix === '.txnindex') await disk.syncFolder(folder)
   }
 }
 
@@ -46,7 +48,8 @@ export async function finishSwap(
   replaced: readonly number[],
 ): Promise<void> {
   for (const old of replaced) {
-    const suffixes = old === baseOffset ? indexSuffixes : segmentSuffixes
+    // After a crash the transaction index of the base offset may be the new one already.
+    const suffixes = old === baseOffset ? ['.index', '.timeindex'] : segmentSuffixes
     for (const suffix of suffixes) await disk.remove(`${folder}/${segmentFileName(old, suffix)}`)
   }
   for (const suffix of indexSuffixes) {

@@ -4,6 +4,7 @@ import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { appendFailure, appendFailureOf, appendInfoOf } from './append-outcome.ts'
 import { LogSegment, MAX_RELATIVE_OFFSET } from '../segment/log-segment.ts'
 import type { PreparedAppend } from '../producer/producer-state-manager.ts'
+import { completeTxn } from '../producer/replay-producers.ts'
 import type { LogCore } from './log-core.ts'
 import type { AppendFailure, AppendOptions, AppendOutcome } from './log-types.ts'
 import { validateAndAssignOffsets, validateFollowerRecords, type LogAppendInfo } from './log-validator.ts'
@@ -97,8 +98,8 @@ function enqueue(log: LogCore, records: Buffer, lastOffset: number, prepared: Pr
   }
   const nextOffset = lastOffset + 1
   producers.applyAppend(prepared, nextOffset)
-  for (const completedTxn of prepared.completedTxns) producers.completeTxn(completedTxn)
   const segment = segments.active
+  for (const completedTxn of prepared.completedTxns) completeTxn(producers, segment, completedTxn)
   if (segment.sizeBytes === 0) segment.createdMs = nowMs
   segment.lastModifiedMs = nowMs
   segment.noteBatches(records, segment.sizeBytes, log.config.indexIntervalBytes)

@@ -95,6 +95,7 @@ export class LogCheckpointer {
     let hasNewFile = false
     for (const segment of [...this.#parts.segments.all()]) {
       if (segment.baseOffset < offset && (await segment.persistIndexes())) hasNewFile = true
+      if (segment.transactionIndex !== undefined && (await segment.transactionIndex.persist())) hasNewFile = true
     }
     if (hasNewFile) await this.#disk.syncFolder(this.#parts.folder)
   }

@@ -123,6 +123,7 @@ function endAt(log: LogCore, offset: number): void {
   log.nextOffset = offset
   if (log.cleanerCheckpoint !== undefined) log.cleanerCheckpoint = Math.min(log.cleanerCheckpoint, offset)
   log.highWatermark = Math.min(log.highWatermark, offset)
+  log.parts.producers.onHighWatermarkUpdated(log.highWatermark)
   log.checkpointer.lowerTo(offset)
   log.logStartOffset = Math.min(log.logStartOffset, offset)
 }

@@ -71,6 +71,7 @@ export async function cutLogAt(
   active.cut(endPosition)
   active.durableBytes = endPosition
   active.file.unpin()
+  await active.transactionIndex?.truncateTo(logEndOffset)
   try {
     await active.persistIndexes()
   } catch (error) {

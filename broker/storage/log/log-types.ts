@@ -74,9 +74,3 @@ export interface EpochEndOffset {
   /** Where that epoch ends (exclusive); -1 when the log knows none. */
   readonly endOffset: number
 }
-
-/** An aborted transaction that a reader of a range must know of (Fetch response, `abortedTransactions`). */
-export interface AbortedTransaction {
-  readonly producerId: number
-  readonly firstOffset: number
-}

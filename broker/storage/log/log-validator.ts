@@ -119,7 +119,8 @@ export function validateAndAssignOffsets(
           config.maxDecompressedBytes ?? DEFAULT_MAX_DECOMPRESSED_BYTES,
         )
   scanRecords(plain, 0, plain.length, count, recordBatch.baseTimestamp(batch, 0), summary)
-  checkRecords(batch, plain, config, append)
+  // No topic config may refuse a marker: its transaction would never end.
+  if (!isControl) checkRecords(batch, plain, config, append)
 
   const { offsetsConsecutive } = summary
   const logAppendTime = config.messageTimestampType === 'LogAppendTime'
@@ -186,7 +187,7 @@ function checkHeader(batch: Buffer, config: ValidatorConfig, append: LeaderAppen
       `the base offset of a record batch sent to ${topicPartition} should be 0, but it is ${baseOffset}`,
     )
   }
-  checkSize(batch, config, append)
+  if (append.origin === 'client' || !recordBatch.isControlBatch(batch, 0)) checkSize(batch, config, append)
   if (!recordBatch.isValid(batch, 0)) {
     throw new RecordsError(
       'CORRUPT_MESSAGE',
@@ -221,7 +222,13 @@ function checkCounts(batch: Buffer, topicPartition: string): void {
 }
 
 function checkProducer(batch: Buffer, append: LeaderAppend): void {
-  if (!recordBatch.hasProducerId(batch, 0)) return
+  if (!recordBatch.hasProducerId(batch, 0)) {
+    if (!recordBatch.isTransactional(batch, 0)) return
+    throw new RecordsError(
+      'INVALID_RECORD',
+      `a transactional record batch for ${append.topicPartition} has no producer id`,
+    )
+  }
   const producerId = recordBatch.producerId(batch, 0)
   const producerEpoch = recordBatch.producerEpoch(batch, 0)
   const baseSequence = recordBatch.baseSequence(batch, 0)

@@ -17,6 +17,8 @@ export async function replaceSegments(
   const { segment } = cleaned
   const isCurrent = log.state !== 'closed' && log.cutCount === cutCount && segments.hasInactiveRun(replaced)
   if (!isCurrent || log.writer.failure !== undefined || !log.config.cleanupPolicy.compact) return false
+  // An earlier snapshot may hold a transaction open whose marker is about to go: a replay from there would never end it.
+  if (cleaned.lastRemovedMarkerOffset >= 0) await producers.deleteSnapshotsBefore(cleaned.lastRemovedMarkerOffset + 1)
   await prepareSwap(disk, folder, segment.baseOffset)
   let swapEnded = (_hasSucceeded: boolean): void => undefined
   const swap = new Promise<boolean>((resolve) => {

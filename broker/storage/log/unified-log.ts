@@ -25,6 +25,8 @@
  */
 import { asError } from '../../../common/as-error.ts'
 import { isNoSpace } from '../../../common/disk.ts'
+import type { AbortedTxn } from '../segment/transaction-index.ts'
+import { cachedAborts, readAborts, readCommitted, type CommittedReadCallback } from './committed-read.ts'
 import { appendAsFollower, appendAsLeader, roll } from './log-append.ts'
 import { LogCheckpointer } from './log-checkpointer.ts'
 import type { LastRecord } from '../log-cleaner/batch-filter.ts'
@@ -37,7 +39,6 @@ import { deleteOldSegments } from './log-retention.ts'
 import { startAnewAt, truncateTo } from './log-rollback.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type {
-  AbortedTransaction,
   AppendOptions,
   AppendOutcome,
   EpochEndOffset,
@@ -75,6 +76,8 @@ export class UnifiedLog {
    * what was acknowledged. Undefined if all is well.
    */
   readonly lostBelowRecoveryPoint: OffsetRange | undefined
+  /** Set by the owner: all assigned replicas are in the ISR. Only then does compaction remove markers (T12). */
+  isFullyReplicated = false
   readonly #core: LogCore
   #isCheckpointDue = false
   /** The last of the maintenance tasks that were queued. */
@@ -120,6 +123,7 @@ export class UnifiedLog {
       cutCount: 0,
       unflushedSinceMs: 0,
     }
+    producers.onHighWatermarkUpdated(this.#core.highWatermark)
   }
 
   get folder(): string {
@@ -161,7 +165,10 @@ export class UnifiedLog {
 
   /** First offset of the earliest transaction that is open or not fully replicated, at most the high watermark. */
   get lastStableOffset(): number {
-    return Math.min(this.#core.parts.producers.firstUnstableOffset() ?? Infinity, this.#core.highWatermark)
+    const { state, parts, logStartOffset, highWatermark } = this.#core
+    // A truncation rebuilds the producer state; until it ends, no offset is known to be stable.
+    const firstUnstableOffset = state === 'truncating' ? 0 : (parts.producers.firstUnstableOffset() ?? Infinity)
+    return Math.min(Math.max(firstUnstableOffset, logStartOffset), highWatermark)
   }
 
   /** What lies below needs no check after an unclean stop. */
@@ -218,6 +225,15 @@ export class UnifiedLog {
     return highest
   }
 
+  producerEntry(producerId: number): Readonly<ProducerStateEntry> | undefined {
+    return this.#core.parts.producers.lastEntry(producerId)
+  }
+
+  /** Whether a transaction has outlived `transaction.max.timeout.ms` by five minutes. */
+  hasLateTransaction(maxTransactionTimeoutMs: number): boolean {
+    return this.#core.parts.producers.hasLateTransaction(maxTransactionTimeoutMs)
+  }
+
   /** For DescribeProducers. */
   activeProducers(): IterableIterator<Readonly<ProducerStateEntry>> {
     return this.#core.parts.producers.activeProducers()
@@ -257,6 +273,11 @@ export class UnifiedLog {
    */
   read(startOffset: number, options: ReadOptions, done: (result: ReadResult) => void): void {
     this.#core.reads.read(startOffset, options, done)
+  }
+
+  /** As {@link read}, below the last stable offset, with the aborted transactions that overlap the batches. */
+  readCommitted(startOffset: number, options: ReadOptions, done: CommittedReadCallback): void {
+    readCommitted(this, this.#core, startOffset, options, done)
   }
 
   /**
@@ -310,9 +331,13 @@ export class UnifiedLog {
     this.#core.parts.epochs.assign(leaderEpoch, startOffset)
   }
 
-  /** Aborted transactions that overlap the range. */
-  abortedTransactions(_startOffset: number, _upperBoundOffset: number): Promise<AbortedTransaction[]> {
-    return Promise.resolve([])
+  /** Aborted transactions that overlap [startOffset, endOffset), in marker order. */
+  async abortedTransactions(startOffset: number, endOffset: number): Promise<AbortedTxn[]> {
+    const { segments } = this.#core.parts
+    return (
+      cachedAborts(segments, startOffset, endOffset) ??
+      (await this.#exclusive(() => readAborts(segments, startOffset, endOffset)))
+    )
   }
 
   /**

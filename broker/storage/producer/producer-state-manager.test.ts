@@ -35,7 +35,6 @@ class TestLog {
       clock: { wallMs: () => 1_700_000_000_000 + log.nowMs, monotonicMs: () => log.nowMs },
       logger: silentLogger,
       producerIdExpirationMs: 24 * HOUR,
-      maxTransactionTimeoutMs: HOUR / 4,
     })
     return log
   }
@@ -286,12 +285,12 @@ describe('producer state: transactions', () => {
 
   it('notices one that hangs', async () => {
     const log = await TestLog.open()
-    assert.equal(log.manager.hasLateTransaction(), false)
+    assert.equal(log.manager.hasLateTransaction(HOUR / 4), false)
     log.append(log.data(1, 0, 0, 1, true))
     log.nowMs = HOUR / 4 + 5 * 60_000
-    assert.equal(log.manager.hasLateTransaction(), false)
+    assert.equal(log.manager.hasLateTransaction(HOUR / 4), false)
     log.nowMs += 1000
-    assert.equal(log.manager.hasLateTransaction(), true)
+    assert.equal(log.manager.hasLateTransaction(HOUR / 4), true)
   })
 })
 

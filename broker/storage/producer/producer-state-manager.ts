@@ -48,8 +48,6 @@ export interface ProducerStateManagerOptions {
   readonly logger: Logger
   /** `producer.id.expiration.ms` */
   readonly producerIdExpirationMs: number
-  /** `transaction.max.timeout.ms` */
-  readonly maxTransactionTimeoutMs: number
 }
 
 /** What {@link ProducerStateManager.prepareAppend} found. */
@@ -191,6 +189,7 @@ export class ProducerStateManager {
    */
   applyAppend(prepared: PreparedAppend, nextOffset: number): void {
     const nowSeconds = this.#nowSeconds()
+    let started: TxnMetadata[] | undefined
     for (const info of prepared.updates) {
       const { updated } = info
       const current = this.#producers.get(updated.producerId)
@@ -198,8 +197,13 @@ export class ProducerStateManager {
       else current.update(updated)
       ;(current ?? updated).lastAppendSeconds = nowSeconds
       for (const firstOffset of info.startedTxns) {
-        this.#ongoingTxns.set(firstOffset, { producerId: updated.producerId, firstOffset, lastOffset: -1 })
+        ;(started ??= []).push({ producerId: updated.producerId, firstOffset, lastOffset: -1 })
       }
+    }
+    if (started !== undefined) {
+      // A follower's append may interleave the transactions of several producers.
+      started.sort((a, b) => a.firstOffset - b.firstOffset)
+      for (const txn of started) this.#ongoingTxns.set(txn.firstOffset, txn)
     }
     this.#lastMapOffset = nextOffset
   }
@@ -207,7 +211,7 @@ export class ProducerStateManager {
   /** The last stable offset once this transaction is complete: what the transaction index records with it. */
   lastStableOffset(completedTxn: CompletedTxn): number {
     for (const txn of this.#ongoingTxns.values()) {
-      if (txn.producerId !== completedTxn.producerId) return txn.firstOffset
+      if (txn.producerId !== completedTxn.producerId) return Math.min(txn.firstOffset, completedTxn.lastOffset + 1)
     }
     return completedTxn.lastOffset + 1
   }
@@ -238,11 +242,11 @@ export class ProducerStateManager {
   }
 
   /** Whether the oldest transaction has been open for longer than any coordinator lets one be: it hangs. */
-  hasLateTransaction(): boolean {
+  hasLateTransaction(maxTransactionTimeoutMs: number): boolean {
     for (const txn of this.#ongoingTxns.values()) {
       const lastAppendSeconds = this.#producers.get(txn.producerId)?.lastAppendSeconds
       if (lastAppendSeconds === undefined) return false
-      const limitMs = this.#options.maxTransactionTimeoutMs + LATE_TRANSACTION_BUFFER_MS
+      const limitMs = maxTransactionTimeoutMs + LATE_TRANSACTION_BUFFER_MS
       return (this.#nowSeconds() - lastAppendSeconds) * 1000 > limitMs
     }
     return false

@@ -1,7 +1,9 @@
 /** Brings the producer state of a log from its last snapshot up to an offset, by the batches in between. */
 import * as recordBatch from '../../protocol/records/record-batch.ts'
+import type { LogSegment } from '../segment/log-segment.ts'
 import type { LogSegments } from '../segment/log-segments.ts'
 import type { ProducerStateManager } from './producer-state-manager.ts'
+import type { CompletedTxn } from './producer-state.ts'
 import { scanSegment } from '../segment/segment-scan.ts'
 
 export async function replayProducers(
@@ -21,7 +23,7 @@ export async function replayProducers(
         verifyCrc: false,
         visit: (buffer, position) => {
           if (recordBatch.baseOffset(buffer, position) >= endOffset) return false
-          replayBatch(producers, buffer, position)
+          replayBatch(producers, segment, buffer, position)
           return true
         },
       }),
@@ -31,17 +33,26 @@ export async function replayProducers(
 }
 
 /** Notes one batch, unless the state covers it. */
-export function replayBatch(producers: ProducerStateManager, buffer: Buffer, position: number): void {
+function replayBatch(producers: ProducerStateManager, segment: LogSegment, buffer: Buffer, position: number): void {
   const nextOffset = recordBatch.nextOffset(buffer, position)
   if (nextOffset <= producers.mapEndOffset) return
   if (recordBatch.hasProducerId(buffer, position)) {
     const batch = buffer.subarray(position, position + recordBatch.sizeInBytes(buffer, position))
     const prepared = producers.prepareAppend(batch, 'replication')
     producers.applyAppend(prepared, nextOffset)
-    for (const completedTxn of prepared.completedTxns) producers.completeTxn(completedTxn)
+    for (const completedTxn of prepared.completedTxns) completeTxn(producers, segment, completedTxn)
   } else {
     producers.applyAppend(NO_UPDATES, nextOffset)
   }
+}
+
+/** Ends a transaction whose marker is in `segment`, and indexes it there if it was aborted. */
+export function completeTxn(producers: ProducerStateManager, segment: LogSegment, txn: CompletedTxn): void {
+  if (txn.isAborted) {
+    const { producerId, firstOffset, lastOffset } = txn
+    segment.addAbortedTxn({ producerId, firstOffset, lastOffset, lastStableOffset: producers.lastStableOffset(txn) })
+  }
+  producers.completeTxn(txn)
 }
 
 /** For batches without a producer. */

@@ -16,6 +16,7 @@ import { replayProducers } from '../producer/replay-producers.ts'
 import { scanSegment } from '../segment/segment-scan.ts'
 import { recoverSwaps } from '../log-cleaner/segment-swap.ts'
 import type { OffsetRange } from '../log/log-parts.ts'
+import { loadTransactionIndexes } from './transaction-indexes.ts'
 import { UnifiedLog, type UnifiedLogDependencies } from '../log/unified-log.ts'
 
 /** A longer tail is worth a checkpoint before the log is served. */
@@ -88,6 +89,7 @@ export async function loadLog(input: LoadInput, dependencies: UnifiedLogDependen
   const producersFrom = Math.min(logStartOffset, list.first.baseOffset)
   const trustedEnd =
     clean === undefined ? Math.min(Math.max(input.recoveryPoint, producersFrom), logEndOffset) : logEndOffset
+  await loadTransactionIndexes(segments, names, { trustedEnd, isClean: clean !== undefined }, dependencies)
   const producers = await openProducers(input, names, list, producersFrom, logEndOffset, trustedEnd, dependencies)
   list.active.file.closeIfIdle()
   const log = new UnifiedLog(
@@ -366,6 +368,5 @@ function producerStateOptions(
     clock,
     logger,
     producerIdExpirationMs: input.producerIdExpirationMs,
-    maxTransactionTimeoutMs: 15 * 60 * 1000,
   }
 }

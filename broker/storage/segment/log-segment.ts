@@ -17,6 +17,7 @@ import { DroppedFileError, PooledFile as Pooled } from './file-pool.ts'
 import { OffsetIndex } from './offset-index.ts'
 import { scanSegment, type ScanResult } from './segment-scan.ts'
 import { TimeIndex } from './time-index.ts'
+import { TransactionIndex, type AbortedTxn } from './transaction-index.ts'
 
 /** Segments up to this size are scanned from one read. */
 const WHOLE_READ_BYTES = 64 * 1024
@@ -53,6 +54,8 @@ export class LogSegment {
   createdMs: number
   /** When bytes were last added, by the broker's clock. */
   lastModifiedMs: number
+  /** Undefined for a segment that never had an aborted transaction. */
+  transactionIndex: TransactionIndex | undefined
   #bytesSinceIndexEntry = 0
   #indexes: SegmentIndexes | undefined
   #loading: Promise<SegmentIndexes> | undefined
@@ -137,6 +140,7 @@ export class LogSegment {
   isIndexFull(segmentIndexBytes: number): boolean {
     const indexes = this.#indexes
     if (indexes === undefined) return false
+    if ((this.transactionIndex?.sizeBytes ?? 0) > segmentIndexBytes) return true
     return indexes.offsetIndex.sizeBytes + 8 > segmentIndexBytes || indexes.timeIndex.sizeBytes + 24 > segmentIndexBytes
   }
 
@@ -160,6 +164,12 @@ export class LogSegment {
       this.#bytesSinceIndexEntry = 0
     }
     this.#bytesSinceIndexEntry += recordBatch.sizeInBytes(buffer, positionInBuffer)
+  }
+
+  /** Indexes a transaction whose abort marker is in this segment. */
+  addAbortedTxn(txn: AbortedTxn): void {
+    this.transactionIndex ??= new TransactionIndex(this.#disk, this.path('.txnindex'), [], true)
+    this.transactionIndex.add(txn)
   }
 
   /** The segment grows no more: the time index ends with its largest timestamp. */
@@ -285,7 +295,11 @@ export class LogSegment {
   /** Removes the files; not durable until the folder is synced. Readers that have the file open read on. */
   async remove(): Promise<void> {
     await this.file.drop()
-    for (const suffix of segmentSuffixes) await this.#disk.remove(this.path(suffix))
+    for (const suffix of segmentSuffixes) {
+      // A power loss must not leave the records without their aborts.
+      if (suffix === '.txnindex' && this.transactionIndex !== undefined) await this.#disk.syncFolder(this.#folder)
+      await this.#disk.remove(this.path(suffix))
+    }
   }
 
   #noteTimestamp(buffer: Buffer, position: number, lastOffset: number): void {

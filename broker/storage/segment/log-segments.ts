@@ -4,6 +4,7 @@ import type { LogSegment } from './log-segment.ts'
 
 export class LogSegments {
   #segments: LogSegment[]
+  #removalCount = 0
 
   constructor(segments: readonly LogSegment[]) {
     invariant(segments.length > 0, 'a log has at least one segment')
@@ -12,6 +13,11 @@ export class LogSegments {
 
   get count(): number {
     return this.#segments.length
+  }
+
+  /** How often retention or compaction took segments out. */
+  get removalCount(): number {
+    return this.#removalCount
   }
 
   get active(): LogSegment {
@@ -72,6 +78,7 @@ export class LogSegments {
     invariant(count < this.#segments.length, 'a log has at least one segment')
     const removed = this.#segments.slice(0, count)
     this.#segments = this.#segments.slice(count)
+    this.#removalCount++
     return removed
   }
 
@@ -86,6 +93,7 @@ export class LogSegments {
   replaceRun(run: readonly LogSegment[], segment: LogSegment): void {
     invariant(this.hasInactiveRun(run), 'what is replaced is there, and is not active')
     const first = this.#segments.findIndex((each) => each === run[0])
+    this.#removalCount++
     this.#segments = [...this.#segments.slice(0, first), segment, ...this.#segments.slice(first + run.length)]
   }
 
