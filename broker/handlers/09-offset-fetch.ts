@@ -28,7 +28,7 @@ export function offsetFetchHandler(broker: BrokerContext): ApiHandler {
       const groups = groupsOf(request, apiVersion)
       const fetched = await mapInTurns(groups, async (group) => {
         try {
-          return await broker.groups.fetchOffsets(group)
+          return await broker.groups.fetchOffsets(group, request.requireStable)
         } catch (error) {
           if (error instanceof KafkaError) return failed(group, error.code)
           throw error

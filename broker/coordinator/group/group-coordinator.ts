@@ -20,6 +20,10 @@ import type { JoinGroupRequest, JoinGroupResponseInput } from '../../protocol/me
 import type { HeartbeatRequest, HeartbeatResponseInput } from '../../protocol/messages/12-heartbeat.ts'
 import type { LeaveGroupRequest, LeaveGroupResponseInput } from '../../protocol/messages/13-leave-group.ts'
 import type { SyncGroupRequest, SyncGroupResponseInput } from '../../protocol/messages/14-sync-group.ts'
+import type {
+  TxnOffsetCommitRequest,
+  TxnOffsetCommitResponseInput,
+} from '../../protocol/messages/28-txn-offset-commit.ts'
 import type { DeleteGroupsResponseInput } from '../../protocol/messages/42-delete-groups.ts'
 import type { OffsetDeleteRequest, OffsetDeleteResponseInput } from '../../protocol/messages/47-offset-delete.ts'
 import type {
@@ -28,7 +32,7 @@ import type {
 } from '../../protocol/messages/68-consumer-group-heartbeat.ts'
 import type { ReplicaManager } from '../../replication/replica-manager.ts'
 import { CoordinatorRuntime, type CoordinatorStats, type ShardCounts } from '../runtime/coordinator-runtime.ts'
-import type { CoordinatorResult } from '../runtime/coordinator-shard.ts'
+import type { CoordinatorResult, TransactionMarker } from '../runtime/coordinator-shard.ts'
 import { groupCoordinatorConfigOf, type GroupCoordinatorConfig } from './group-coordinator-config.ts'
 import type { GroupClient } from './group.ts'
 import type { GroupView, GroupViews } from './group-view.ts'
@@ -101,7 +105,7 @@ export class GroupCoordinator implements GroupViews {
 
   /** The broker that coordinates a group; undefined while nobody does. */
   coordinatorOf(groupId: string): number | undefined {
-    const partition = this.#partitionOf(groupId)
+    const partition = this.partitionFor(groupId)
     if (partition === undefined) return undefined
     const leader = this.#dependencies.metadata.partition(GROUP_METADATA_TOPIC, partition)?.leader
     return leader === undefined || leader < 0 ? undefined : leader
@@ -150,10 +154,25 @@ export class GroupCoordinator implements GroupViews {
     return this.#write(request.groupId, (shard) => shard.commitOffsets(request, client))
   }
 
+  /** Checks the member and appends before it returns. The caller has verified the transaction in this turn (T5, T6). */
+  async commitTransactionalOffsets(
+    request: TxnOffsetCommitRequest,
+    apiVersion: number,
+  ): Promise<TxnOffsetCommitResponseInput> {
+    checkGroupId(request.groupId)
+    return this.#write(request.groupId, (shard) => shard.offsets.commitTransactional(request, apiVersion))
+  }
+
+  /** Appends a marker to a partition of `__consumer_offsets` before it returns; resolves once it is committed. */
+  async completeTransaction(partitionIndex: number, marker: TransactionMarker): Promise<void> {
+    const timeoutMs = this.#currentConfig().offsetsCommitTimeoutMs
+    await this.#runtime.write(partitionIndex, timeoutMs, () => ({ records: [], reply: undefined, marker }))
+  }
+
   /** What it answers is committed: it waits for commits under way, so that no offset it tells can be lost. */
-  async fetchOffsets(request: OffsetFetchGroup): Promise<OffsetFetchGroupResponse> {
+  async fetchOffsets(request: OffsetFetchGroup, requireStable = false): Promise<OffsetFetchGroupResponse> {
     try {
-      return await this.#read(request.groupId, (shard) => shard.fetchOffsets(request))
+      return await this.#read(request.groupId, (shard) => shard.fetchOffsets(request, requireStable))
     } catch (error) {
       // Java's consumers before 3.9 don't expect COORDINATOR_NOT_AVAILABLE here, and give up (KAFKA-17267).
       if (isError(error, ErrorCode.COORDINATOR_NOT_AVAILABLE)) throw new KafkaError(ErrorCode.NOT_COORDINATOR)
@@ -226,7 +245,7 @@ export class GroupCoordinator implements GroupViews {
   }
 
   group(groupId: string): GroupView | undefined {
-    const partition = this.#partitionOf(groupId)
+    const partition = this.partitionFor(groupId)
     return partition === undefined ? undefined : this.#runtime.shard(partition)?.view(groupId)
   }
 
@@ -274,7 +293,7 @@ export class GroupCoordinator implements GroupViews {
    * Undefined while not all partitions are known: they come in several slices, one after the other, and a group must never be
    * looked for, or written, by a smaller number of them.
    */
-  #partitionOf(groupId: string): number | undefined {
+  partitionFor(groupId: string): number | undefined {
     const { metadata } = this.#dependencies
     const count = metadata.topicResource(GROUP_METADATA_TOPIC)?.spec.partitions ?? this.#partitionCount
     if (count === undefined) return undefined
@@ -284,7 +303,7 @@ export class GroupCoordinator implements GroupViews {
   }
 
   #requirePartition(groupId: string): number {
-    const partition = this.#partitionOf(groupId)
+    const partition = this.partitionFor(groupId)
     if (partition === undefined) throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
     return partition
   }

@@ -102,8 +102,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return result
   }
 
-  fetchOffsets(request: OffsetFetchGroup): OffsetFetchGroupResponse {
-    return this.offsets.fetch(request)
+  fetchOffsets(request: OffsetFetchGroup, requireStable: boolean): OffsetFetchGroupResponse {
+    return this.offsets.fetch(request, requireStable)
   }
 
   deleteOffsets(request: OffsetDeleteRequest): Result<OffsetDeleteResponseInput> {
@@ -152,10 +152,14 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     return { records: lost.records, reply: !lost.isFull }
   }
 
-  replay(record: GroupRecord): void {
-    if (record.type === 'OffsetCommit') this.offsets.replay(record)
+  replay(record: GroupRecord, _offset: number, transactionalProducerId?: number): void {
+    if (record.type === 'OffsetCommit') this.offsets.replay(record, transactionalProducerId)
     else if (record.type === 'GroupMetadata') this.#classic.replay(record)
     else this.#consumer.replay(record)
+  }
+
+  replayMarker(producerId: number, isCommit: boolean): void {
+    this.offsets.replayMarker(producerId, isCommit)
   }
 
   onLoaded(): void {

@@ -17,6 +17,8 @@ export interface OffsetCommitIdentity {
   readonly groupInstanceId: string | null
   /** Negative: from outside of the group's membership (a tool, or a consumer that assigns itself). */
   readonly generationIdOrMemberEpoch: number
+  /** From TxnOffsetCommit, to which `apiVersion` then refers. */
+  readonly isTransactional?: boolean
   readonly apiVersion: number
 }
 

@@ -15,6 +15,9 @@ function coordinatorErrorCode(errorCode: number): ErrorCode {
     case ErrorCode.NOT_LEADER_OR_FOLLOWER:
     case ErrorCode.KAFKA_STORAGE_ERROR:
       return ErrorCode.NOT_COORDINATOR
+    case ErrorCode.INVALID_PRODUCER_EPOCH:
+    case ErrorCode.TRANSACTION_COORDINATOR_FENCED:
+      return errorCode
     default:
       return ErrorCode.UNKNOWN_SERVER_ERROR
   }

@@ -27,7 +27,7 @@ export interface CoordinatorRuntimeOptions<S extends CoordinatorShard<R>, R> {
   readonly timers: Timers
   readonly logger: Logger
   readonly serde: RecordSerde<R>
-  readonly createShard: (timer: CoordinatorTimer<R>) => S
+  readonly createShard: (timer: CoordinatorTimer<R>, partition: Partition) => S
   /** Whether another broker may lead the partition by now, without this one having heard of it. */
   readonly mayBeReplaced: (partition: Partition) => boolean
 }

@@ -9,6 +9,16 @@
 
 import type { RecordCursor } from '../../protocol/records/record.ts'
 
+export interface TransactionalProducer {
+  readonly producerId: number
+  readonly producerEpoch: number
+}
+
+export interface TransactionMarker extends TransactionalProducer {
+  readonly coordinatorEpoch: number
+  readonly isCommit: boolean
+}
+
 /** What an operation wants done. */
 export interface CoordinatorResult<R, Reply> {
   /** Appended all or none, in this order, and replayed before the next operation runs. May be empty. */
@@ -20,6 +30,12 @@ export interface CoordinatorResult<R, Reply> {
    * will not be committed, or nobody can tell. For replies that wait for more than this operation.
    */
   readonly whenSettled?: (errorCode: number) => void
+  /** The records may wait this long for others to share their batch. Any later operation without it ends the wait. */
+  readonly lingerMs?: number
+  /** The records belong to this producer's transaction. They are appended at once, as a batch of their own. */
+  readonly producer?: TransactionalProducer
+  /** Appended at once, after the records. */
+  readonly marker?: TransactionMarker
 }
 
 /** Timers of a shard, by key. They end with the shard; what they run is an operation. */
@@ -43,7 +59,9 @@ export interface RecordSerde<R> {
 
 export interface CoordinatorShard<R> {
   /** Applies a record: one of its own operations, or one read at loading. `offset`: where it stands in the partition. */
-  replay(record: R, offset: number): void
+  replay(record: R, offset: number, transactionalProducerId?: number): void
+  /** Ends a producer's transaction, for shards that take records in transactions. */
+  replayMarker?(producerId: number, isCommit: boolean): void
   /** The whole partition was replayed; operations come from now on. Timers may be set. */
   onLoaded(): void
   /** The shard ends: waiting clients are told with `errorCode` (NOT_COORDINATOR, ...). */

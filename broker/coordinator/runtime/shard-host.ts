@@ -3,19 +3,26 @@
  * records and lets replies go when they are committed.
  *
  * Group commit: one batch is on its way; what is written meanwhile is replayed at once and collects into the next batch.
- * Only what doesn't fit there makes another batch go before the first one is committed.
+ * Only what doesn't fit there, or belongs to a transaction, makes another batch go before the first one is committed.
  */
 import type { Clock } from '../../../common/clock.ts'
 import { InvariantError } from '../../../common/invariant.ts'
 import type { Logger } from '../../../common/logger.ts'
-import type { Timers } from '../../../common/timers.ts'
+import type { TimerHandle, Timers } from '../../../common/timers.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
+import { encodeEndTransactionMarker } from '../../protocol/records/control-record.ts'
 import { encodeBatch, type RecordToEncode } from '../../protocol/records/encode-batch.ts'
 import { RECORD_BATCH_OVERHEAD } from '../../protocol/records/record-batch.ts'
 import type { OffsetWaiter } from '../../replication/offset-waiters.ts'
 import type { Partition } from '../../replication/partition.ts'
 import { coordinatorError } from './coordinator-errors.ts'
-import type { CoordinatorResult, CoordinatorShard, CoordinatorTimer, RecordSerde } from './coordinator-shard.ts'
+import type {
+  CoordinatorResult,
+  CoordinatorShard,
+  CoordinatorTimer,
+  RecordSerde,
+  TransactionMarker,
+} from './coordinator-shard.ts'
 import { loadRecords, type LoadedRecords } from './shard-loader.ts'
 import { ShardTimer, type TimerOperation } from './shard-timer.ts'
 
@@ -25,7 +32,7 @@ export interface ShardHostOptions<S extends CoordinatorShard<R>, R> {
   readonly timers: Timers
   readonly logger: Logger
   readonly serde: RecordSerde<R>
-  readonly createShard: (timer: CoordinatorTimer<R>) => S
+  readonly createShard: (timer: CoordinatorTimer<R>, partition: Partition) => S
   /** A batch was committed, so long after its append. */
   readonly onFlushed: (elapsedMs: number) => void
   /** The shard's state is no longer what the partition says; the host is closed. */
@@ -56,6 +63,8 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   #pending: RecordToEncode[] = []
   #pendingBytes = RECORD_BATCH_OVERHEAD
   #isFlushDue = false
+  /** Set while all pending records may wait for others. */
+  #linger: TimerHandle | undefined
   /** Where the next record will stand: all below was replayed. */
   #nextOffset = 0
   /** All below was given to the log. */
@@ -70,7 +79,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     this.partition = options.partition
     this.leaderEpoch = options.partition.leaderEpoch
     this.#timer = new ShardTimer(options.timers, (...due) => this.#runTimer(...due))
-    this.#shard = options.createShard(this.#timer)
+    this.#shard = options.createShard(this.#timer, options.partition)
   }
 
   /** The shard, while it is active. */
@@ -89,9 +98,12 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     if (!isWanted()) return { recordCount: 0, sizeBytes: 0 }
     this.#loadEndOffset = partition.log.nextOffset
     await this.#passed((waiter) => partition.whenWritten(this.#loadEndOffset, waiter))
-    return loadRecords(partition.log, this.#loadEndOffset, clock, isWanted, (cursor) => {
-      const record = serde.decode(cursor)
-      if (record !== undefined) this.#shard.replay(record, cursor.offset)
+    return loadRecords(partition.log, this.#loadEndOffset, clock, isWanted, {
+      record: (cursor, producerId) => {
+        const record = serde.decode(cursor)
+        if (record !== undefined) this.#shard.replay(record, cursor.offset, producerId)
+      },
+      marker: (producerId, isCommit) => this.#shard.replayMarker?.(producerId, isCommit),
     })
   }
 
@@ -141,6 +153,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     const wasActive = this.#state === 'active'
     this.#state = 'closed'
     this.#timer.close()
+    this.#endLinger()
     this.#pending = []
     const waiters = this.#waiters
     this.#waiters = []
@@ -155,7 +168,9 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     let result: CoordinatorResult<R, T> | undefined
     try {
       result = operation(this.#shard)
-      this.#append(result.records)
+      this.#append(result)
+      if (result.marker !== undefined) this.#appendMarker(result.marker)
+      if (result.lingerMs === undefined) this.#flushSoon()
       return result
     } catch (error) {
       const known = this.#known(error)
@@ -181,7 +196,7 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   }
 
   /** Takes an operation's records, all or none, and replays them. */
-  #append(records: readonly R[]): void {
+  #append({ records, producer, lingerMs }: CoordinatorResult<R, unknown>): void {
     if (records.length === 0) return
     // Known before anything is replayed, so that a shrunken ISR doesn't cost the shard its state.
     if (this.partition.isUnderMinIsr) throw coordinatorError(ErrorCode.NOT_ENOUGH_REPLICAS, null)
@@ -200,14 +215,46 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
         `${records.length} records of ${sizeBytes} bytes are more than the ${maxMessageBytes} bytes that a batch may have.`,
       )
     }
+    if (producer !== undefined) {
+      this.#appendTransactional(encodeBatch({ ...producer, records: encoded, baseSequence: 0, isTransactional: true }))
+      this.#replay(records, producer.producerId)
+      return
+    }
     if (this.#pendingBytes + sizeBytes > maxMessageBytes) {
       this.#flush()
       if (this.#state !== 'active') throw new KafkaError(ErrorCode.NOT_COORDINATOR)
     }
     this.#replay(records)
+    if (lingerMs !== undefined && this.#pending.length === 0) {
+      this.#linger = this.#options.timers.schedule(lingerMs, () => this.#flushSoon())
+    }
     for (const record of encoded) this.#pending.push(record)
     this.#pendingBytes += sizeBytes
-    if (this.#isInFlight || this.#isFlushDue) return
+  }
+
+  #appendMarker({ producerId, producerEpoch, coordinatorEpoch, isCommit }: TransactionMarker): void {
+    const marker = { type: isCommit ? 'COMMIT' : 'ABORT', coordinatorEpoch } as const
+    const timestamp = this.#options.clock.wallMs()
+    this.#appendTransactional(encodeEndTransactionMarker({ marker, producerId, producerEpoch, timestamp }))
+    this.#nextOffset++
+    this.#shard.replayMarker?.(producerId, isCommit)
+  }
+
+  /** Appends before the replay, so that a fenced producer does not cost the shard its state. */
+  #appendTransactional(batch: Buffer): void {
+    this.#flush()
+    const error = this.#state === 'active' ? this.#appendBatch(batch) : new KafkaError(ErrorCode.NOT_COORDINATOR)
+    if (error !== undefined) throw error
+  }
+
+  #endLinger(): void {
+    this.#linger?.cancel()
+    this.#linger = undefined
+  }
+
+  #flushSoon(): void {
+    this.#endLinger()
+    if (this.#pending.length === 0 || this.#isInFlight || this.#isFlushDue) return
     // At the end of this turn: operations of several requests go in one batch.
     this.#isFlushDue = true
     queueMicrotask(() => {
@@ -216,9 +263,9 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
     })
   }
 
-  #replay(records: readonly R[]): void {
+  #replay(records: readonly R[], producerId?: number): void {
     try {
-      for (const record of records) this.#shard.replay(record, this.#nextOffset++)
+      for (const record of records) this.#shard.replay(record, this.#nextOffset++, producerId)
     } catch (error) {
       if (error instanceof InvariantError) throw error
       // A part was replayed: the state is neither what it was nor what the partition says.
@@ -228,23 +275,28 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
   }
 
   #flush(): void {
+    this.#endLinger()
     const records = this.#pending
     if (this.#state !== 'active' || records.length === 0) return
     this.#pending = []
     this.#pendingBytes = RECORD_BATCH_OVERHEAD
+    const error = this.#appendBatch(encodeBatch({ records }))
+    if (error !== undefined) this.#breakWith(error)
+  }
+
+  /** Returns the error if the partition refuses the batch. */
+  #appendBatch(batch: Buffer): KafkaError | undefined {
     const { partition } = this
     const { clock, onFlushed } = this.#options
     const startMs = clock.monotonicMs()
-    const outcome = partition.appendAsLeader(encodeBatch({ records }), -1, { origin: 'coordinator' })
-    if (!outcome.ok) {
-      this.#breakWith(coordinatorError(outcome.errorCode, outcome.message))
-      return
-    }
+    const outcome = partition.appendAsLeader(batch, -1, { origin: 'coordinator' })
+    if (!outcome.ok) return coordinatorError(outcome.errorCode, outcome.message)
     const { firstOffset, lastOffset } = outcome.info
     if (firstOffset !== this.#appendedOffset) {
       const message = `records were replayed at offset ${this.#appendedOffset} and appended at ${firstOffset}`
-      this.#breakWith(new KafkaError(ErrorCode.NOT_COORDINATOR, message))
-      return
+      const error = new KafkaError(ErrorCode.NOT_COORDINATOR, message)
+      this.#breakWith(error)
+      return error
     }
     const endOffset = lastOffset + 1
     this.#appendedOffset = endOffset
@@ -255,13 +307,14 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
       },
       waitFailed: (errorCode) => this.#breakWith(coordinatorError(errorCode, null)),
     })
+    return undefined
   }
 
   #committed(offset: number): void {
     if (this.#state !== 'active') return
     this.#committedOffset = offset
     // The next batch first: it is on its way while replies are made.
-    if (!this.#isInFlight) this.#flush()
+    if (!this.#isInFlight && this.#linger === undefined) this.#flush()
     const due = this.#waiters.findIndex((waiter) => waiter.offset > offset)
     const settled = due < 0 ? this.#waiters : this.#waiters.slice(0, due)
     this.#waiters = due < 0 ? [] : this.#waiters.slice(due)

@@ -2,6 +2,7 @@
 import { releaseAll } from '../../../common/block-pool.ts'
 import type { Clock } from '../../../common/clock.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
+import { readEndTransactionMarker } from '../../protocol/records/control-record.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { RecordCursor } from '../../protocol/records/record.ts'
 import type { ReadResult } from '../../storage/log/log-types.ts'
@@ -18,13 +19,18 @@ export interface LoadedRecords {
   readonly sizeBytes: number
 }
 
+export interface RecordSink {
+  record(cursor: RecordCursor, transactionalProducerId: number | undefined): void
+  marker(producerId: number, isCommit: boolean): void
+}
+
 /** A record that can't be understood. The text says where it is, and never what is in it. */
 export class UnreadableRecordError extends Error {
   override readonly name = 'UnreadableRecordError'
 }
 
 /**
- * Calls `take` with a cursor at each record (valid during the call) below `endOffset`, but for transaction markers. Stops
+ * Calls `take` with a cursor at each record (valid during the call) below `endOffset`, and with each marker. Stops
  * early, without an error, once `isWanted` is false. Errors: KafkaError for what can't be read, UnreadableRecordError for
  * what is no record and where `take` throws.
  */
@@ -33,7 +39,7 @@ export async function loadRecords(
   endOffset: number,
   clock: Clock,
   isWanted: () => boolean,
-  take: (record: RecordCursor) => void,
+  take: RecordSink,
 ): Promise<LoadedRecords> {
   let recordCount = 0
   let sizeBytes = 0
@@ -74,23 +80,24 @@ export async function loadRecords(
 }
 
 /** The number of records taken. */
-function takeBatch(
-  log: UnifiedLog,
-  buffer: Buffer,
-  position: number,
-  startOffset: number,
-  take: (record: RecordCursor) => void,
-): number {
-  if (recordBatch.isControlBatch(buffer, position)) return 0
+function takeBatch(log: UnifiedLog, buffer: Buffer, position: number, startOffset: number, take: RecordSink): number {
+  const producerId = recordBatch.isTransactional(buffer, position)
+    ? recordBatch.producerId(buffer, position)
+    : undefined
   let count = 0
   let offset = recordBatch.baseOffset(buffer, position)
   try {
+    if (recordBatch.isControlBatch(buffer, position)) {
+      const marker = readEndTransactionMarker(buffer, position)?.marker
+      if (marker !== undefined && producerId !== undefined) take.marker(producerId, marker.type === 'COMMIT')
+      return 0
+    }
     const cursor = RecordCursor.of(buffer, position)
     while (cursor.next()) {
       offset = cursor.offset
       if (offset < startOffset) continue
       count++
-      take(cursor)
+      take.record(cursor, producerId)
     }
   } catch (error) {
     throw new UnreadableRecordError(`the record at offset ${offset} of ${log.topicPartition} can't be understood`, {

@@ -360,7 +360,12 @@ export class ClassicGroup implements Group {
     return this.#members.has(memberId) ? ErrorCode.NONE : ErrorCode.UNKNOWN_MEMBER_ID
   }
 
-  validateOffsetCommit({ memberId, groupInstanceId, generationIdOrMemberEpoch }: OffsetCommitIdentity): void {
+  validateOffsetCommit({
+    memberId,
+    groupInstanceId,
+    generationIdOrMemberEpoch,
+    isTransactional,
+  }: OffsetCommitIdentity): void {
     if (this.#state === 'Dead') throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE)
     if (generationIdOrMemberEpoch < 0 && this.#state === 'Empty') return
     // A commit that names nobody is only for groups without members.
@@ -370,7 +375,8 @@ export class ClassicGroup implements Group {
     if (errorCode !== ErrorCode.NONE) throw new KafkaError(errorCode)
     if (generationIdOrMemberEpoch !== this.#generationId) throw new KafkaError(ErrorCode.ILLEGAL_GENERATION)
     // It has joined and not synced: it does not know yet what it owns.
-    if (this.#state === 'CompletingRebalance') throw new KafkaError(ErrorCode.REBALANCE_IN_PROGRESS)
+    if (this.#state === 'CompletingRebalance' && isTransactional !== true)
+      throw new KafkaError(ErrorCode.REBALANCE_IN_PROGRESS)
   }
 
   validateOffsetFetch(): void {

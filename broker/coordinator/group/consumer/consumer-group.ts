@@ -174,7 +174,11 @@ export class ConsumerGroup implements Group {
     // From a tool, or a consumer that assigns itself: only while nobody is there whom it could disturb.
     if (epoch < 0 && this.#members.size === 0) return
     const member = this.requireMember(memberId)
-    if (member.classic === null && apiVersion < FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH) {
+    if (
+      member.classic === null &&
+      identity.isTransactional !== true &&
+      apiVersion < FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH
+    ) {
       throw new KafkaError(
         ErrorCode.UNSUPPORTED_VERSION,
         'OffsetCommit version 9 or above must be used by members using the consumer group protocol',

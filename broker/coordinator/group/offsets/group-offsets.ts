@@ -4,12 +4,10 @@ import type { GroupRecordOf } from '../records/group-record.ts'
 /** As its record has it: there may be millions, and loading them is a good part of a broker's start. */
 export type CommittedOffset = NonNullable<GroupRecordOf<'OffsetCommit'>['value']>
 
-export type TopicOffsets = ReadonlyMap<number, CommittedOffset>
+const NONE: ReadonlyMap<string, never> = new Map<string, never>()
 
-const NONE: ReadonlyMap<string, TopicOffsets> = new Map()
-
-export class GroupOffsets {
-  readonly #groups = new Map<string, Map<string, Map<number, CommittedOffset>>>()
+export class GroupOffsets<T = CommittedOffset> {
+  readonly #groups = new Map<string, Map<string, Map<number, T>>>()
   #count = 0
 
   /** Offsets in all. */
@@ -22,7 +20,7 @@ export class GroupOffsets {
   }
 
   /** A group's offsets by topic; empty for an unknown group. */
-  of(groupId: string): ReadonlyMap<string, TopicOffsets> {
+  of(groupId: string): ReadonlyMap<string, ReadonlyMap<number, T>> {
     return this.#groups.get(groupId) ?? NONE
   }
 
@@ -30,15 +28,15 @@ export class GroupOffsets {
     return this.#groups.has(groupId)
   }
 
-  get(groupId: string, topicName: string, partition: number): CommittedOffset | undefined {
+  get(groupId: string, topicName: string, partition: number): T | undefined {
     return this.#groups.get(groupId)?.get(topicName)?.get(partition)
   }
 
-  put(groupId: string, topicName: string, partition: number, offset: CommittedOffset): void {
+  put(groupId: string, topicName: string, partition: number, offset: T): void {
     let topics = this.#groups.get(groupId)
-    if (topics === undefined) this.#groups.set(groupId, (topics = new Map<string, Map<number, CommittedOffset>>()))
+    if (topics === undefined) this.#groups.set(groupId, (topics = new Map<string, Map<number, T>>()))
     let partitions = topics.get(topicName)
-    if (partitions === undefined) topics.set(topicName, (partitions = new Map<number, CommittedOffset>()))
+    if (partitions === undefined) topics.set(topicName, (partitions = new Map<number, T>()))
     if (!partitions.has(partition)) this.#count++
     partitions.set(partition, offset)
   }

@@ -7,10 +7,15 @@
  *   so that a successor never starts where its predecessor's consumers stood.
  * - Offsets of topics that a group subscribes to don't expire, nor are they deleted by clients.
  * - A group without members that has lost its last offset to expiry goes with it.
+ * - An offset in a transaction is pending until its marker. It does not expire, and deletions cover it (T13).
  */
 import { ErrorCode, KafkaError } from '../../../protocol/error-codes.ts'
 import type { OffsetCommitRequest, OffsetCommitResponseInput } from '../../../protocol/messages/08-offset-commit.ts'
 import type { OffsetFetchRequest, OffsetFetchResponseInput } from '../../../protocol/messages/09-offset-fetch.ts'
+import type {
+  TxnOffsetCommitRequest,
+  TxnOffsetCommitResponseInput,
+} from '../../../protocol/messages/28-txn-offset-commit.ts'
 import type { OffsetDeleteRequest, OffsetDeleteResponseInput } from '../../../protocol/messages/47-offset-delete.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
 import type { CoordinatorResult } from '../../runtime/coordinator-shard.ts'
@@ -19,8 +24,10 @@ import type { CommittedOffsetView } from '../group-view.ts'
 import type { GroupShardContext } from '../group-shard-context.ts'
 import type { GroupRecord, GroupRecordOf } from '../records/group-record.ts'
 import { GroupOffsets, type CommittedOffset } from './group-offsets.ts'
+import { PendingOffsets } from './pending-offsets.ts'
 import { RemovalBatch } from './removal-batch.ts'
 
+type CommitRequest = Pick<TxnOffsetCommitRequest, 'groupId' | 'topics'>
 export type OffsetFetchGroup = OffsetFetchRequest['groups'][number]
 export type OffsetFetchGroupResponse = NonNullable<OffsetFetchResponseInput['groups']>[number]
 
@@ -32,6 +39,7 @@ const LOST_TIMER = 'remove-offsets-of-lost-topics'
 
 export class OffsetManager {
   readonly offsets = new GroupOffsets()
+  readonly #pending = new PendingOffsets()
   readonly #context: GroupShardContext
   readonly #createSimpleGroup: (groupId: string) => Group
 
@@ -44,9 +52,23 @@ export class OffsetManager {
   /** OffsetCommit, versions 2 to 9. Errors of the whole request are thrown; those of a partition are in the response. */
   commit(request: OffsetCommitRequest, client: GroupClient): CoordinatorResult<GroupRecord, OffsetCommitResponseInput> {
     this.#validateCommit(request, client)
+    return this.#commit(request, request.retentionTimeMs)
+  }
+
+  /** TxnOffsetCommit. Errors as for {@link commit}. */
+  commitTransactional(
+    request: TxnOffsetCommitRequest,
+    apiVersion: number,
+  ): CoordinatorResult<GroupRecord, TxnOffsetCommitResponseInput> {
+    this.#validateTransactionalCommit(request, apiVersion)
+    const { producerId, producerEpoch } = request
+    return { ...this.#commit(request, -1), producer: { producerId, producerEpoch } }
+  }
+
+  #commit(request: CommitRequest, retentionTimeMs: number) {
     const { clock, topics } = this.#context
     const nowMs = clock.wallMs()
-    const expireTimestamp = request.retentionTimeMs < 0 ? -1 : nowMs + request.retentionTimeMs
+    const expireTimestamp = retentionTimeMs < 0 ? -1 : nowMs + retentionTimeMs
     const maxMetadataBytes = this.#context.config().offsetMetadataMaxBytes
     const records: GroupRecord[] = []
     const responses = request.topics.map(({ name, partitions }) => {
@@ -83,22 +105,26 @@ export class OffsetManager {
   }
 
   /** OffsetFetch of one group. A group that is not known has no offsets, which is no error. */
-  fetch(request: OffsetFetchGroup): OffsetFetchGroupResponse {
+  fetch(request: OffsetFetchGroup, requireStable = false): OffsetFetchGroupResponse {
     const { groupId, memberId, memberEpoch } = request
     const group = this.#context.groups.get(groupId)
     group?.validateOffsetFetch(memberId, memberEpoch)
     const offsets = this.offsets.of(groupId)
+    const answer = (topicName: string, partition: number, offset: CommittedOffset | undefined) =>
+      requireStable && this.#isPending(groupId, topicName, partition)
+        ? { ...fetched(partition, undefined), errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT }
+        : fetched(partition, offset)
     const topics =
       request.topics === null
         ? [...offsets].flatMap(([name, partitions]) => {
             const present = [...partitions].filter(([, offset]) => !this.#isReplaced(name, offset))
             if (present.length === 0) return []
-            return [{ name, partitions: present.map(([partition, offset]) => fetched(partition, offset)) }]
+            return [{ name, partitions: present.map(([partition, offset]) => answer(name, partition, offset)) }]
           })
         : request.topics.map(({ name, partitionIndexes }) => {
             const partitions = partitionIndexes.map((partition) => {
               const offset = offsets.get(name)?.get(partition)
-              return fetched(partition, offset && this.#isReplaced(name, offset) ? undefined : offset)
+              return answer(name, partition, offset && this.#isReplaced(name, offset) ? undefined : offset)
             })
             return { name, partitions }
           })
@@ -121,7 +147,10 @@ export class OffsetManager {
           if (known === undefined || partitionIndex < 0 || partitionIndex >= known.partitionCount)
             return { partitionIndex, errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION }
           if (isSubscribed) return { partitionIndex, errorCode: ErrorCode.GROUP_SUBSCRIBED_TO_TOPIC }
-          if (this.offsets.get(groupId, name, partitionIndex) !== undefined)
+          if (
+            this.offsets.get(groupId, name, partitionIndex) !== undefined ||
+            this.#isPending(groupId, name, partitionIndex)
+          )
             records.push(removal(groupId, name, partitionIndex))
           return { partitionIndex, errorCode: ErrorCode.NONE }
         }),
@@ -134,8 +163,7 @@ export class OffsetManager {
   /** Removes offsets of a group, which is itself to be removed. */
   removeAll(groupId: string): RemovalBatch {
     const batch = new RemovalBatch()
-    for (const [topicName, partitions] of this.offsets.of(groupId))
-      for (const partition of partitions.keys()) batch.add(groupId, topicName, partition)
+    for (const { topicName, partition } of this.#partitionsOf(groupId)) batch.add(groupId, topicName, partition)
     return batch
   }
 
@@ -147,14 +175,29 @@ export class OffsetManager {
     }
   }
 
-  replay({ key, value }: GroupRecordOf<'OffsetCommit'>): void {
+  replay({ key, value }: GroupRecordOf<'OffsetCommit'>, transactionalProducerId?: number): void {
     if (value === null) {
       this.offsets.remove(key.group, key.topic, key.partition)
+      this.#pending.remove(key)
       return
     }
+    this.#ensureGroup(key.group)
+    if (transactionalProducerId === undefined) {
+      this.offsets.put(key.group, key.topic, key.partition, value)
+      this.#pending.supersede(key)
+    } else this.#pending.add(transactionalProducerId, key, value)
+  }
+
+  replayMarker(producerId: number, isCommit: boolean): void {
+    for (const { key, value } of this.#pending.complete(producerId, isCommit)) {
+      this.#ensureGroup(key.group)
+      this.offsets.put(key.group, key.topic, key.partition, value)
+    }
+  }
+
+  #ensureGroup(groupId: string): void {
     const { groups } = this.#context
-    if (!groups.has(key.group)) groups.set(key.group, this.#createSimpleGroup(key.group))
-    this.offsets.put(key.group, key.topic, key.partition, value)
+    if (!groups.has(groupId)) groups.set(groupId, this.#createSimpleGroup(groupId))
   }
 
   onLoaded(): void {
@@ -165,21 +208,44 @@ export class OffsetManager {
 
   /** Removes offsets of topics that are gone: of those with the given names, or of any. */
   removeLost(topicNames?: ReadonlySet<string>): RemovalBatch {
-    const { topics } = this.#context
     const batch = new RemovalBatch()
-    for (const groupId of this.offsets.groupIds()) {
-      for (const [topicName, partitions] of this.offsets.of(groupId)) {
-        if (topicNames?.has(topicName) === false) continue
-        const isAbsent = topics.topic(topicName) === undefined
-        for (const [partition, offset] of partitions) {
-          // Mere absence proves nothing: another topic stands under the name, or the deletion was seen.
-          const isGone = isAbsent ? topics.wasDeleted(offset.topicId) : this.#isReplaced(topicName, offset)
-          if (isGone) batch.add(groupId, topicName, partition)
-        }
+    const pending = this.#pending.byPartition
+    for (const groupId of new Set([...this.offsets.groupIds(), ...pending.groupIds()])) {
+      for (const { topicName, partition } of this.#partitionsOf(groupId, topicNames)) {
+        // A tombstone removes the committed offset and all pending ones.
+        const committed = this.offsets.get(groupId, topicName, partition)
+        if (committed !== undefined && !this.#isLost(topicName, committed)) continue
+        const others = pending.get(groupId, topicName, partition) ?? []
+        if (others.every(({ value }) => this.#isLost(topicName, value))) batch.add(groupId, topicName, partition)
       }
       if (batch.isFull) break
     }
     return batch
+  }
+
+  /** The partitions with a committed or pending offset: of the given topics, or of all. */
+  *#partitionsOf(groupId: string, topicNames?: ReadonlySet<string>): Generator<CommittedPartition, void> {
+    for (const source of [this.offsets, this.#pending.byPartition]) {
+      for (const [topicName, partitions] of source.of(groupId)) {
+        if (topicNames?.has(topicName) === false) continue
+        for (const partition of partitions.keys()) {
+          const isRepeated = source !== this.offsets && this.offsets.get(groupId, topicName, partition) !== undefined
+          if (!isRepeated) yield { topicName, partition }
+        }
+      }
+    }
+  }
+
+  #isPending(groupId: string, topicName: string, partition: number): boolean {
+    return this.#pending.byPartition.get(groupId, topicName, partition) !== undefined
+  }
+
+  /** Mere absence proves nothing: another topic stands under the name, or the deletion was seen. */
+  #isLost(topicName: string, offset: CommittedOffset): boolean {
+    const { topics } = this.#context
+    return topics.topic(topicName) === undefined
+      ? topics.wasDeleted(offset.topicId)
+      : this.#isReplaced(topicName, offset)
   }
 
   /** Whether it is of a predecessor of the topic that has the name now; its removal may have to wait. */
@@ -201,6 +267,23 @@ export class OffsetManager {
       { memberId, groupInstanceId, generationIdOrMemberEpoch, apiVersion },
       committedPartitions(request),
     )
+  }
+
+  #validateTransactionalCommit(request: TxnOffsetCommitRequest, apiVersion: number): void {
+    const { groupId, memberId, groupInstanceId, generationId } = request
+    // Producers before KIP-447 name no member; only their epoch fences them.
+    if (generationId < 0 && memberId === '' && groupInstanceId === null) return
+    const group = this.#context.groups.get(groupId)
+    if (group === undefined && generationId >= 0) throw new KafkaError(ErrorCode.ILLEGAL_GENERATION)
+    try {
+      group?.validateOffsetCommit(
+        { memberId, groupInstanceId, generationIdOrMemberEpoch: generationId, apiVersion, isTransactional: true },
+        committedPartitions(request),
+      )
+    } catch (error) {
+      const isStale = error instanceof KafkaError && error.code === ErrorCode.STALE_MEMBER_EPOCH
+      throw isStale ? new KafkaError(ErrorCode.ILLEGAL_GENERATION) : error
+    }
   }
 
   #scheduleRemovalOfLost(): void {
@@ -233,7 +316,7 @@ export class OffsetManager {
     const nowMs = this.#context.clock.wallMs()
     const retentionMs = this.#context.config().offsetsRetentionMs
     const base = group.offsetExpirationBase()
-    let hasOthers = base === undefined && this.offsets.has(groupId)
+    let hasOthers = (base === undefined && this.offsets.has(groupId)) || this.#pending.byPartition.has(groupId)
     if (base !== undefined) {
       for (const [topicName, partitions] of this.offsets.of(groupId)) {
         if (group.isSubscribedTo(topicName)) {
@@ -241,7 +324,8 @@ export class OffsetManager {
           continue
         }
         for (const [partition, offset] of partitions) {
-          if (isExpired(offset, base, nowMs, retentionMs)) batch.add(groupId, topicName, partition)
+          if (isExpired(offset, base, nowMs, retentionMs) && !this.#isPending(groupId, topicName, partition))
+            batch.add(groupId, topicName, partition)
           else hasOthers = true
         }
       }
@@ -251,7 +335,7 @@ export class OffsetManager {
   }
 }
 
-function* committedPartitions({ topics }: OffsetCommitRequest): Generator<CommittedPartition, void> {
+function* committedPartitions({ topics }: CommitRequest): Generator<CommittedPartition, void> {
   for (const { name, partitions } of topics) {
     for (const { partitionIndex } of partitions) yield { topicName: name, partition: partitionIndex }
   }
