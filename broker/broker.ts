@@ -14,7 +14,7 @@ import type { Endpoint, ReplicaLogEnd } from '../crds/broker.ts'
 import { LiveConfig } from '../crds/config/live-config.ts'
 import type { BrokerConfig } from '../crds/config/resolve.ts'
 import { clusterStateRef, configLayersOf } from '../crds/cluster-state.ts'
-import { GROUP_METADATA_TOPIC } from '../crds/topic.ts'
+import { INTERNAL_TOPICS } from '../crds/topic.ts'
 import type { ResourceStore } from '../store/resource-store.ts'
 import { GroupCoordinator } from './coordinator/group/group-coordinator.ts'
 import { budgetSizesOf } from './network/budget-sizes.ts'
@@ -47,9 +47,12 @@ import { RequestMetrics } from './network/request-metrics.ts'
 import { RequestProcessor } from './network/request-processor.ts'
 import { TopicAdmin } from './admin/topic-admin.ts'
 import { TopicCommander } from './admin/topic-commander.ts'
-import { restoreOffsetsTopic } from './admin/restore-offsets-topic.ts'
+import { restoreInternalTopic } from './admin/restore-internal-topic.ts'
 import { topicToCreate } from './handlers/support/internal-topics.ts'
 import { DataReclaimer } from './lifecycle/data-reclaimer.ts'
+import { FinalizedFeatures } from './lifecycle/finalized-features.ts'
+import { Transactions } from './coordinator/transaction/transactions.ts'
+import { SUPPORTED_FEATURES, TRANSACTION_VERSION } from '../crds/features.ts'
 
 export interface BrokerOptions {
   readonly brokerId: number
@@ -98,6 +101,8 @@ export class Broker {
   readonly replication: Replication
   readonly reclaimer: DataReclaimer
   readonly groups: GroupCoordinator
+  readonly transactions: Transactions
+  readonly features: FinalizedFeatures
   /** What the lag of groups is told by. */
   readonly ends: PartitionEnds
   readonly fetchSessions: FetchSessionCache
@@ -201,6 +206,16 @@ export class Broker {
     this.fetchSessions = new FetchSessionCache(config.get('max.incremental.fetch.session.cache.slots'), clock, random)
     const cluster = clusterStateRef(store.namespace)
     this.#producerIds = new ProducerIdAllocator(store, cluster, () => this.#highestProducerId(), logger)
+    this.features = new FinalizedFeatures({ metadata, disk, folder: options.folder, timers, logger })
+    this.transactions = new Transactions({
+      ...{ brokerId, listenerName, peers, store, metadata, clock, timers },
+      replicas: this.replicas,
+      groups: this.groups,
+      producerIds: this.#producerIds,
+      isEnabled: () => TRANSACTION_VERSION in this.features.levels,
+      config: () => configs.current,
+      logger: clientLogger,
+    })
     const topics = new TopicAdmin({ store, metadata, replicas: this.replicas, configs, timers, logger: clientLogger })
     const context: BrokerContext = {
       brokerId,
@@ -213,6 +228,9 @@ export class Broker {
       replicas: this.replicas,
       leaderThrottle: this.replication.leaderThrottle,
       groups: this.groups,
+      transactions: this.transactions,
+      features: this.features,
+      interBrokerListener: listenerName,
       store,
       topics,
       commander: new TopicCommander({ store, metadata, timers }),
@@ -237,7 +255,9 @@ export class Broker {
     configs.subscribe(() => this.replicas.updateConfigs())
     this.reclaimer = new DataReclaimer({
       ...{ brokerId, store, metadata, logs, disk, timers, logger },
-      restoreInternalTopics: () => restoreOffsetsTopic(store, metadata, topicToCreate(context, GROUP_METADATA_TOPIC)),
+      restoreInternalTopics: async () => {
+        for (const name of INTERNAL_TOPICS) await restoreInternalTopic(store, metadata, topicToCreate(context, name))
+      },
     })
     this.handlers = createHandlers(context)
     this.processor = new RequestProcessor(this.handlers, this.requests, clock, clientLogger, this.quotas)
@@ -250,6 +270,7 @@ export class Broker {
     await this.logs.open()
     await this.metadata.start(store)
     watchTimeline(this.metadata, this.#dependencies.onLeaseLost ?? throwUncaught)
+    await this.features.start()
     const incarnation = randomUuid(random)
     this.#lease = this.#leaseKeeper(incarnation)
     this.#brokerEpoch = await registerBroker(
@@ -267,15 +288,18 @@ export class Broker {
         pod,
         highestProducerId: this.logs.highestProducerId,
         lost: this.logs.losses,
+        features: { supported: SUPPORTED_FEATURES, onVolume: this.features.levels },
       },
       timers,
       logger,
     )
     await this.logs.lossesAreKnown()
     this.groups.start()
+    this.transactions.start()
     this.replication.start(this.replicas, this.#brokerEpoch)
     await this.replicas.start(this.#brokerEpoch)
     await this.#snapshots.start(incarnation)
+    await this.features.refresh()
     this.#incarnation = incarnation
     void this.#producerIds.prepare()
     this.reclaimer.start(incarnation)
@@ -300,11 +324,13 @@ export class Broker {
   async close(): Promise<void> {
     await this.#offlineReporter?.close()
     await this.reclaimer.close()
+    this.transactions.close()
     this.groups.close()
     this.ends.close()
     this.replication.close()
     this.replicas.close()
     this.metadata.close()
+    await this.features.close()
     await this.#snapshots.close()
     try {
       await this.logs.close({ brokerEpoch: this.#brokerEpoch === -1 ? undefined : this.#brokerEpoch })
@@ -371,6 +397,7 @@ export class Broker {
 
   #highestProducerId(): number {
     let highest = this.logs.highestProducerId
+    for (const shard of this.transactions.coordinator.shards) highest = Math.max(highest, shard.highestProducerId)
     for (const { brokerId } of this.metadata.brokers()) {
       highest = Math.max(highest, this.metadata.brokerResource(brokerId)?.status?.highestProducerId ?? -1)
     }

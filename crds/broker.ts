@@ -1,5 +1,6 @@
 import type { Condition, Resource } from './resource.ts'
 import type { BrokerStorage } from './broker-storage.ts'
+import type { FeatureLevels } from './features.ts'
 
 export interface BrokerSpec {
   /** The ordinal; fixed for the life of the cluster. */
@@ -40,6 +41,8 @@ export interface BrokerStatus {
   readonly endpoints?: Readonly<Record<string, Endpoint>>
   readonly rack?: string
   readonly version?: string
+  /** From the broker: the levels that it supports, and those that its volume recorded as finalized when it started. */
+  readonly features?: { readonly supported: FeatureLevels; readonly onVolume: FeatureLevels }
   /** From the broker: the incarnation that wants to stop, once others lead what it leads (controlled shutdown). */
   readonly shuttingDown?: string
   /** From the broker: keys of entries that it can't serve; elections pass it over for these. */

@@ -1,6 +1,7 @@
 import type { BrokerConfigLayers } from './config/resolve.ts'
 import type { ObjectRef, Resource } from './resource.ts'
 import type { Deletions } from './deletions.ts'
+import type { FeatureLevels } from './features.ts'
 
 /**
  * What the brokers of a cluster share and change themselves. What users want of a cluster stands elsewhere, so that nobody
@@ -15,6 +16,8 @@ export interface ClusterStateSpec {
   readonly config: Readonly<Record<string, string>>
   /** The first producer id not yet handed out in a block; compare-and-swapped by brokers that take a block. */
   readonly nextProducerId: number
+  /** Finalized by the operator. */
+  readonly features?: FeatureLevels
   readonly deletions?: Deletions
   /** Present while the metadata is rebuilt from the volumes; an empty object requests that. */
   readonly recovery?: { readonly id?: string; readonly waitingFor?: string }

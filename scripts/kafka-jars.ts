@@ -14,6 +14,7 @@ export const KAFKA_VERSION = '4.3.1'
 const HASHES = {
   'kafka-clients': '52501b7b47510c66f898871adaf6d2968ab7246561d44ced43643a8a587f0b36',
   'kafka-group-coordinator': '4ab56d002e1624185c874199e9e0ffb243dbeb9f68b4d0cadf48ce2f617a1126',
+  'kafka-transaction-coordinator': 'c64aaa2a88d8fd382c4800204872917686e542043c7916c9e8797d939d8eb313',
 } as const
 
 export type KafkaArtifact = keyof typeof HASHES

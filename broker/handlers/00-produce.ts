@@ -1,6 +1,7 @@
 /**
- * Produce, versions 0 to 11. Phase one, when called: all records are validated, given offsets and queued for writing, in
+ * Produce, versions 0 to 12. Phase one, when called: all records are validated, given offsets and queued for writing, in
  * the order of the connection's requests. Phase two, later: the response, once they are acknowledged.
+ * A batch that opens a transaction waits for its coordinator first (see `transactional-produce.ts`).
  * Versions 0 to 2 are advertised, and refused before they get here (see `legacy-produce.ts`).
  */
 import { ApiKey } from '../protocol/api-keys.ts'
@@ -11,7 +12,6 @@ import {
   type ProduceRequest,
   type ProduceResponseInput,
 } from '../protocol/messages/00-produce.ts'
-import * as recordBatch from '../protocol/records/record-batch.ts'
 import { AppendTracker } from '../replication/append-tracker.ts'
 import type { Partition } from '../replication/partition.ts'
 import { failedAppend, type PartitionAppendResult } from '../replication/delayed-produce.ts'
@@ -19,6 +19,7 @@ import type { PartitionRecords } from '../replication/append-partitions.ts'
 import { defineApi, type ApiHandler, type RequestContext } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { currentLeader, nodeEndpoints } from './support/leader-hints.ts'
+import { isTransactionalBatch, produceInTransaction } from './support/transactional-produce.ts'
 
 const EMPTY = Buffer.alloc(0)
 
@@ -33,6 +34,7 @@ export function produceHandler(broker: BrokerContext): ApiHandler {
       for (const { index, records } of partitionData)
         wanted.push({ topicName: name, partition: index, records: records ?? EMPTY })
     }
+    if (request.transactionalId !== null) return handleTransactional(request, request.transactionalId, wanted, context)
     const { promise, resolve } = Promise.withResolvers<ProduceResponseInput | null>()
     broker.replicas.append(wanted, request.acks, Math.max(0, request.timeoutMs), context.apiVersion, (results) => {
       resolve(answer(request, context, results))
@@ -40,6 +42,26 @@ export function produceHandler(broker: BrokerContext): ApiHandler {
     const progress = context.trackAppend(detachRecords(request))
     if (progress !== undefined) tracker.track(ledPartitions(broker, wanted), promise, progress)
     return promise
+  }
+
+  const handleTransactional = (
+    request: ProduceRequest,
+    transactionalId: string,
+    batches: readonly PartitionRecords[],
+    context: RequestContext,
+  ): Promise<ProduceResponseInput | null> => {
+    const produce = { transactionalId, batches, acks: request.acks, timeoutMs: Math.max(0, request.timeoutMs) }
+    const { appended, results } = produceInTransaction(broker, produce, context)
+    const partitions = ledPartitions(broker, batches)
+    const progress = context.trackAppend(detachRecords(request))
+    if (progress !== undefined) {
+      void appended.then(() => {
+        // A partition that was stopped meanwhile would never report its writes.
+        const led = partitions.filter(({ isLeader }) => isLeader)
+        tracker.track(led, Promise.allSettled([results]), progress)
+      })
+    }
+    return results.then((all) => answer(request, context, all))
   }
 
   const answer = (
@@ -60,13 +82,12 @@ export function produceHandler(broker: BrokerContext): ApiHandler {
   return defineApi({
     apiKey: ApiKey.Produce,
     name: 'Produce',
-    versions: [0, 11],
+    versions: [0, 12],
     request: produceRequest,
     response: produceResponse,
     isPipelined: true,
     handle,
-    errorResponse: (request, error, message, context) =>
-      response(broker, context, request, refuseAll(request, error, message)),
+    errorResponse: (request, error, message, context) => answer(request, context, refuseAll(request, error, message)),
   })
 }
 
@@ -97,8 +118,8 @@ function refusalOf(request: ProduceRequest, broker: BrokerContext): [code: numbe
   if (request.acks < -1 || request.acks > 1) {
     return [ErrorCode.INVALID_REQUIRED_ACKS, 'Required acks must be -1, 0 or 1']
   }
-  if (request.transactionalId !== null || hasTransactionalRecords(request)) {
-    return [ErrorCode.INVALID_TXN_STATE, 'Transactions are not supported by this broker']
+  if (request.transactionalId === null && hasTransactionalRecords(request)) {
+    return [ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, 'Transactional records need a transactional id']
   }
   if (hasDuplicates(request)) {
     // No client sends such a request, and each mention would be one more batch to decompress at once.
@@ -111,17 +132,8 @@ function refusalOf(request: ProduceRequest, broker: BrokerContext): [code: numbe
   return undefined
 }
 
-/** Such records may also come without a transactional id. */
 function hasTransactionalRecords({ topicData }: ProduceRequest): boolean {
-  return topicData.some(({ partitionData }) =>
-    partitionData.some(
-      ({ records }) =>
-        records !== null &&
-        records.length >= recordBatch.RECORD_BATCH_OVERHEAD &&
-        recordBatch.magic(records, 0) === recordBatch.CURRENT_MAGIC &&
-        recordBatch.isTransactional(records, 0),
-    ),
-  )
+  return topicData.some(({ partitionData }) => partitionData.some(({ records }) => isTransactionalBatch(records)))
 }
 
 function hasDuplicates({ topicData }: ProduceRequest): boolean {

@@ -1,6 +1,6 @@
 /**
- * FindCoordinator, versions 0 to 6: who coordinates a group. The first request makes the topic of the groups. Transactions
- * and share groups are not supported yet, and say so: clients that retry would do it for ever.
+ * FindCoordinator, versions 0 to 6: who coordinates a group or a transactional id. The first request creates the internal topic.
+ * Share groups are not supported yet, and say so: clients that retry would do it for ever.
  */
 import { GROUP_METADATA_TOPIC } from '../../crds/topic.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
@@ -13,7 +13,7 @@ import {
 } from '../protocol/messages/10-find-coordinator.ts'
 import { defineApi, type ApiHandler, type RequestContext } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
-import { ensureInternalTopic } from './support/internal-topics.ts'
+import { ensureInternalTopic, ensureTransactionLog } from './support/internal-topics.ts'
 
 const FIRST_BATCHED_VERSION = 4
 const GROUP = 0
@@ -28,8 +28,14 @@ export function findCoordinatorHandler(broker: BrokerContext): ApiHandler {
     context: RequestContext,
   ): Promise<FindCoordinatorResponseInput> => {
     checkKeyType(request.keyType)
+    if (request.keyType === TRANSACTION) {
+      const { coordinator } = broker.transactions
+      coordinator.checkEnabled()
+      await ensureTransactionLog(broker)
+      return answer(request, context, (id) => nodeOf(broker, coordinator.coordinatorOf(id), context.listener))
+    }
     await ensureInternalTopic(broker, GROUP_METADATA_TOPIC)
-    return answer(request, context, (groupId) => coordinatorOf(broker, groupId, context.listener))
+    return answer(request, context, (groupId) => nodeOf(broker, broker.groups.coordinatorOf(groupId), context.listener))
   }
 
   return defineApi({
@@ -45,16 +51,13 @@ export function findCoordinatorHandler(broker: BrokerContext): ApiHandler {
 }
 
 function checkKeyType(keyType: number): void {
-  if (keyType === GROUP) return
-  if (keyType === TRANSACTION)
-    throw new KafkaError(ErrorCode.UNSUPPORTED_VERSION, 'Transactions are not supported by this broker')
+  if (keyType === GROUP || keyType === TRANSACTION) return
   if (keyType === SHARE)
     throw new KafkaError(ErrorCode.UNSUPPORTED_VERSION, 'Share groups are not supported by this broker')
   throw new KafkaError(ErrorCode.INVALID_REQUEST, `Unknown coordinator key type ${keyType}`)
 }
 
-function coordinatorOf(broker: BrokerContext, groupId: string, listener: string): Coordinator {
-  const nodeId = broker.groups.coordinatorOf(groupId)
+function nodeOf(broker: BrokerContext, nodeId: number | undefined, listener: string): Coordinator {
   const node = broker.metadata.aliveBrokers(listener).find(({ brokerId }) => brokerId === nodeId)
   if (node === undefined) return nowhere(ErrorCode.COORDINATOR_NOT_AVAILABLE, 'The coordinator is not available.')
   return { errorCode: ErrorCode.NONE, errorMessage: null, nodeId: node.brokerId, ...node.endpoint }

@@ -1,4 +1,4 @@
-/** ApiVersions, versions 0 to 4: exactly what works here (KIP-35, KIP-511). */
+/** ApiVersions, versions 0 to 4: exactly what works here (KIP-35, KIP-511), and the feature levels (KIP-584). */
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import {
@@ -7,12 +7,17 @@ import {
   type ApiVersionsResponseInput,
 } from '../protocol/messages/18-api-versions.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
+import { SUPPORTED_FEATURES } from '../../crds/features.ts'
+import type { FinalizedFeatures } from '../lifecycle/finalized-features.ts'
 
 /** KIP-511: letters, digits, dots and dashes, with a letter or digit at both ends. */
 const SOFTWARE_NAME = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/
 
 /** `handlers`: all of the broker, this one included; called at each request. */
-export function apiVersionsHandler(handlers: () => readonly ApiHandler[]): ApiHandler {
+export function apiVersionsHandler(
+  handlers: () => readonly ApiHandler[],
+  features: Pick<FinalizedFeatures, 'levels' | 'epoch'>,
+): ApiHandler {
   const answer = (errorCode: ErrorCode): ApiVersionsResponseInput => ({
     errorCode,
     apiKeys: handlers().map(({ apiKey, minVersion, maxVersion }) => ({ apiKey, minVersion, maxVersion })),
@@ -26,7 +31,19 @@ export function apiVersionsHandler(handlers: () => readonly ApiHandler[]): ApiHa
     handle: (request, { apiVersion }) => {
       const isNamed =
         SOFTWARE_NAME.test(request.clientSoftwareName) && SOFTWARE_NAME.test(request.clientSoftwareVersion)
-      return answer(apiVersion >= 3 && !isNamed ? ErrorCode.INVALID_REQUEST : ErrorCode.NONE)
+      if (apiVersion >= 3 && !isNamed) return answer(ErrorCode.INVALID_REQUEST)
+      // Clients before version 4 reject a range that starts at 0.
+      const supported = apiVersion < 4 ? [] : Object.entries(SUPPORTED_FEATURES)
+      return {
+        ...answer(ErrorCode.NONE),
+        supportedFeatures: supported.map(([name, maxVersion]) => ({ name, minVersion: 0, maxVersion })),
+        finalizedFeaturesEpoch: features.epoch,
+        finalizedFeatures: Object.entries(features.levels).map(([name, level]) => ({
+          name,
+          minVersionLevel: level,
+          maxVersionLevel: level,
+        })),
+      }
     },
     errorResponse: (_request, error) => answer(error),
   })

@@ -24,6 +24,7 @@ export interface Registration {
   readonly version: string
   readonly pod: Pick<BrokerStatus, 'podUid' | 'startedAt'> | undefined
   readonly highestProducerId: number
+  readonly features: NonNullable<BrokerStatus['features']>
   readonly lost: NonNullable<BrokerStatus['lost']>
 }
 
@@ -67,6 +68,7 @@ async function report(store: ResourceStore, ref: ObjectRef, registration: Regist
     directoryId: registration.directoryId,
     endpoints: registration.endpoints,
     version: registration.version,
+    features: registration.features,
     ...registration.pod,
     highestProducerId: registration.highestProducerId,
     ...((registration.lost.tails.length > 0 || registration.lost.logs.length > 0) && { lost: registration.lost }),

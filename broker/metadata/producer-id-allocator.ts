@@ -42,18 +42,21 @@ export class ProducerIdAllocator {
    * COORDINATOR_NOT_AVAILABLE they look for a coordinator, which an idempotent producer has none of, and Java's breaks.
    */
   async next(): Promise<number> {
-    while (this.#next >= this.#end) {
-      if (this.#reserved === undefined) {
-        await this.#take()
-      } else {
-        this.#next = this.#reserved
-        this.#end = this.#reserved + BLOCK_SIZE
-        this.#reserved = undefined
-      }
+    while (this.#next >= this.#end && this.#reserved === undefined) await this.#take()
+    return this.nextNow()
+  }
+
+  /** As {@link next}, but fails instead of waiting for a block. */
+  nextNow(): number {
+    if (this.#next >= this.#end && this.#reserved !== undefined) {
+      this.#next = this.#reserved
+      this.#end = this.#reserved + BLOCK_SIZE
+      this.#reserved = undefined
     }
     if (this.#end - this.#next <= PREFETCH_REMAINING_IDS) {
       this.prepare().catch((error: unknown) => this.#logger.error({ err: error }, 'prefetching producer ids failed'))
     }
+    if (this.#next >= this.#end) throw new KafkaError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
     return this.#next++
   }
 

@@ -14,6 +14,7 @@ import { idleShare } from './idle-share.ts'
 import { errorInfo } from '../protocol/error-codes.ts'
 import type { MemoryBudget } from '../network/memory-budget.ts'
 import type { SocketServer } from '../network/socket-server.ts'
+import { addTransactionCoordinatorMetrics } from './transaction-coordinator-metrics.ts'
 
 export interface MetricsSources {
   readonly broker: Broker
@@ -33,6 +34,7 @@ export function createBrokerMetrics(sources: MetricsSources): Registry {
   addRequestMetrics(registry, sources)
   addServerMetrics(registry, sources)
   addCoordinatorMetrics(registry, sources.broker.groups)
+  addTransactionCoordinatorMetrics(registry, sources.broker.transactions.coordinator)
   gauge(registry, 'ottla_broker_api_contact_age_seconds', 'Time since the last successful write of the Lease', () => {
     return sources.broker.storeContactAgeMs / 1000
   })

@@ -69,7 +69,7 @@ export interface ApiDefinition<Request extends Message, Response extends Message
     error: ErrorCode,
     message: string | null,
     context: RequestContext,
-  ) => Input<Response>
+  ) => Input<Response> | null
 }
 
 /** Checks a handler's types against its schemas and erases them. */

@@ -15,6 +15,8 @@ export interface BudgetSizes {
   readonly indexCacheBytes: number
   /** Of the one batch that is being validated. */
   readonly maxDecompressedBytes: number
+  /** Transactional ids. Unlike the rest, they are on the heap. */
+  readonly transactionStateBytes: number
 }
 
 export function budgetSizesOf(config: BrokerConfig): BudgetSizes {
@@ -29,6 +31,7 @@ export function budgetSizesOf(config: BrokerConfig): BudgetSizes {
     readBytes: Math.floor(requestBytes * READ_PART),
     tailCacheBytes: share(1 / 32, DEFAULT_SETTINGS.tailCacheBytes),
     indexCacheBytes: share(1 / 32, DEFAULT_SETTINGS.indexCacheBytes),
+    transactionStateBytes: config.get('ottla.transaction.state.bytes.max') || share(1 / 8, 256 * 1024 * 1024),
     maxDecompressedBytes: share(1 / 8, DEFAULT_MAX_DECOMPRESSED_BYTES),
   }
 }

@@ -145,7 +145,7 @@ class World {
         isOfBroker: ({ replicaState }) => replicaState.replicaId >= 0,
         errorResponse: (_request, errorCode) => ({ errorCode }),
       }),
-      apiVersionsHandler(() => handlers),
+      apiVersionsHandler(() => handlers, { levels: {}, epoch: 0 }),
     ]
     const processor = new RequestProcessor(handlers, new RequestMetrics(), clock, logger)
     this.connection = new Connection(

@@ -367,3 +367,9 @@ export class KafkaError extends Error {
     return retriableCodes.has(this.code)
   }
 }
+
+/** The code of a {@link KafkaError}; any other error is thrown on. */
+export function errorCodeOf(error: unknown): ErrorCode {
+  if (error instanceof KafkaError) return error.code
+  throw error
+}

@@ -7,6 +7,7 @@
 import { dirname } from 'node:path'
 import type { Disk, DiskLock } from '../../common/disk.ts'
 import { randomUuid, type Random } from '../../common/random.ts'
+import { missingFeatures, SUPPORTED_FEATURES, type FeatureLevels } from '../../crds/features.ts'
 
 /** The data dir can't be used; the message is one sentence for the person who starts the broker. */
 export class DataDirError extends Error {
@@ -15,6 +16,9 @@ export class DataDirError extends Error {
 
 const LOCK_FILE = '.lock'
 const META_PROPERTIES = 'meta.properties'
+/** Ottla's own version of that file. Releases that would ignore its features refuse it. */
+const VERSION_WITH_FEATURES = '2'
+const FEATURE_PREFIX = 'feature.'
 /** Kafka's name, so that each understands the other's stop. */
 const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
 
@@ -152,9 +156,11 @@ async function checkIdentity(
   const properties = content === undefined ? undefined : parseProperties(content.toString('utf8'))
   if (properties !== undefined) {
     const version = properties.get('version')
-    if (version !== '1') {
-      throw new DataDirError(`${path} has version ${version ?? '(none)'}, but only version 1 is known`)
+    if (version !== '1' && version !== VERSION_WITH_FEATURES) {
+      throw new DataDirError(`${path} has version ${version ?? '(none)'}, but only versions 1 and 2 are known`)
     }
+    const missing = missingFeatures(SUPPORTED_FEATURES, featuresOf(path, properties))
+    if (missing.length > 0) throw new DataDirError(`${path} needs a newer release of Ottla, for ${missing.join(', ')}`)
     expectSame(path, 'cluster.id', properties.get('cluster.id'), clusterId)
     expectSame(path, 'node.id', properties.get('node.id'), String(nodeId))
     const directoryId = properties.get('directory.id')
@@ -177,6 +183,37 @@ export async function readClusterId(disk: Disk, folder: string, nodeId: number):
   const properties = parseProperties(content.toString('utf8'))
   expectSame(path, 'node.id', properties.get('node.id'), String(nodeId))
   return properties.get('cluster.id')
+}
+
+/** The finalized features recorded in an open data directory. */
+export async function readFeatures(disk: Disk, folder: string): Promise<FeatureLevels> {
+  const path = `${folder}/${META_PROPERTIES}`
+  return featuresOf(path, await readProperties(disk, path))
+}
+
+/** Records them atomically and durably. */
+export async function writeFeatures(disk: Disk, folder: string, levels: FeatureLevels): Promise<void> {
+  const path = `${folder}/${META_PROPERTIES}`
+  const properties = (await readProperties(disk, path)).set('version', VERSION_WITH_FEATURES)
+  for (const [name, level] of Object.entries(levels)) properties.set(FEATURE_PREFIX + name, String(level))
+  await disk.replaceFile(path, [...properties].map(([key, value]) => `${key}=${value}\n`).join(''))
+}
+
+async function readProperties(disk: Disk, path: string): Promise<Map<string, string>> {
+  const content = await disk.readFile(path)
+  if (content === undefined) throw new DataDirError(`${path} is missing`)
+  return parseProperties(content.toString('utf8'))
+}
+
+function featuresOf(path: string, properties: ReadonlyMap<string, string>): FeatureLevels {
+  const levels: Record<string, number> = {}
+  for (const [key, value] of properties) {
+    if (!key.startsWith(FEATURE_PREFIX)) continue
+    if (!/^[1-9]\d{0,3}$/.test(value))
+      throw new DataDirError(`${path} has ${key}=${value}, but a level is a positive integer`)
+    levels[key.slice(FEATURE_PREFIX.length)] = Number(value)
+  }
+  return levels
 }
 
 function expectSame(path: string, key: string, found: string | undefined, expected: string): void {

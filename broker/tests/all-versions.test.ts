@@ -213,6 +213,22 @@ describe('every advertised version', () => {
         ],
       },
     ],
+    24: (version) =>
+      ['there', 'missing'].map((name) => {
+        const topics = [{ name, partitions: [0] }]
+        return version >= 4
+          ? { transactions: [{ transactionalId: 't', topics }] }
+          : { v3AndBelowTransactionalId: 't', v3AndBelowTopics: topics }
+      }),
+    25: () => ['t', ''].map((transactionalId) => ({ transactionalId, groupId: 'g' })),
+    26: () => ['t', ''].map((transactionalId) => ({ transactionalId })),
+    27: () =>
+      [7, -1].map((producerId) => ({
+        markers: [{ producerId, topics: [{ name: 'there', partitionIndexes: [0, 9] }] }],
+      })),
+    28: () => [
+      { transactionalId: 't', groupId: 'g', topics: [{ name: 'there', partitions: [{ partitionIndex: 0 }] }] },
+    ],
     32: (version) => [
       {
         resources: [2, 4, 8, 16, 32, 99].map((resourceType) => ({
@@ -299,6 +315,8 @@ describe('every advertised version', () => {
     60: (version) => [{}, ...(version >= 1 ? [{ endpointType: 2 }, { endpointType: 9 }] : [])],
     61: () => [{ topics: [{ name: 'there', partitionIndexes: [0, 9] }] }],
     64: () => [{ brokerId: 0 }, { brokerId: 99 }],
+    65: () => [{ transactionalIds: ['t', 'nobody', ''] }],
+    66: () => [{}, { stateFilters: ['Empty', 'no such'] }],
     68: (version) => {
       const join = {
         groupId: 'modern',
@@ -365,7 +383,7 @@ describe('every advertised version', () => {
           if (hasPlace)
             assert.match(
               JSON.stringify(response),
-              /"errorCode":-1\b/,
+              /"(partitionE|e)rrorCode":-1\b/,
               `${apiName(apiKey)} v${version} ${JSON.stringify(body)}`,
             )
         }

@@ -288,12 +288,12 @@ describe('the data path of a broker', () => {
     )
   })
 
-  it('refuses records of a transaction, which nobody could end: consumers of committed ones would stop there', async () => {
+  it('refuses transactional records without a transactional id', async () => {
     cluster = await TestCluster.start()
     await cluster.createTopic('t')
     const producer = { producerId: 1, producerEpoch: 0, baseSequence: 0 }
     const refused = await produce(batch(['a'], { ...producer, isTransactional: true }))
-    assert.equal(refused.errorCode, ErrorCode.INVALID_TXN_STATE)
+    assert.equal(refused.errorCode, ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
     assert.equal((await produce(batch(['b']))).baseOffset, 0)
     assert.equal((await fetch(0)).lastStableOffset, 1)
   })

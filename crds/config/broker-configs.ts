@@ -689,6 +689,14 @@ export const BROKER_CONFIGS = {
     documentation:
       'With less free space than this on the data volume, producers get a retriable error and followers stop copying; reads go on.',
   },
+  'ottla.features.finalize': {
+    type: 'boolean',
+    defaultValue: 'true',
+    importance: 'medium',
+    update: 'cluster-wide',
+    documentation:
+      'Whether new features, such as transactions, turn on once all brokers support them. That rules out a rollback.',
+  },
   'ottla.metrics.group.series.max': {
     type: 'int',
     defaultValue: '100000',
@@ -715,6 +723,15 @@ export const BROKER_CONFIGS = {
     update: 'read-only',
     documentation:
       'Kafka clients cannot create topics beyond this total for the cluster. Existing ones are not affected.',
+  },
+  'ottla.transaction.state.bytes.max': {
+    type: 'long',
+    defaultValue: '0',
+    importance: 'medium',
+    validator: atLeast(0),
+    update: 'cluster-wide',
+    documentation:
+      'Memory for transactional ids at which a broker refuses new ones. 0 means an eighth of its memory limit, at most 256 MiB.',
   },
   'ottla.unreplicated.bytes.max': {
     type: 'long',
@@ -857,6 +874,62 @@ export const BROKER_CONFIGS = {
     validator: atLeast(1),
     update: 'read-only',
     documentation: 'The largest request that is read; a longer one closes its connection.',
+  },
+  'transaction.max.timeout.ms': {
+    type: 'int',
+    defaultValue: '3600000',
+    importance: 'medium',
+    validator: atLeast(1),
+    update: 'read-only',
+    documentation: 'The longest transaction timeout that a producer may ask for.',
+  },
+  'transaction.remove.expired.transaction.cleanup.interval.ms': {
+    type: 'int',
+    defaultValue: '3600000',
+    importance: 'medium',
+    validator: atLeast(1),
+    update: 'read-only',
+    documentation: 'How often expired transactional ids are removed.',
+  },
+  'transaction.state.log.min.isr': {
+    type: 'int',
+    defaultValue: '2',
+    importance: 'medium',
+    validator: atLeast(1),
+    update: 'read-only',
+    documentation: 'The min.insync.replicas that __transaction_state is created with.',
+  },
+  'transaction.state.log.num.partitions': {
+    type: 'int',
+    defaultValue: '50',
+    importance: 'medium',
+    validator: atLeast(1),
+    update: 'read-only',
+    documentation: 'Partitions of __transaction_state; must not change once it exists.',
+  },
+  'transaction.state.log.replication.factor': {
+    type: 'short',
+    defaultValue: '3',
+    importance: 'medium',
+    validator: atLeast(1),
+    update: 'read-only',
+    documentation: 'Replicas of __transaction_state; fewer where there are fewer brokers.',
+  },
+  'transaction.state.log.segment.bytes': {
+    type: 'int',
+    defaultValue: '104857600',
+    importance: 'medium',
+    validator: atLeast(1024 * 1024),
+    update: 'read-only',
+    documentation: 'The segment.bytes that __transaction_state is created with.',
+  },
+  'transactional.id.expiration.ms': {
+    type: 'int',
+    defaultValue: '604800000',
+    importance: 'medium',
+    validator: atLeast(1),
+    update: 'read-only',
+    documentation: 'How long an unused transactional id is kept.',
   },
   'unclean.leader.election.enable': {
     type: 'boolean',

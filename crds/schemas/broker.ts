@@ -1,6 +1,6 @@
 import type { BrokerSpec, BrokerStatus, Endpoint, ReplicaLogEnd } from '../broker.ts'
 import { BROKER_CONFIGS } from '../config/broker-configs.ts'
-import { conditions, configMap, immutable, MAX_INT } from './parts.ts'
+import { conditions, configMap, featureLevels, immutable, MAX_INT } from './parts.ts'
 import { integer, list, map, object, optional, text, truth } from './schema.ts'
 import { brokerStorage } from './deletion.ts'
 
@@ -39,6 +39,12 @@ const status = object<BrokerStatus>('State reported by the broker and the operat
   endpoints: optional(endpoints('The advertised address of each listener.')),
   rack: optional(text('The value of broker.rack.')),
   version: optional(text('The Ottla version.')),
+  features: optional(
+    object<NonNullable<BrokerStatus['features']>>('Feature levels, such as transaction.version.', {
+      supported: featureLevels('The highest levels that the broker supports.'),
+      onVolume: featureLevels('The finalized levels on its volume when it started.'),
+    }),
+  ),
   shuttingDown: optional(text('The incarnation that requested a controlled shutdown.')),
   offline: optional(partitionKeys('Partitions that the broker cannot serve.')),
   logEnds: optional(

@@ -10,7 +10,7 @@ import { BROKER_CONFIGS } from '../config/broker-configs.ts'
 import { GROUP_CONFIGS } from '../config/group-configs.ts'
 import { type GroupConfigSpec } from '../group-config.ts'
 import type { LeaseSpec } from '../lease.ts'
-import { configMap, immutable, MAX_INT, neverSmaller } from './parts.ts'
+import { configMap, featureLevels, immutable, MAX_INT, neverSmaller } from './parts.ts'
 import { integer, list, map, number, object, oneOf, optional, text } from './schema.ts'
 import { deletions } from './deletion.ts'
 
@@ -22,6 +22,7 @@ export const clusterStateSchema = {
       clusterId: text('The Kafka cluster id. Only a recovery changes it.', { minSize: 1, maxSize: 253 }),
       brokers: integer('The current target number of brokers.', { min: 1, max: MAX_INT }),
       config: configMap('Cluster-wide dynamic broker configs, set by Kafka admin clients.', BROKER_CONFIGS),
+      features: optional(featureLevels('Finalized feature levels. Brokers without them are refused.')),
       deletions: optional(deletions),
       nextProducerId: integer('The first producer id not yet allocated to a broker.', {
         min: 0,

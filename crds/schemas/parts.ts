@@ -98,3 +98,6 @@ export function celText(value: string): string {
 export function celList(values: readonly string[]): string {
   return `[${values.map(celText).join(', ')}]`
 }
+
+export const featureLevels = (description: string) =>
+  map(description, integer(undefined, { min: 0, max: 32_767 }), { maxSize: 64 })

@@ -20,6 +20,9 @@ import { withCondition } from './conditions.ts'
 import { outcomeOf, SliceEdits } from './slice-edits.ts'
 import { SliceView } from './slice-view.ts'
 import type { Outcome } from './work-queue.ts'
+import { clusterStateRef } from '../../crds/cluster-state.ts'
+import { missingFeatures } from '../../crds/features.ts'
+import { finalizedFeatures } from '../planner/features.ts'
 
 /**
  * Acknowledges the incarnations of brokers, one broker at a time.
@@ -76,8 +79,17 @@ export class BrokerController {
     const { store, namespace } = this.#options
     const broker = await store.get('Broker', { namespace, name: brokerObjectName(brokerId) })
     if (broker?.status?.incarnation === undefined) return 'done'
-    const brokers = new BrokerFacts(await store.list('Broker'))
-    return this.isSettled(brokerId, brokers) ? 'done' : await this.#acknowledge(broker, brokers)
+    const all = await store.list('Broker')
+    const brokers = new BrokerFacts(all)
+    if (this.isSettled(brokerId, brokers)) return 'done'
+    const finalized = finalizedFeatures(await store.get('ClusterState', clusterStateRef(namespace)), all)
+    const missing = missingFeatures(broker.status.features?.supported, finalized)
+    if (missing.length === 0) return await this.#acknowledge(broker, brokers)
+    this.#options.logger.error(
+      { brokerId, missing },
+      'refused a broker whose release lacks finalized features; upgrade it',
+    )
+    return 'done'
   }
 
   async #acknowledge(broker: Broker, brokers: BrokerFacts): Promise<Outcome> {

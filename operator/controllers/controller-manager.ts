@@ -13,6 +13,8 @@ import { BrokerController } from './broker-controller.ts'
 import { BrokerFacts } from './broker-facts.ts'
 import { deletionPruner } from './deletion-records.ts'
 import { DrainController } from './drain-controller.ts'
+import { featuresToFinalize } from '../planner/features.ts'
+import { finalizeFeatures } from './feature-controller.ts'
 import { FillController } from './fill-controller.ts'
 import { InternalTopicController } from './internal-topic-controller.ts'
 import { LeaderBalanceController } from './leader-balance-controller.ts'
@@ -73,6 +75,8 @@ export function standByControllers(options: ControllerOptions): StandbyControlle
 
 /** The key of all entries together: the only one in their queue. */
 const ENTRIES = 'entries'
+/** In the brokers' queue. */
+const FEATURES = 'features'
 const RECOVERY = 'recovery'
 /** Volume reports are polled, since they exist too rarely to be worth a watch. */
 const RECOVERY_POLL_MS = 2000
@@ -154,7 +158,11 @@ class ControllerManager implements StandbyControllers {
     })
     this.#brokerQueue = new WorkQueue({
       name: 'brokers',
-      process: (keys) => this.#processBrokers(keys),
+      process: async (keys) => {
+        // First, so that the brokers of a new cluster start with its features.
+        const features = keys.includes(FEATURES) ? [[FEATURES, await finalizeFeatures(shared)] as const] : []
+        return new Map([...features, ...(await this.#processBrokers(keys.filter((key) => key !== FEATURES)))])
+      },
       timers,
       random,
       logger,
@@ -179,6 +187,7 @@ class ControllerManager implements StandbyControllers {
       observer,
     })
     this.#config.subscribe(() => {
+      this.#checkFeatures()
       for (const key of this.#topics.keys()) this.#lookAtTopic(key)
     })
     this.#watches.push(
@@ -234,6 +243,7 @@ class ControllerManager implements StandbyControllers {
     this.#state = cluster
     if (event.type !== 'delete') this.#config.update(configLayersOf(cluster))
     if (recoveryStageOf(cluster) !== recoveryStageOf(before)) this.#lookAtAll()
+    this.#checkFeatures()
     this.#onSynced('ClusterState')
   }
 
@@ -256,6 +266,7 @@ class ControllerManager implements StandbyControllers {
     if (this.#facts.problemFingerprint() !== problemsBefore) {
       for (const key of this.#topics.keys()) this.#lookAtTopic(key)
     }
+    this.#checkFeatures()
     this.#onSynced('Broker')
   }
 
@@ -297,6 +308,13 @@ class ControllerManager implements StandbyControllers {
     if (this.#isActing() && brokerId !== undefined) this.#brokerQueue.add(String(brokerId))
   }
 
+  #checkFeatures(): void {
+    if (!this.#isActing() || this.#state === undefined) return
+    const mayFinalize = this.#config.current.get('ottla.features.finalize')
+    if (featuresToFinalize(this.#state, [...this.#brokers.values()], mayFinalize) !== undefined)
+      this.#brokerQueue.add(FEATURES)
+  }
+
   #isActing(): boolean {
     return this.#isLeading && this.#synced.size === 4 && this.#state?.spec.recovery === undefined
   }
@@ -312,6 +330,7 @@ class ControllerManager implements StandbyControllers {
     if (this.#isLeading && (recovery ?? lastRecoveryId) !== undefined) this.#recoveryQueue.add(RECOVERY)
     if (!this.#isActing()) return
     for (const key of this.#topics.keys()) this.#lookAtTopic(key)
+    this.#checkFeatures()
     for (const broker of this.#brokers.values()) this.#lookAtBroker(broker.spec.brokerId)
     this.#entryQueue.add(ENTRIES)
   }

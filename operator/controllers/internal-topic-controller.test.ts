@@ -11,7 +11,10 @@ describe('internal topics in a growing cluster', () => {
   let world: World
   beforeEach(async () => {
     world = await World.open()
-    world.startControllers(world.store, new BrokerConfig({ staticBroker: { 'default.replication.factor': '4' } }))
+    world.startControllers(
+      world.store,
+      new BrokerConfig({ staticBroker: { 'transaction.state.log.replication.factor': '4' } }),
+    )
     await world.startBroker(0)
     for (const name of [OFFSETS, TRANSACTIONS]) {
       await world.createTopic(name)

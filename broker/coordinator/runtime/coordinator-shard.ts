@@ -42,6 +42,8 @@ export interface CoordinatorResult<R, Reply> {
 export interface CoordinatorTimer<R> {
   /** Replaces what was scheduled with the same key. */
   schedule(key: string, delayMs: number, operation: () => CoordinatorResult<R, unknown>): void
+  /** Runs the operation at once, and retries it like a scheduled one if it is refused. Not from within an operation. */
+  runNow(key: string, operation: () => CoordinatorResult<R, unknown>): void
   cancel(key: string): void
   isScheduled(key: string): boolean
 }

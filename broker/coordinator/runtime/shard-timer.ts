@@ -20,6 +20,11 @@ export class ShardTimer<R> implements CoordinatorTimer<R> {
     this.retry(key, delayMs, operation, 0)
   }
 
+  runNow(key: string, operation: TimerOperation<R>): void {
+    this.cancel(key)
+    if (!this.#isClosed) this.#run(key, operation, 0)
+  }
+
   /** As {@link schedule}, for an operation that failed `attempt` times. */
   retry(key: string, delayMs: number, operation: TimerOperation<R>, attempt: number): void {
     if (this.#isClosed) return

@@ -16,6 +16,8 @@ import type { ClientQuotas } from '../../quota/client-quotas.ts'
 import type { QuotaAdmin } from '../../admin/quota-admin.ts'
 import type { TopicAdmin } from '../../admin/topic-admin.ts'
 import type { TopicCommander } from '../../admin/topic-commander.ts'
+import type { Transactions } from '../../coordinator/transaction/transactions.ts'
+import type { FinalizedFeatures } from '../../lifecycle/finalized-features.ts'
 
 /** The broker's data dir, as clients may see it. */
 export interface LogDirView {
@@ -28,6 +30,7 @@ export interface LogDirView {
 export interface BrokerContext {
   readonly brokerId: number
   readonly clusterId: string
+  readonly interBrokerListener: string
   /** The configs in force when it is read: read it each time, keep none. */
   readonly config: BrokerConfig
   /** For who keeps what was made from configs, and has to hear of changes. */
@@ -36,6 +39,8 @@ export interface BrokerContext {
   readonly replicas: ReplicaManager
   readonly leaderThrottle: ReplicationThrottle
   readonly groups: GroupCoordinator
+  readonly transactions: Transactions
+  readonly features: FinalizedFeatures
   readonly store: ResourceStore
   readonly topics: TopicAdmin
   readonly commander: TopicCommander

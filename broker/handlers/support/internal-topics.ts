@@ -1,7 +1,9 @@
 /** The topics that the broker itself keeps its state in: which they are, how they are made, and that clients leave them alone. */
-import type { BrokerConfig } from '../../../crds/config/resolve.ts'
+import { internalTopicConfig, REQUIRED_TRANSACTION_LOG_CONFIG } from '../../../crds/internal-topic-config.ts'
+import { refOf } from '../../../crds/resource.ts'
+import { StoreError } from '../../../store/resource-store.ts'
 import { configuredReplicationFactor } from '../../../crds/internal-topic-replicas.ts'
-import { GROUP_METADATA_TOPIC, isInternalTopic } from '../../../crds/topic.ts'
+import { GROUP_METADATA_TOPIC, isInternalTopic, TRANSACTION_STATE_TOPIC } from '../../../crds/topic.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { BrokerContext } from './broker-context.ts'
 import type { TopicToCreate } from '../../admin/topic-admin.ts'
@@ -28,22 +30,43 @@ export async function ensureInternalTopic(broker: BrokerContext, name: string): 
 export function topicToCreate({ config, metadata }: BrokerContext, name: string): TopicToCreate {
   const defaults = { name, partitions: -1, replicationFactor: -1, assignments: undefined, configs: {} }
   if (!isInternalTopic(name)) return defaults
-  if (name !== GROUP_METADATA_TOPIC) return { ...defaults, configs: { 'cleanup.policy': 'compact' } }
   // Those that are down, or were not up yet, count as well. The operator adds replicas as more brokers join.
   const brokerCount = Math.max(metadata.cluster?.spec.brokers ?? 1, metadata.brokers().length)
   const wanted = configuredReplicationFactor(name, config)
   return {
     ...defaults,
-    partitions: config.get('offsets.topic.num.partitions'),
+    partitions: config.get(
+      name === GROUP_METADATA_TOPIC ? 'offsets.topic.num.partitions' : 'transaction.state.log.num.partitions',
+    ),
     replicationFactor: Math.max(1, Math.min(wanted, brokerCount)),
-    configs: offsetsTopicConfig(config),
+    configs: internalTopicConfig(name, config),
   }
 }
 
-function offsetsTopicConfig(config: BrokerConfig): Readonly<Record<string, string>> {
-  return {
-    'cleanup.policy': 'compact',
-    'compression.type': 'producer',
-    'segment.bytes': String(config.get('offsets.topic.segment.bytes')),
+/**
+ * Creates `__transaction_state`, or completes the configs of one that a client or an earlier release created with ordinary
+ * defaults. Errors: COORDINATOR_NOT_AVAILABLE.
+ */
+export async function ensureTransactionLog(broker: BrokerContext): Promise<void> {
+  await ensureInternalTopic(broker, TRANSACTION_STATE_TOPIC)
+  const topic = broker.metadata.topicResource(TRANSACTION_STATE_TOPIC)
+  const defaults = internalTopicConfig(TRANSACTION_STATE_TOPIC, broker.config)
+  if (topic === undefined || Object.keys(defaults).every((key) => key in topic.spec.config)) return
+  try {
+    await broker.store.patch('Topic', refOf(topic), [
+      { op: 'test', path: '/metadata/resourceVersion', value: topic.metadata.resourceVersion },
+      {
+        op: 'add',
+        path: '/spec/config',
+        value: { ...defaults, ...topic.spec.config, ...REQUIRED_TRANSACTION_LOG_CONFIG },
+      },
+    ])
+  } catch (cause) {
+    if (!(cause instanceof StoreError)) throw cause
+    throw new KafkaError(
+      ErrorCode.COORDINATOR_NOT_AVAILABLE,
+      `${TRANSACTION_STATE_TOPIC} could not be configured: ${cause.message}`,
+      { cause },
+    )
   }
 }

@@ -21,7 +21,7 @@ import { ZERO_UUID } from '../wire/uuid.ts'
 interface KafkaField {
   readonly name: string
   readonly type: string
-  readonly versions: string
+  readonly versions?: string
   readonly nullableVersions?: string
   readonly taggedVersions?: string
   readonly tag?: number
@@ -108,7 +108,7 @@ function typeName(type: FieldType): string {
 function factsOfKafkaFields(definition: KafkaDefinition, versions: readonly number[]): Facts[] {
   const structs = new Map(definition.commonStructs?.map(({ name, fields }) => [name, fields]))
   const factsOf = (field: KafkaField): Facts => {
-    const present = within(versions, range(field.versions))
+    const present = within(versions, range(field.versions ?? field.taggedVersions))
     const element = field.type.replace('[]', '')
     const fields = /^[A-Z]/.test(element) ? (field.fields ?? structs.get(element) ?? []) : []
     return {

@@ -3,6 +3,7 @@ import type { BrokerConfig } from '../../../crds/config/resolve.ts'
 import { INTERNAL_LABEL, isInternalTopic, topicObjectName } from '../../../crds/topic.ts'
 import type { TopicManifest } from '../../../crds/volume-contents.ts'
 import { partitionCountOf, type TopicEvidence } from './topic-evidence.ts'
+import { internalTopicConfig } from '../../../crds/internal-topic-config.ts'
 
 /** On a Topic whose configs no volume had. */
 export const CONFIG_LOST_LABEL = 'ottla.dev/config-lost'
@@ -39,11 +40,7 @@ function inferredTopic(topic: TopicEvidence, { namespace, config }: TopicDefault
       // The median: a move adds copies of some partitions, and a lost volume takes some away.
       replicas: counts.sort((a, b) => a - b)[counts.length >> 1] ?? 1,
       config: isInternal
-        ? {
-            'cleanup.policy': 'compact',
-            'compression.type': 'producer',
-            'segment.bytes': String(config.get('offsets.topic.segment.bytes')),
-          }
+        ? internalTopicConfig(topic.name, config)
         : { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'retention.bytes': '-1' },
     },
   }

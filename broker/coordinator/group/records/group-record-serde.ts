@@ -2,11 +2,11 @@
  * How the group coordinator's records are written: the key begins with the number of the record's type, the value with its
  * version, each an int16, as Kafka writes them.
  */
-import { decodeMessage, encodeMessage } from '../../../protocol/codec.ts'
+import { decodeMessage } from '../../../protocol/codec.ts'
 import type { Message } from '../../../protocol/schema.ts'
 import { Reader } from '../../../protocol/wire/reader.ts'
 import { ZERO_UUID } from '../../../protocol/wire/uuid.ts'
-import { Writer } from '../../../protocol/wire/writer.ts'
+import { decodeVersioned, encodePrefixed } from '../../runtime/record-codec.ts'
 import type { RecordSerde } from '../../runtime/coordinator-shard.ts'
 import { GROUP_RECORD_TYPES, type GroupRecord, type GroupRecordType } from './group-record.ts'
 import { decodeOffsetCommit } from './offset-commit-decoder.ts'
@@ -28,7 +28,7 @@ export const groupRecordSerde: RecordSerde<GroupRecord> = {
   encode(record) {
     const { id, key, value } = GROUP_RECORD_TYPES[record.type]
     return {
-      key: encoded(id, key, 0, record.key),
+      key: encodePrefixed(id, key, 0, record.key),
       value: record.value === null ? null : encodedValue(value, valueVersionOf(record), record.value),
     }
   },
@@ -50,7 +50,7 @@ export const groupRecordSerde: RecordSerde<GroupRecord> = {
     const reader = TYPES_WITH_BYTES.has(type)
       ? new Reader(Buffer.from(records.subarray(valueStart, valueStart + cursor.valueLength)))
       : new Reader(records, valueStart, valueStart + cursor.valueLength)
-    return { type, key: decodedKey, value: decodedValue(value, reader) } as GroupRecord
+    return { type, key: decodedKey, value: decodeVersioned(value as Message, reader) } as GroupRecord
   },
 }
 
@@ -63,20 +63,5 @@ function valueVersionOf(record: GroupRecord): number {
 }
 
 function encodedValue(schema: Message, version: number, value: object): Buffer {
-  return encoded(version, schema, version, value)
-}
-
-function encoded(prefix: number, schema: Message, version: number, value: object): Buffer {
-  const writer = new Writer()
-  writer.int16(prefix)
-  encodeMessage(schema, version, writer, value)
-  return Buffer.concat(writer.finish())
-}
-
-/** A value of a version that a newer program wrote is an error: what it says can't be known. */
-function decodedValue(schema: Message, reader: Reader): object {
-  const version = reader.int16()
-  const { first, last } = schema.versions
-  if (version < first || version > last) throw new RangeError(`${schema.name} of unknown version ${version}`)
-  return decodeMessage(schema, version, reader)
+  return encodePrefixed(version, schema, version, value)
 }

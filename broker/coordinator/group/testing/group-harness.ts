@@ -77,6 +77,7 @@ export class GroupHarness {
     this.config = groupCoordinatorConfigOf(new BrokerConfig({ staticBroker: configs }))
     const timer: CoordinatorTimer<GroupRecord> = {
       schedule: (key, delayMs, operation) => void this.#timers.set(key, { dueMs: this.#nowMs + delayMs, operation }),
+      runNow: (key, operation) => timer.schedule(key, 0, operation),
       cancel: (key) => void this.#timers.delete(key),
       isScheduled: (key) => this.#timers.has(key),
     }

@@ -1,0 +1,90 @@
+/** Requests to other brokers. A connection answers in order, so concurrent requests are spread over several. */
+import type { BrokerImage, MetadataCache } from '../../metadata/metadata-cache.ts'
+import type { Decoded, Input, Message } from '../../protocol/schema.ts'
+import type { PeerApi, PeerConnection, PeerNetwork } from '../../replication/peer-network.ts'
+import type { Logger } from '../../../common/logger.ts'
+
+export interface PeerPoolOptions {
+  readonly peers: PeerNetwork
+  readonly metadata: MetadataCache
+  readonly listenerName: string
+  readonly logger: Logger
+}
+
+interface Channel {
+  readonly connection: PeerConnection
+  inFlight: number
+}
+
+const MAX_CONNECTIONS_PER_PEER = 8
+/** Longer than a peer waits for a commit. */
+const REQUEST_TIMEOUT_MS = 7000
+
+export class PeerPool {
+  readonly #options: PeerPoolOptions
+  readonly #peers = new Map<number, { readonly identity: string; readonly channels: Channel[] }>()
+  #isClosed = false
+
+  constructor(options: PeerPoolOptions) {
+    this.#options = options
+    // Requests to a broker that was fenced or has restarted fail at once instead of timing out.
+    options.metadata.subscribe(({ brokersChanged }) => {
+      if (!brokersChanged) return
+      for (const [brokerId, { identity }] of this.#peers)
+        if (identity !== this.#identityOf(brokerId)) this.#disconnect(brokerId)
+    })
+  }
+
+  /** Resolves with undefined if there is no response. For responses without byte fields. */
+  send<Request extends Message, Response extends Message>(
+    brokerId: number,
+    api: PeerApi<Request, Response>,
+    body: Input<Request>,
+  ): Promise<Decoded<Response> | undefined> {
+    const channel = this.#channelTo(brokerId)
+    if (channel === undefined) return Promise.resolve(undefined)
+    channel.inFlight++
+    return new Promise((resolve) => {
+      channel.connection.send(api, body, REQUEST_TIMEOUT_MS, (outcome) => {
+        channel.inFlight--
+        if (!outcome.ok)
+          this.#options.logger.debug(
+            { brokerId, api: api.request.name, err: outcome.error },
+            'no response from a broker',
+          )
+        resolve(outcome.ok ? outcome.response : undefined)
+      })
+    })
+  }
+
+  close(): void {
+    this.#isClosed = true
+    for (const brokerId of this.#peers.keys()) this.#disconnect(brokerId)
+  }
+
+  #channelTo(brokerId: number): Channel | undefined {
+    const endpoint = this.#broker(brokerId)?.endpoints[this.#options.listenerName]
+    if (this.#isClosed || endpoint === undefined) return undefined
+    const peer = this.#peers.get(brokerId) ?? { identity: this.#identityOf(brokerId), channels: [] }
+    this.#peers.set(brokerId, peer)
+    const { channels } = peer
+    if (channels.length < MAX_CONNECTIONS_PER_PEER && channels.every(({ inFlight }) => inFlight > 0)) {
+      channels.push({ connection: this.#options.peers.connect(endpoint), inFlight: 0 })
+    }
+    return channels.reduce((best, channel) => (channel.inFlight < best.inFlight ? channel : best))
+  }
+
+  #broker(brokerId: number): BrokerImage | undefined {
+    return this.#options.metadata.brokers().find((broker) => broker.brokerId === brokerId)
+  }
+
+  #identityOf(brokerId: number): string {
+    const { brokerEpoch, isFenced, endpoints } = this.#broker(brokerId) ?? {}
+    return JSON.stringify([brokerEpoch, isFenced, endpoints?.[this.#options.listenerName]])
+  }
+
+  #disconnect(brokerId: number): void {
+    for (const { connection } of this.#peers.get(brokerId)?.channels ?? []) connection.close()
+    this.#peers.delete(brokerId)
+  }
+}

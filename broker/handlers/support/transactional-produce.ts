@@ -1,0 +1,106 @@
+/** The Produce path of requests with a transactional id: each batch passes the verifier before it is appended. */
+import { invariant } from '../../../common/invariant.ts'
+import { isInternalTopic } from '../../../crds/topic.ts'
+import { checkTransactionalId } from '../../coordinator/transaction/transaction-coordinator.ts'
+import type { TransactionalWrite, WritingProducer } from '../../coordinator/transaction/transaction-verifier.ts'
+import type { RequestContext } from '../../network/api-handler.ts'
+import { ErrorCode, errorInfo, KafkaError } from '../../protocol/error-codes.ts'
+import * as recordBatch from '../../protocol/records/record-batch.ts'
+import type { PartitionRecords } from '../../replication/append-partitions.ts'
+import { failedAppend, type PartitionAppendResult } from '../../replication/delayed-produce.ts'
+import type { BrokerContext } from './broker-context.ts'
+import { errorForVersion } from './transaction-errors.ts'
+
+const FIRST_ADDING_VERSION = 12
+
+export interface TransactionalProduce {
+  readonly transactionalId: string
+  readonly acks: number
+  readonly timeoutMs: number
+  readonly batches: readonly PartitionRecords[]
+}
+
+export function isTransactionalBatch(records: Buffer | null): boolean {
+  return (
+    records !== null &&
+    records.length >= recordBatch.RECORD_BATCH_OVERHEAD &&
+    recordBatch.magic(records, 0) === recordBatch.CURRENT_MAGIC &&
+    recordBatch.isTransactional(records, 0)
+  )
+}
+
+/**
+ * Keeps no view of the request's frame. `appended` resolves when no batch waits for the coordinator any more, `results` when all
+ * are acknowledged or refused. Throws KafkaError for a malformed request, before anything is appended.
+ */
+export function produceInTransaction(
+  broker: BrokerContext,
+  request: TransactionalProduce,
+  { apiVersion, signal }: RequestContext,
+): { appended: Promise<unknown>; results: Promise<PartitionAppendResult[]> } {
+  const producer = producerOf(request, apiVersion)
+  const { acks, timeoutMs } = request
+  // An unforeseen error rejects this request; thrown, it would end up in the verifier.
+  const append = (batch: PartitionRecords): Promise<readonly PartitionAppendResult[]> =>
+    new Promise((done) => broker.replicas.append([batch], acks, timeoutMs, apiVersion, done))
+  const appended = Promise.withResolvers<undefined>()
+  const waiting = new Map(request.batches.entries())
+  const writes: TransactionalWrite[] = []
+  const results = request.batches.map(({ topicName, partition, records }, i) => {
+    const { promise, resolve } = Promise.withResolvers<readonly PartitionAppendResult[]>()
+    const proceed = (errorCode: ErrorCode): void => {
+      const batch = waiting.get(i)
+      invariant(batch !== undefined && waiting.delete(i), 'a batch is admitted once')
+      if (errorCode === ErrorCode.NONE) resolve(append(batch))
+      else resolve([failedAppend(topicName, partition, ...refusalOf(errorCode, apiVersion))])
+      if (waiting.size === 0) appended.resolve(undefined)
+    }
+    const leader = broker.replicas.findLeader(topicName, partition, -1)
+    // The append itself refuses internal topics and partitions that this broker doesn't lead.
+    if (typeof leader === 'number' || isInternalTopic(topicName) || !isTransactionalBatch(records))
+      proceed(ErrorCode.NONE)
+    else writes.push({ partition: leader, baseSequence: recordBatch.baseSequence(records, 0), proceed })
+    return promise
+  })
+  if (producer !== undefined) broker.transactions.verifier.admit(producer, writes, signal)
+  for (const [i, batch] of waiting) waiting.set(i, { ...batch, records: Buffer.from(batch.records) })
+  if (waiting.size === 0) appended.resolve(undefined)
+  return { appended: appended.promise, results: Promise.all(results).then((all) => all.flat()) }
+}
+
+/** Undefined if no batch is transactional. */
+function producerOf(
+  { transactionalId, batches }: TransactionalProduce,
+  apiVersion: number,
+): WritingProducer | undefined {
+  let producer: WritingProducer | undefined
+  for (const { records } of batches) {
+    if (!isTransactionalBatch(records)) continue
+    const producerId = recordBatch.producerId(records, 0)
+    const producerEpoch = recordBatch.producerEpoch(records, 0)
+    producer ??= { transactionalId, producerId, producerEpoch, verifyOnly: apiVersion < FIRST_ADDING_VERSION }
+    if (
+      !Number.isSafeInteger(producerId) ||
+      producerId !== producer.producerId ||
+      producerEpoch !== producer.producerEpoch
+    ) {
+      throw new KafkaError(
+        ErrorCode.INVALID_PRODUCER_ID_MAPPING,
+        'The transactional batches of a request must have one valid producer id and epoch.',
+      )
+    }
+  }
+  if (producer !== undefined) checkTransactionalId(transactionalId)
+  return producer
+}
+
+function refusalOf(errorCode: ErrorCode, apiVersion: number): [errorCode: number, message: string | null] {
+  const isConcurrent = errorCode === ErrorCode.CONCURRENT_TRANSACTIONS && apiVersion < FIRST_ADDING_VERSION
+  if (isConcurrent || errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE) {
+    // Every producer retries this error; not all expect a coordinator's.
+    return [ErrorCode.NOT_ENOUGH_REPLICAS, `The transaction could not be verified: ${errorInfo(errorCode).name}`]
+  }
+  const message =
+    errorCode === ErrorCode.TRANSACTION_ABORTABLE ? 'The partition is not in an ongoing transaction.' : null
+  return [errorForVersion(errorCode, apiVersion, { abortable: 11 }), message]
+}

@@ -1,0 +1,83 @@
+/**
+ * The feature levels in force on this broker. A level that the cluster finalizes counts once it is recorded in the data directory,
+ * which from then on refuses releases without it (docs/design/transactions.md, T15).
+ */
+import type { Logger } from '../../common/logger.ts'
+import type { TimerHandle, Timers } from '../../common/timers.ts'
+import { highestLevels, missingFeatures, SUPPORTED_FEATURES, type FeatureLevels } from '../../crds/features.ts'
+import type { Disk } from '../../common/disk.ts'
+import type { MetadataCache } from '../metadata/metadata-cache.ts'
+import { Coalesced } from '../storage/coalesced.ts'
+import { readFeatures, writeFeatures } from '../storage/log-dir.ts'
+
+export interface FinalizedFeaturesOptions {
+  readonly metadata: MetadataCache
+  readonly disk: Disk
+  readonly folder: string
+  readonly timers: Timers
+  readonly logger: Logger
+}
+
+const RETRY_MS = 5000
+
+export class FinalizedFeatures {
+  readonly #options: FinalizedFeaturesOptions
+  readonly #update = new Coalesced(() => this.#record())
+  #levels: FeatureLevels = {}
+  #retry: TimerHandle | undefined
+  #isClosed = false
+
+  constructor(options: FinalizedFeaturesOptions) {
+    this.#options = options
+  }
+
+  get levels(): FeatureLevels {
+    return this.#levels
+  }
+
+  /** Grows with each change, and is the same on all brokers with the same levels. */
+  get epoch(): number {
+    return Object.values(this.#levels).reduce((sum, level) => sum + level, 0)
+  }
+
+  /** Call with the data directory open. */
+  async start(): Promise<void> {
+    const { metadata, disk, folder } = this.#options
+    this.#levels = await readFeatures(disk, folder)
+    metadata.subscribe(({ clusterChanged }) => {
+      if (clusterChanged) void this.refresh()
+    })
+    await this.refresh()
+  }
+
+  /** Resolves once what the metadata cache shows is in force, or the attempt has failed. */
+  refresh(): Promise<void> {
+    return this.#update.run()
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await this.#update.run()
+  }
+
+  async #record(): Promise<void> {
+    const { metadata, disk, folder, timers, logger } = this.#options
+    this.#retry?.cancel()
+    const levels = highestLevels([this.#levels, metadata.cluster?.spec.features])
+    if (this.#isClosed || missingFeatures(this.#levels, levels).length === 0) return
+    if (missingFeatures(SUPPORTED_FEATURES, levels).length > 0) {
+      logger.error(
+        { features: levels },
+        'the cluster has finalized features that this release lacks; upgrade the broker',
+      )
+      return
+    }
+    try {
+      await writeFeatures(disk, folder, levels)
+      this.#levels = levels
+    } catch (error) {
+      logger.warn({ err: error }, 'could not record the finalized features in the data directory; retrying')
+      this.#retry = timers.schedule(RETRY_MS, () => void this.refresh())
+    }
+  }
+}

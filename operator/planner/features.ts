@@ -1,0 +1,30 @@
+/** Which feature levels a cluster has, and which it can have (docs/design/transactions.md, T15). Pure. */
+import type { Broker } from '../../crds/broker.ts'
+import type { ClusterState } from '../../crds/cluster-state.ts'
+import {
+  highestLevels,
+  HOLD_FEATURES_ANNOTATION,
+  missingFeatures,
+  SUPPORTED_FEATURES,
+  type FeatureLevels,
+} from '../../crds/features.ts'
+
+/** The volumes count too: they remember a finalization that a rebuilt or restored ClusterState has lost. */
+export function finalizedFeatures(state: ClusterState | undefined, brokers: readonly Broker[]): FeatureLevels {
+  return highestLevels([state?.spec.features, ...brokers.map(({ status }) => status?.features?.onVolume)])
+}
+
+/** The new `spec.features`, or undefined if it stays. Stopped brokers count, since they may return with their old release. */
+export function featuresToFinalize(
+  state: ClusterState,
+  brokers: readonly Broker[],
+  mayFinalize: boolean,
+): FeatureLevels | undefined {
+  if (state.spec.recovery !== undefined || brokers.length === 0) return undefined
+  const isHeld = !mayFinalize || state.metadata.annotations?.[HOLD_FEATURES_ANNOTATION] === 'true'
+  const common = Object.entries(SUPPORTED_FEATURES).map(([name, level]) => ({
+    [name]: Math.min(level, ...brokers.map(({ status }) => status?.features?.supported[name] ?? 0)),
+  }))
+  const target = highestLevels([finalizedFeatures(state, brokers), ...(isHeld ? [] : common)])
+  return missingFeatures(state.spec.features, target).length > 0 ? target : undefined
+}
