@@ -212,6 +212,7 @@ export class Broker {
       replicas: this.replicas,
       groups: this.groups,
       producerIds: this.#producerIds,
+      maxSizeBytes: () => budgetSizesOf(configs.current).transactionStateBytes,
       isEnabled: () => TRANSACTION_VERSION in this.features.levels,
       config: () => configs.current,
       logger: clientLogger,

@@ -14,7 +14,7 @@ describe('the metrics of a broker', () => {
     const collectGarbage = runInNewContext('gc') as () => void
     const make = (): WeakRef<MemoryBudget> => {
       const memory = new MemoryBudget(1, 1)
-      const broker = Object.create({ groups: Object.create(null) as GroupCoordinator }) as Broker
+      const broker = Object.create({ transactions: {}, groups: Object.create(null) as GroupCoordinator }) as Broker
       const registry = createBrokerMetrics({ broker, server: Object.create(null) as SocketServer, memory })
       assert.ok(registry.getSingleMetric('nodejs_gc_duration_seconds'))
       return new WeakRef(memory)

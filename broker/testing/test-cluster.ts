@@ -189,7 +189,7 @@ export class TestCluster {
   ): Promise<Buffer | null> {
     const frame = Buffer.concat(encodeRequest(request, version, ++this.#correlationId, 'test', body)).subarray(4)
     const { promise, resolve } = Promise.withResolvers<Buffer | null>()
-    const outcome = processor.process(frame, connection, TEST_LISTENER, (buffers, blocks) => {
+    const outcome = processor.process(frame, connection, connection.listener ?? TEST_LISTENER, (buffers, blocks) => {
       resolve(buffers === null ? null : Buffer.concat(buffers).subarray(4))
       releaseAll(blocks)
     })

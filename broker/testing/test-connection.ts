@@ -4,6 +4,8 @@ import type { ConnectionInfo } from '../network/request-processor.ts'
 export class TestConnection implements ConnectionInfo {
   readonly remoteAddress = '127.0.0.1'
   readonly #listeners = new Set<() => void>()
+  /** Set for a client of another listener than the brokers' own. */
+  listener: string | undefined
   isClosed = false
   failure: string | undefined
   /** Of all throttlings together. */

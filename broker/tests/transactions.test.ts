@@ -201,6 +201,21 @@ describe('transactions', () => {
     assert.deepEqual(resumed.identity, producer.identity)
   })
 
+  it('write Complete and the next Ongoing in one batch', async () => {
+    const producer = await start(2)
+    await producer.send('t', remote(), 'a')
+    const { runtimeStats } = leader(TRANSACTION_STATE_TOPIC).transactions.coordinator
+    // The best of several, since a slow machine may exceed the hold.
+    let fewest = Infinity
+    for (let i = 0; i < 5; i++) {
+      const before = runtimeStats.flushCount
+      await producer.end(true)
+      await producer.send('t', remote(), 'a')
+      fewest = Math.min(fewest, runtimeStats.flushCount - before)
+    }
+    assert.equal(fewest, 2)
+  })
+
   it('complete though a topic was deleted', async () => {
     const producer = await start(2)
     await cluster.createTopic('gone')
@@ -230,6 +245,16 @@ describe('transactions', () => {
     assert.deepEqual((await describeId(producer)).topics, [{ topic: 't', partitions: [0] }])
     assert.equal((await describeId(producer, 'no')).errorCode, ErrorCode.TRANSACTIONAL_ID_NOT_FOUND)
     const markers = [{ ...producer.identity, topics: [{ name: 't', partitionIndexes: [0] }] }]
+    cluster.connection.listener = 'EXTERNAL'
+    const commit = { markers: [{ ...markers[0], transactionResult: true }] }
+    const refused = await cluster.call(
+      [writeTxnMarkersRequest, writeTxnMarkersResponse],
+      1,
+      commit,
+      undefined,
+      leader('t'),
+    )
+    assert.equal(refused.markers[0]?.topics[0]?.partitions[0]?.errorCode, ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
     await cluster.call([writeTxnMarkersRequest, writeTxnMarkersResponse], 1, { markers }, undefined, leader('t'))
     assert.equal(await stable(), 'a ABORT')
   })

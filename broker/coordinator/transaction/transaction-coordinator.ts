@@ -9,7 +9,6 @@ import type { BrokerConfig } from '../../../crds/config/resolve.ts'
 import { TRANSACTION_STATE_TOPIC } from '../../../crds/topic.ts'
 import type { MetadataCache } from '../../metadata/metadata-cache.ts'
 import type { ProducerIdAllocator } from '../../metadata/producer-id-allocator.ts'
-import { budgetSizesOf } from '../../network/budget-sizes.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { ClientSignal } from '../../replication/client-signal.ts'
 import type { ReplicaManager } from '../../replication/replica-manager.ts'
@@ -36,6 +35,7 @@ export interface TransactionCoordinatorOptions {
   readonly producerIds: ProducerIdAllocator
   /** Whether `transaction.version` is finalized (T15). */
   readonly isEnabled: () => boolean
+  readonly maxSizeBytes: () => number
   readonly config: () => BrokerConfig
   readonly clock: Clock
   readonly timers: Timers
@@ -95,7 +95,7 @@ export class TransactionCoordinator {
 
   /** At this size new transactional ids are refused. */
   get maxSizeBytes(): number {
-    return budgetSizesOf(this.#options.config()).transactionStateBytes
+    return this.#options.maxSizeBytes()
   }
 
   /** Errors: COORDINATOR_NOT_AVAILABLE. */
