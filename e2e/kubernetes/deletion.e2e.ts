@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { Broker } from '../../crds/broker.ts'
 import { DELETE_STRAY_ANNOTATION } from '../../crds/broker-storage.ts'
 import type { ClusterState } from '../../crds/cluster-state.ts'
-import { entryPointer } from '../../crds/partition-slice.ts'
+import { entryPointer, type PartitionSlice } from '../../crds/partition-slice.ts'
 import { GROUP_METADATA_TOPIC, topicObjectName, type Topic } from '../../crds/topic.ts'
 import { rootFolder } from '../lib/paths.ts'
 import type { Pod } from './lib/objects.ts'
@@ -63,13 +63,17 @@ describe('deletion', () => {
   it('of stray data takes an annotation', async () => {
     const [slice = ''] = Object.keys((await createTopic('lost', { deletionPolicy: 'Retain' })).status?.slices ?? {})
     await kubectl('delete', 'topic', 'lost')
+    const { spec } = await world.objects.until<PartitionSlice>('partitionslice', slice, () => true)
     await kubectl(
       'patch',
       'partitionslice',
       slice,
       '--type=json',
       '-p',
-      JSON.stringify([{ op: 'remove', path: entryPointer('lost-0') }]),
+      JSON.stringify([
+        { op: 'remove', path: entryPointer('lost-0') },
+        { op: 'replace', path: '/spec/allocationEpoch', value: spec.allocationEpoch + 1 },
+      ]),
     )
     const stray = (await untilBroker(({ status }) => status?.storage?.strayCount === 1)).status?.storage?.stray[0]
     assert.equal(stray?.topicName, 'lost')
