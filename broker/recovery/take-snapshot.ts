@@ -1,6 +1,7 @@
 /** Builds the next metadata snapshot from the metadata cache and the previous snapshot (docs/design/recovery.md, V1 and V2). */
 import type { ClusterState } from '../../crds/cluster-state.ts'
 import type { BrokerConfig } from '../../crds/config/resolve.ts'
+import { recordedDeletions } from '../../crds/deletions.ts'
 import { ELECT_ANNOTATION, REASSIGN_ANNOTATION } from '../../crds/topic-commands.ts'
 import type { Topic } from '../../crds/topic.ts'
 import {
@@ -29,6 +30,9 @@ export interface SnapshotSources {
 export function takeSnapshot(sources: SnapshotSources): MetadataSnapshot {
   const { metadata, state, previous } = sources
   const deleted = new Set([...(previous?.deletedTopicIds ?? []), ...sources.deletedTopicIds])
+  // A restore can bring a deleted topic id back. Its deletion must not hide the records written since.
+  const recorded = recordedDeletions(state)
+  for (const { topicId } of metadata.topics()) if (!recorded.has(topicId)) deleted.delete(topicId)
   // A topic whose entries have merely vanished stays: that is the loss to recover from.
   const topics = new Map(previous?.topics.map((topic) => [topic.name, topic]))
   for (const image of metadata.topics()) topics.set(image.name, savedTopic(image, topics.get(image.name), metadata))

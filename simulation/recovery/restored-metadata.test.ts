@@ -81,4 +81,21 @@ describe('a restore of an outdated backup', function () {
     it(`object by object in random order, with crashes, two operators and a faulty store (seed ${seed})`, () =>
       RecoveryDrill.run(4, script, seed))
   }
+
+  it('keeps the new records of a deleted topic that was restored under its old topic id', () =>
+    RecoveryDrill.run(3, async (drill) => {
+      await drill.createTopic('orders')
+      const backup = await drill.backUp()
+      const topicId = (await drill.topic('orders'))?.status?.topicId
+      await drill.deleteTopic('orders')
+      await drill.until('the erasure', async () => (await drill.state()).deletions === undefined)
+      for (const slice of await drill.store.list('PartitionSlice'))
+        await drill.store.delete('PartitionSlice', refOf(slice))
+      await drill.restore(backup, ['PartitionSlice'])
+      await drill.createTopic('orders')
+      assert.equal((await drill.topic('orders'))?.status?.topicId, topicId)
+      await drill.loseKubernetes()
+      await drill.install()
+      await drill.verify()
+    }))
 })
