@@ -243,18 +243,22 @@ function addRequestMetrics(registry: Registry, { broker: { requests } }: Metrics
   }
   times('totaltimems', 'Milliseconds from the arrival of a request to its response', 'total')
   times('localtimems', 'Milliseconds in which a request was worked on before it first waited', 'local')
+  const counts = (name: string, help: string, field: 'count' | 'errorCount'): void => {
+    new Counter({
+      name: `kafka_network_requestmetrics_${name}_total`,
+      help,
+      labelNames: ['request'],
+      registers: [registry],
+      collect() {
+        this.reset()
+        for (const [request, measured] of requests.entries()) this.inc({ request }, measured[field])
+      },
+    })
+  }
+  counts('requests', 'Requests answered', 'count')
+  counts('errors', 'Requests that failed as a whole', 'errorCount')
   new Counter({
-    name: 'kafka_network_requestmetrics_requests_total',
-    help: 'Requests answered',
-    labelNames: ['request'],
-    registers: [registry],
-    collect() {
-      this.reset()
-      for (const [request, { count }] of requests.entries()) this.inc({ request }, count)
-    },
-  })
-  new Counter({
-    name: 'kafka_network_requestmetrics_errors_total',
+    name: 'ottla_network_response_errors_total',
     help: 'Error codes in responses, including those of single partitions',
     labelNames: ['request', 'error'],
     registers: [registry],

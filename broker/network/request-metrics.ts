@@ -8,6 +8,8 @@ export class RequestTimes {
   /** The part in which the handler ran before it first waited. */
   readonly local = new WindowedHistogram()
   count = 0
+  /** Requests that failed as a whole. */
+  errorCount = 0
   /** By error code. One starts at zero, so that every API has a series. */
   readonly errorCounts = new Map<number, number>([[ErrorCode.UNKNOWN_SERVER_ERROR, 0]])
 }

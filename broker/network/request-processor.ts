@@ -157,6 +157,7 @@ export class RequestProcessor {
     const fail = (error: unknown): void => {
       // What can't even be said as an error response ends the connection, so that the client does not wait for ever.
       try {
+        times.errorCount++
         finish(this.#errorResponse(handler, body, context, error))
       } catch (encodingError) {
         if (encodingError instanceof InvariantError) throw encodingError

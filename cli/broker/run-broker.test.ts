@@ -129,7 +129,11 @@ describe('a broker in its pod', () => {
     await new Promise((resolve) => connection.send(api, request, 5000, resolve))
     connection.close()
     const text = await (await fetch(`http://${HOST}:${port + 2}/metrics`)).text()
-    assert.match(text, /requestmetrics_errors_total\{request="Metadata",error="UNKNOWN_TOPIC_OR_PARTITION"\} 2$/m)
+    assert.match(text, /^kafka_network_requestmetrics_errors_total\{request="Metadata"\} 0$/m)
+    assert.match(
+      text,
+      /^ottla_network_response_errors_total\{request="Metadata",error="UNKNOWN_TOPIC_OR_PARTITION"\} 2$/m,
+    )
     assert.match(text, /^kafka_network_socketserver_networkprocessoravgidle_percent \d/m)
   })
 
