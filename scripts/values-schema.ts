@@ -64,6 +64,7 @@ export function valuesSchema(clusterSpec: JsonSchema): JsonSchema {
       apiPriority: fields({
         enabled: truth,
         concurrencyShares: count,
+        strict: truth,
         clusters: {
           type: 'array',
           items: { ...fields({ name: clusterName, namespace: name }), required: ['name', 'namespace'] },

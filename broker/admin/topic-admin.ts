@@ -233,7 +233,8 @@ export class TopicAdmin {
     if (metadata.topic(name) !== undefined || metadata.topicResource(name) !== undefined) {
       throw new KafkaError(ErrorCode.TOPIC_ALREADY_EXISTS, `Topic '${name}' already exists.`)
     }
-    if (isGrantedAway(this.#dependencies.store, name)) {
+    const isStrict = this.#dependencies.configs.current.get('ottla.topic.grants.strict')
+    if (isStrict && isGrantedAway(this.#dependencies.store, name)) {
       throw new KafkaError(
         ErrorCode.TOPIC_AUTHORIZATION_FAILED,
         `The prefix of '${name}' is granted to another namespace in the Cluster's topicNamespaces. Create a Topic resource there.`,

@@ -21,7 +21,8 @@ export function deleteRecordsHandler(broker: BrokerContext): ApiHandler {
     const owner = broker.metadata.topicResource(topic)?.metadata.namespace
     // A retained topic has no Topic resource, so its prefix decides.
     const isForeign = owner === undefined ? isGrantedAway(broker.store, topic) : owner !== broker.store.namespace
-    if (isForeign) return failedDeletion(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    if (isForeign && broker.configs.current.get('ottla.topic.grants.strict'))
+      return failedDeletion(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     const found = broker.replicas.findLeader(topic, partition, -1)
     if (typeof found === 'number') return failedDeletion(found)
     try {

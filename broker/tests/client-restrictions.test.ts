@@ -59,55 +59,61 @@ describe('what Kafka clients cannot change', () => {
     assert.equal(configs.current.get(RECORDS), false)
   })
 
-  it('rejects new topics under a prefix granted to another namespace', async () => {
-    cluster = await TestCluster.start()
-    await cluster.createTopic('shop.existing')
-    Object.assign(cluster.store, { topicNamespaces: [{ namespace: 'shop', topicPrefix: 'shop.' }] })
-    for (const validateOnly of [true, false]) {
-      const { topics } = await cluster.call([createTopicsRequest, createTopicsResponse], 7, {
-        topics: ['shop.orders', 'shop.existing', 'shopping'].map((name) => ({
-          name,
-          numPartitions: 1,
-          replicationFactor: 1,
-        })),
-        timeoutMs: 10_000,
-        validateOnly,
+  for (const isStrict of [false, true]) {
+    const config = isStrict ? { 'ottla.topic.grants.strict': 'true' } : {}
+    const outcome = isStrict ? 'with strict grants, rejects' : 'by default, allows'
+    const expected = isStrict ? ErrorCode.TOPIC_AUTHORIZATION_FAILED : ErrorCode.NONE
+
+    it(`${outcome} new topics under a prefix granted to another namespace`, async () => {
+      cluster = await TestCluster.start({ config })
+      await cluster.createTopic('shop.existing')
+      Object.assign(cluster.store, { topicNamespaces: [{ namespace: 'shop', topicPrefix: 'shop.' }] })
+      for (const validateOnly of [true, false]) {
+        const { topics } = await cluster.call([createTopicsRequest, createTopicsResponse], 7, {
+          topics: ['shop.orders', 'shop.existing', 'shopping'].map((name) => ({
+            name,
+            numPartitions: 1,
+            replicationFactor: 1,
+          })),
+          timeoutMs: 10_000,
+          validateOnly,
+        })
+        assert.deepEqual(
+          topics.map(({ errorCode }) => errorCode),
+          [expected, ErrorCode.TOPIC_ALREADY_EXISTS, ErrorCode.NONE],
+        )
+      }
+      assert.equal((await cluster.store.list('Topic')).length, isStrict ? 2 : 3)
+    })
+
+    it(`${outcome} DeleteRecords on another namespace's Topic`, async () => {
+      cluster = await TestCluster.start({ config })
+      await cluster.createTopic('own')
+      await cluster.store.create({
+        kind: 'Topic',
+        metadata: { namespace: 'shop', name: 'shop.orders' },
+        spec: { clusterNamespace: cluster.store.namespace, partitions: 1, replicas: 1, config: {} },
+      })
+      const { replicas } = cluster.broker
+      while (replicas.partition('shop.orders', 0)?.isLeader !== true) await sleep(1)
+      const names = ['shop.orders', 'own']
+      const topicData = names.map((name) => ({
+        name,
+        partitionData: [{ index: 0, records: batchOf(3, { timestamp: Date.now() }) }],
+      }))
+      await cluster.call([produceRequest, produceResponse], 9, { acks: -1, timeoutMs: 5000, topicData })
+      const { topics } = await cluster.call([deleteRecordsRequest, deleteRecordsResponse], 2, {
+        topics: names.map((name) => ({ name, partitions: [{ partitionIndex: 0, offset: 2 }] })),
+        timeoutMs: 5000,
       })
       assert.deepEqual(
-        topics.map(({ errorCode }) => errorCode),
-        [ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.TOPIC_ALREADY_EXISTS, ErrorCode.NONE],
+        topics.map(({ partitions }) => partitions[0]?.errorCode),
+        [expected, ErrorCode.NONE],
       )
-    }
-    assert.equal((await cluster.store.list('Topic')).length, 2)
-  })
-
-  it("rejects DeleteRecords on another namespace's Topic", async () => {
-    cluster = await TestCluster.start()
-    await cluster.createTopic('own')
-    await cluster.store.create({
-      kind: 'Topic',
-      metadata: { namespace: 'shop', name: 'shop.orders' },
-      spec: { clusterNamespace: cluster.store.namespace, partitions: 1, replicas: 1, config: {} },
+      assert.deepEqual(
+        names.map((name) => replicas.partition(name, 0)?.log.logStartOffset),
+        [isStrict ? 0 : 2, 2],
+      )
     })
-    const { replicas } = cluster.broker
-    while (replicas.partition('shop.orders', 0)?.isLeader !== true) await sleep(1)
-    const names = ['shop.orders', 'own']
-    const topicData = names.map((name) => ({
-      name,
-      partitionData: [{ index: 0, records: batchOf(3, { timestamp: Date.now() }) }],
-    }))
-    await cluster.call([produceRequest, produceResponse], 9, { acks: -1, timeoutMs: 5000, topicData })
-    const { topics } = await cluster.call([deleteRecordsRequest, deleteRecordsResponse], 2, {
-      topics: names.map((name) => ({ name, partitions: [{ partitionIndex: 0, offset: 2 }] })),
-      timeoutMs: 5000,
-    })
-    assert.deepEqual(
-      topics.map(({ partitions }) => partitions[0]?.errorCode),
-      [ErrorCode.TOPIC_AUTHORIZATION_FAILED, ErrorCode.NONE],
-    )
-    assert.deepEqual(
-      names.map((name) => replicas.partition(name, 0)?.log.logStartOffset),
-      [0, 2],
-    )
-  })
+  }
 })

@@ -62,6 +62,8 @@ apiPriority:
   concurrencyShares: 20
   # Clusters besides the chart's own, so that their brokers' Leases get the priority too: [{name: ..., namespace: ...}]
   clusters: []
+  # true: other service accounts get the priority only for what failover needs, so that bulk Topic writes do not compete with it.
+  strict: false
 
 # Rejects deleting PartitionSlices, Brokers, the ClusterState and internal Topics, unless annotated with ottla.dev/allow-deletion=true.
 metadataGuard:

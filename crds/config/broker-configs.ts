@@ -707,6 +707,13 @@ export const BROKER_CONFIGS = {
     documentation:
       'Kafka clients cannot create partitions beyond this total for the cluster. Existing ones are not affected.',
   },
+  'ottla.topic.grants.strict': {
+    type: 'boolean',
+    defaultValue: 'false',
+    importance: 'medium',
+    update: 'read-only',
+    documentation: 'Whether to reject CreateTopics and DeleteRecords for topics that are granted to another namespace.',
+  },
   'ottla.topics.max': {
     type: 'int',
     defaultValue: '50000',

@@ -1,6 +1,14 @@
 /** What the chart does for different registries, platforms and deployment tools. */
 import assert from 'node:assert/strict'
-import { manifests as render, manifestsFor, notes, templateArgs, type Manifest, type PodSpec } from './render.ts'
+import {
+  helm4Upgrade,
+  manifests as render,
+  manifestsFor,
+  notes,
+  templateArgs,
+  type Manifest,
+  type PodSpec,
+} from './render.ts'
 
 const podsOf = (manifests: readonly Manifest[]): PodSpec[] =>
   manifests.flatMap(({ spec }) => spec?.template?.spec ?? [])
@@ -42,7 +50,13 @@ describe('the chart on different platforms', () => {
   })
 
   it('renders the same without the values that --reuse-values of an older release lacks', async () => {
-    const added = ['userIds', 'aggregatedRoles', 'operator.podSecurityContext', 'apiPriority.clusters']
+    const added = [
+      'userIds',
+      'aggregatedRoles',
+      'operator.podSecurityContext',
+      'apiPriority.clusters',
+      'apiPriority.strict',
+    ]
     assert.deepEqual(await render(...added.map((path) => `${path}=null`)), await render())
   })
 
@@ -92,7 +106,7 @@ describe('the chart on different platforms', () => {
 
   it('gives API priority to all-namespace requests and to the Leases of listed Clusters', async () => {
     const { spec } = await renderOne('FlowSchema', 'apiPriority.clusters=[{"name":"pay","namespace":"shop"}]')
-    const ofAnyAccount = { resourceRules: [{ resources: ['partitionslices', 'brokers'] }] }
+    const ofAnyAccount = { resourceRules: [{ resources: ['*'] }] }
     const subjects = [{ serviceAccount: { name: 'pay-broker', namespace: 'shop' } }]
     const resourceRules = ['*', 'leases'].map((resource) => ({ resources: [resource], clusterScope: true }))
     assert.partialDeepStrictEqual(spec, { rules: [ofAnyAccount, { subjects, resourceRules }] })
@@ -110,5 +124,35 @@ describe('the chart on different platforms', () => {
     )
     const annotations = { runbook_url: 'https://docs.example/m#ottlaunderminisr' }
     assert.partialDeepStrictEqual(spec, { groups: [{ rules: [{ alert: 'OttlaUnderMinIsr', annotations }] }] })
+  })
+
+  it('warns that topic grants are not strict', async () => {
+    const grants = 'cluster.topicNamespaces=[{"namespace":"shop","topicPrefix":"shop."}]'
+    assert.match(await notes(grants), /under the prefixes/)
+    assert.doesNotMatch(
+      await notes(grants, 'cluster.config={"ottla.topic.grants.strict":"true"}'),
+      /under the prefixes/,
+    )
+  })
+
+  it('can limit the API priority of unlisted accounts to failover', async () => {
+    const { spec } = await renderOne('FlowSchema', 'apiPriority.strict=true')
+    assert.partialDeepStrictEqual(spec, { rules: [{ resourceRules: [{ resources: ['partitionslices', 'brokers'] }] }] })
+  })
+
+  it('applies a changed broker count to a scaled Cluster that has no recorded value', async () => {
+    const managedFields = [
+      { manager: 'helm', operation: 'Apply' },
+      { manager: 'kubectl', operation: 'Update', fieldsV1: { 'f:spec': { 'f:brokers': {} } } },
+    ]
+    const specWith = async (brokers: number): Promise<unknown> => {
+      const rendered = await helm4Upgrade(
+        { metadata: { managedFields }, spec: { brokers: 4 } },
+        `cluster.brokers=${brokers}`,
+      )
+      return rendered.find(({ kind }) => kind === 'Cluster')?.spec
+    }
+    assert.deepEqual(await specWith(3), { storage: { size: '10Gi' } })
+    assert.deepEqual(await specWith(5), { storage: { size: '10Gi' }, brokers: 5 })
   })
 })

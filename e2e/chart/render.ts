@@ -1,6 +1,6 @@
 /** The chart's manifests, for some values. */
 import assert from 'node:assert/strict'
-import { cpSync, rmSync, writeFileSync } from 'node:fs'
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseAllDocuments } from 'yaml'
 import { makeRunFolder, rootFolder } from '../lib/paths.ts'
@@ -67,6 +67,22 @@ export async function notes(...values: readonly string[]): Promise<string> {
     writeFileSync(join(chart, file), 'data: { text: {{ include "ottla/templates/NOTES.txt" . | toJson }} }')
     const [shown] = await manifestsFor([...templateArgs(values, 'ottla', chart), '--show-only', file])
     return shown?.data?.['text'] ?? assert.fail('no notes')
+  } finally {
+    rmSync(chart, { recursive: true })
+  }
+}
+
+/** `helm template` cannot look up the live Cluster, so a copy of the chart has it built in. */
+export async function helm4Upgrade(live: object, ...values: readonly string[]): Promise<readonly Manifest[]> {
+  const chart = makeRunFolder('upgrade')
+  try {
+    cpSync(CHART, chart, { recursive: true })
+    const file = join(chart, 'templates/_brokers.tpl')
+    const template = readFileSync(file, 'utf8')
+      .replace(/lookup .* -}}/, `fromJson ${JSON.stringify(JSON.stringify(live))} -}}`)
+      .replace('.Capabilities.HelmVersion.Version', '"v4.0.0"')
+    writeFileSync(file, template)
+    return await manifestsFor([...templateArgs(values, 'ottla', chart), '--is-upgrade'])
   } finally {
     rmSync(chart, { recursive: true })
   }

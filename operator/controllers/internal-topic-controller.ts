@@ -2,7 +2,7 @@
  * Raises the replication factor of internal topics as brokers join, up to the configured one. It changes `spec.replicas` only;
  * the topic controller moves the partitions.
  *
- * Each size is acted on once, and recorded in an annotation. So a user can lower `spec.replicas`, which scaling down requires,
+ * Each size is acted on once, and recorded in an annotation. So a user or a scale-in can lower `spec.replicas`,
  * and it stays there until the cluster grows again. Topics that a user declared or assigned are left alone.
  */
 import type { Logger } from '../../common/logger.ts'
@@ -78,30 +78,43 @@ export class InternalTopicController {
   }
 
   async #reconcile(topic: Topic): Promise<void> {
-    const { config, slices, logger } = this.#options
+    const { store, config, slices, logger } = this.#options
     const topicName = topicNameOf(topic)
     const { replicas } = topic.spec
     const brokers = this.#options.brokers().placement()
     const ceiling = Math.min(configuredReplicationFactor(topicName, config.current), brokers.length, MAX_REPLICAS)
     const target = Math.min(ceiling, brokers.filter(({ isUsable, isLive }) => isUsable && isLive).length)
     const sizedFor = Number(topic.metadata.annotations?.[SIZED_FOR_ANNOTATION]) || 0
-    if (ceiling < sizedFor) await this.#write(topic, replicas, ceiling)
+    if (ceiling < sizedFor) await resizeInternalTopic(store, topic, replicas, ceiling)
     if (target <= sizedFor) return
     // A new spec.replicas would shrink partitions that were reassigned to more replicas than that.
     const wouldShrink = slices.topic(topicName).some(({ entry }) => targetOf(entry).length > target)
     const isRaised = target > replicas && !wouldShrink
-    await this.#write(topic, isRaised ? target : replicas, target)
+    await resizeInternalTopic(store, topic, isRaised ? target : replicas, target)
     if (isRaised)
       logger.info({ topic: topicName, replicas: target }, 'raised the replication factor of an internal topic')
   }
+}
 
-  async #write(topic: Topic, replicas: number, sizedFor: number): Promise<void> {
-    await this.#options.store.patch('Topic', refOf(topic), [
-      { op: 'test', path: '/metadata/resourceVersion', value: topic.metadata.resourceVersion },
-      { op: 'replace', path: '/spec/replicas', value: replicas },
-      ...annotate(topic.metadata, SIZED_FOR_ANNOTATION, String(sizedFor)),
-    ])
-  }
+/** Errors: StoreError. */
+export async function resizeInternalTopic(
+  store: ResourceStore,
+  topic: Topic,
+  replicas: number,
+  sizedFor: number,
+): Promise<void> {
+  await store.patch('Topic', refOf(topic), [
+    { op: 'test', path: '/metadata/resourceVersion', value: topic.metadata.resourceVersion },
+    { op: 'replace', path: '/spec/replicas', value: replicas },
+    ...annotate(topic.metadata, SIZED_FOR_ANNOTATION, String(sizedFor)),
+  ])
+}
+
+/** The internal Topics whose replication factor follows the cluster's size. Errors: StoreError. */
+export async function readManagedTopics(store: ResourceStore): Promise<Topic[]> {
+  const refs = [...INTERNAL_TOPICS].map((name) => ({ namespace: store.namespace, name: topicObjectName(name) }))
+  const topics = await Promise.all(refs.map((ref) => store.get('Topic', ref)))
+  return topics.filter((topic) => topic !== undefined).filter(isManaged)
 }
 
 function isManaged({ metadata, spec, status }: Topic): boolean {

@@ -4,6 +4,7 @@ import { clusterStateRef, configLayersOf } from '../../crds/cluster-state.ts'
 import { BrokerConfig } from '../../crds/config/resolve.ts'
 import { ApiError } from '../../store/kubernetes/api-error.ts'
 import type { PartitionSlice } from '../../crds/partition-slice.ts'
+import { GROUP_METADATA_TOPIC, INTERNAL_LABEL, topicObjectName } from '../../crds/topic.ts'
 import { STATEFUL_SET } from './api.ts'
 import { TestWorld } from './testing/test-world.ts'
 
@@ -166,4 +167,30 @@ describe('how many brokers a Cluster has', () => {
     await world.rounds(10)
     assert.equal((await world.podNames()).length, 4)
   })
+
+  for (const [title, isManaged, others, reason, replicas] of [
+    ['shrinks internal topics to scale in', true, [0], 'ScalingIn', 1],
+    ['keeps internal topics whole when another topic prevents the scale-in', true, [0, 1], 'TooFewBrokers', 3],
+    ['keeps an internal topic whole that a user declared', false, [0], 'TooFewBrokers', 3],
+  ] as const) {
+    it(title, async () => {
+      await start(3)
+      const offsets = ref(topicObjectName(GROUP_METADATA_TOPIC))
+      await world.store.create({
+        kind: 'Topic',
+        metadata: { ...offsets, labels: isManaged ? { [INTERNAL_LABEL]: 'true' } : {} },
+        spec: { topicName: GROUP_METADATA_TOPIC, partitions: 1, replicas: 3, config: {} },
+      })
+      const placed = [{ op: 'add', path: '/status', value: { replicationFactor: 3 } }] as const
+      await world.store.patch('Topic', offsets, placed, { subresource: 'status' })
+      await world.place({
+        [`${GROUP_METADATA_TOPIC}-0`]: [[0, 1, 2], [0, 1, 2], 2],
+        't-0': [[...others], [...others], 1],
+      })
+      await world.change({ brokers: 1 })
+      await world.rounds(3)
+      assert.equal(await world.reason('Progressing'), reason)
+      assert.equal((await world.store.get('Topic', offsets))?.spec.replicas, replicas)
+    })
+  }
 })

@@ -5,6 +5,8 @@ import type { ApiClient } from '../../store/kubernetes/api-client.ts'
 import { leaseName } from '../../crds/lease.ts'
 import { refOf } from '../../crds/resource.ts'
 import { StoreError, type PatchOperation, type ResourceStore } from '../../store/resource-store.ts'
+import { topicNameOf } from '../../crds/topic.ts'
+import { readManagedTopics, resizeInternalTopic } from '../controllers/internal-topic-controller.ts'
 import { planSize, type ClusterSize } from '../planner/cluster-size.ts'
 import { claimRef } from '../resources/names.ts'
 import { VOLUME_CLAIM } from './api.ts'
@@ -32,7 +34,8 @@ export class BrokerSize {
     this.#clock = clock
   }
 
-  plan(view: ClusterView): ClusterSize {
+  /** Errors: StoreError. */
+  async plan(view: ClusterView): Promise<ClusterSize> {
     const { cluster, statefulSet, pods, holders, brokers, entries } = view
     // While the StatefulSet is made anew, its pods run on.
     const current = statefulSet?.spec.replicas ?? Math.max(0, ...[...pods.keys()].map((brokerId) => brokerId + 1))
@@ -45,7 +48,9 @@ export class BrokerSize {
       const sinceMs = this.#emptySince.get(brokerId) ?? Infinity
       if (this.#clock.monotonicMs() - sinceMs >= EMPTY_MS) drained.add(brokerId)
     }
-    return planSize({ wanted: cluster.spec.brokers, current, holders, drained, largest: largestTopic(entries) })
+    const wanted = cluster.spec.brokers
+    const shrinkable = wanted < current ? await readManagedTopics(this.#store) : []
+    return planSize({ wanted, current, holders, drained, largest: largestTopic(entries, shrinkable.map(topicNameOf)) })
   }
 
   /** Says of brokers that are to join a cluster that they are to get their share of its replicas. Errors: StoreError. */
@@ -78,6 +83,14 @@ export class BrokerSize {
           ...(spec.drain === undefined ? [] : [{ op: 'remove', path: '/spec/drain' } as const]),
         ])
       }
+    }
+  }
+
+  /** Call after {@link drain}, so that the replicas of the leaving brokers are the ones to go. Errors: StoreError. */
+  async shrinkInternalTopics({ brokers, drainFrom }: ClusterSize): Promise<void> {
+    if (drainFrom === brokers) return
+    for (const topic of await readManagedTopics(this.#store)) {
+      if (topic.spec.replicas > drainFrom) await resizeInternalTopic(this.#store, topic, drainFrom, drainFrom)
     }
   }
 

@@ -24,6 +24,7 @@ import { clusterStatus, type ClusterFindings } from './cluster-status.ts'
 import { readCluster, type ClusterView } from './cluster-view.ts'
 import type { Events } from './events.ts'
 import { findIncidents, type Incident } from './incidents.ts'
+import { deferToLimitRanges } from './limit-ranges.ts'
 import { applyObject, RefusedObjectError, removeOthers } from './object-applier.ts'
 import { refreshConfigFiles, setBootstrapLabels, setReadinessGates } from './pod-marks.ts'
 import { warnOfSharedNodes } from './shared-nodes.ts'
@@ -87,7 +88,8 @@ export class ClusterController {
     const found = await api.get(CLUSTER, ref)
     if (found?.metadata.uid !== ref.uid || found.metadata.deletionTimestamp !== undefined) return 'done'
     this.#tellOfReach(found)
-    const cluster = withInstallation(withinReach(found, namespaces), this.#options.installation)
+    const installed = withInstallation(withinReach(found, namespaces), this.#options.installation)
+    const cluster = await deferToLimitRanges(api, installed)
     const state = await this.#ensureState(cluster)
     if (isOfDeleted(state, cluster) && (await removeDeletedData(api, store.namespace))) return 'waiting'
     await noteDeletionPolicy(api, cluster, state)
@@ -133,9 +135,10 @@ export class ClusterController {
     const problem = clusterProblem(cluster)
     if (problem !== undefined) return this.#refused(cluster, problem)
     const recovering = recoveryProblem(state)
-    let size = this.#size.plan(view)
+    let size = await this.#size.plan(view)
     if (recovering === undefined) {
       await this.#size.drain(view, size)
+      await this.#size.shrinkInternalTopics(size)
       await this.#size.announce(view, size)
     } else size = await sizeDuringRecovery(this.#options.api, cluster, state, size)
     try {

@@ -71,12 +71,16 @@ export function concernOf({ spec }: PartitionSlice): string {
 }
 
 /** The topic that has the most replicas. */
-export function largestTopic(entries: readonly KeyedEntry[]): { topicName: string; replicas: number } | undefined {
+export function largestTopic(
+  entries: readonly KeyedEntry[],
+  ignored: readonly string[],
+): { topicName: string; replicas: number } | undefined {
   let largest: { topicName: string; replicas: number } | undefined
   for (const [key, entry] of entries) {
     const replicas = targetOf(entry).length
     if (replicas <= (largest?.replicas ?? 0)) continue
-    largest = { topicName: parsePartitionKey(key)?.topicName ?? key, replicas }
+    const topicName = parsePartitionKey(key)?.topicName ?? key
+    if (!ignored.includes(topicName)) largest = { topicName, replicas }
   }
   return largest
 }

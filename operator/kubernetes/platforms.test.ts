@@ -75,4 +75,20 @@ describe('the Cluster controller on different platforms', () => {
     ])
     assert.equal((await world.cluster()).status?.listeners?.[0]?.bootstrapServers, 'ottla.kafka.svc.east.example:9092')
   })
+
+  for (const [limit, expected] of [
+    [{ type: 'Container', default: { memory: '200Mi' } }, {}],
+    [{ type: 'PersistentVolumeClaim', max: { storage: '1Ti' } }, { requests: { cpu: '100m', memory: '256Mi' } }],
+  ] as const) {
+    it(`sets requests that fit a LimitRange of type ${limit.type}`, async () => {
+      const kind = { apiVersion: 'v1', kind: 'LimitRange', plural: 'limitranges' }
+      world.api.put(kind, {
+        metadata: { namespace: 'kafka', name: 'small', uid: 'small', generation: 1 },
+        spec: { limits: [limit] },
+      })
+      await world.rounds(4)
+      const [pod] = (await world.api.list(POD)).items
+      assert.deepEqual(pod?.spec.containers[0]?.resources, expected)
+    })
+  }
 })

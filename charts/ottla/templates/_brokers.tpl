@@ -5,6 +5,7 @@ Decides whether the Cluster's manifest has `spec.brokers`, so that an upgrade ne
  2. A release that once had the field goes on with that default as its value. Helm 3 patches the difference between two
     manifests, so dropping the field would reset a scaled cluster.
  3. Helm 4 applies on the server, and fails on a field that another manager has changed. Such a field is left out until the value changes.
+    Without a recorded value, the previous one is taken to be the default, 3.
 
 Returns YAML. `value`: a count or "unset", recorded on the Cluster for the next upgrade. `scaledTo`: the live count, under rule 3.
 */ -}}
@@ -14,7 +15,7 @@ Returns YAML. `value`: a count or "unset", recorded on the Cluster for the next 
 {{- if .Release.IsUpgrade -}}
 {{- $live = lookup "ottla.dev/v1alpha1" "Cluster" $cluster.namespace $cluster.name -}}
 {{- end -}}
-{{- $previous := dig "metadata" "annotations" "ottla.dev/helm-brokers" "unknown" $live -}}
+{{- $previous := dig "metadata" "annotations" "ottla.dev/helm-brokers" "3" $live -}}
 {{- $value := $cluster.brokers | default (or (empty $live) (eq $previous "unset") | ternary "unset" 3) | toString -}}
 {{- $isServerSide := false -}}
 {{- $isScaled := false -}}
@@ -27,7 +28,7 @@ Returns YAML. `value`: a count or "unset", recorded on the Cluster for the next 
 {{- end -}}
 {{- $isHelm3 := hasPrefix "v3." .Capabilities.HelmVersion.Version -}}
 value: {{ $value | quote }}
-{{- if and $isServerSide (not $isHelm3) $isScaled (has $previous (list $value "unknown")) }}
+{{- if and $isServerSide (not $isHelm3) $isScaled (eq $previous $value) }}
 scaledTo: {{ $live.spec.brokers }}
 {{- end -}}
 {{- end -}}

@@ -25,13 +25,17 @@ spec:
   matchingPrecedence: 500
   distinguisherMethod: { type: ByUser }
   rules:
-    # What failover needs, for the brokers of any Cluster. Topics are left out: GitOps tools write them in bulk.
+    # For the brokers of any Cluster, whose accounts the chart does not know.
     - subjects:
         - kind: Group
           group: { name: system:serviceaccounts }
       resourceRules:
         - apiGroups: [ottla.dev]
+          {{- if .Values.apiPriority.strict }}
           resources: [partitionslices, brokers, brokers/status, clusterstates]
+          {{- else }}
+          resources: ['*']
+          {{- end }}
           verbs: ['*']
           namespaces: ['*']
     - subjects:

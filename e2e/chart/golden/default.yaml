@@ -83,6 +83,9 @@ rules:
     resources: [persistentvolumeclaims]
     verbs: [get, list, watch, patch, delete]
   - apiGroups: ['']
+    resources: [limitranges]
+    verbs: [list]
+  - apiGroups: ['']
     resources: [pods]
     verbs: [get, list, watch, patch, delete]
   - apiGroups: ['']
@@ -338,13 +341,13 @@ spec:
   matchingPrecedence: 500
   distinguisherMethod: { type: ByUser }
   rules:
-    # What failover needs, for the brokers of any Cluster. Topics are left out: GitOps tools write them in bulk.
+    # For the brokers of any Cluster, whose accounts the chart does not know.
     - subjects:
         - kind: Group
           group: { name: system:serviceaccounts }
       resourceRules:
         - apiGroups: [ottla.dev]
-          resources: [partitionslices, brokers, brokers/status, clusterstates]
+          resources: ['*']
           verbs: ['*']
           namespaces: ['*']
     - subjects:
