@@ -118,11 +118,17 @@ async function restoredRecord(cluster: DeletionCluster): Promise<void> {
   await survives(cluster, TOPIC, async () => {
     const state = await store.get('ClusterState', STATE)
     assert.ok(state)
+    cluster.teardown = 'the namespace is being deleted'
+    await cluster.deleteAll('Topic')
+    await cluster.until('the Topic is released', async () => (await cluster.topic(TOPIC)) === undefined)
     cluster.operator.crash()
     await cluster.deleteAll('PartitionSlice')
     await cluster.deleteAll('ClusterState')
     const spec = { ...state.spec, deletions: { stateUid: state.metadata.uid, topics } }
     await store.create({ kind: 'ClusterState', metadata: STATE, spec })
+    cluster.operator.start()
+    await cluster.sleep(SETTLE_MS)
+    await cluster.until('all brokers join again', () => cluster.brokers.every(({ broker }) => broker !== undefined))
   })
 }
 

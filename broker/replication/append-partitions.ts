@@ -3,7 +3,7 @@ import type { Timers } from '../../common/timers.ts'
 import { isInternalTopic } from '../../crds/topic.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import { DelayedProduce, failedAppend, type PartitionAppendResult } from './delayed-produce.ts'
-import { Partition } from './partition.ts'
+import type { Partition } from './partition.ts'
 
 export interface PartitionRecords {
   readonly topicName: string

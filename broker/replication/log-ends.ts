@@ -3,7 +3,7 @@ import { effectiveMinIsr } from '../../crds/in-sync-replicas.ts'
 import { FENCED_EPOCH, type PartitionEntry } from '../../crds/partition-slice.ts'
 import { ELECT_ANNOTATION } from '../../crds/topic-commands.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
-import { Partition } from './partition.ts'
+import type { Partition } from './partition.ts'
 
 /**
  * Where logs end that elections may have to compare, by key; at most `maxCount`. Those first that are to be compared now: others

@@ -1,7 +1,7 @@
 import { withInSyncReplicas } from '../../crds/in-sync-replicas.ts'
 import { NO_LEADER } from '../../crds/partition-slice.ts'
-import { SliceEdits } from './slice-edits.ts'
-import { SliceView } from './slice-view.ts'
+import type { SliceEdits } from './slice-edits.ts'
+import type { SliceView } from './slice-view.ts'
 import { ownEntries, slicesByPartition } from './topic-entries.ts'
 import type { TopicPlan } from './topic-planner.ts'
 
