@@ -158,7 +158,7 @@ async function installDebianPackages(missing: readonly string[]): Promise<void> 
     return status === 0 ? true : undefined
   }
   await waitFor('the lists of Debian packages', 300_000, update, 5000)
-  const options = ['-o', 'DPkg::Lock::Timeout=120', '-y', '-q', '--no-install-recommends']
+  const options = ['-o', 'DPkg::Lock::Timeout=600', '-y', '-q', '--no-install-recommends']
   await runProgramOk('apt-get', ['install', ...options, ...missing], {
     env: { DEBIAN_FRONTEND: 'noninteractive' },
     timeoutMs: 900_000,
