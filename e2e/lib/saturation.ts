@@ -32,7 +32,8 @@ export async function saturate({ run, bootstrap, topic, acks, consumers }: Satur
     assert.ok(Number(count) > 0, 'every consumer receives records')
   }
   const probe = async (): Promise<void> => {
-    for (const endMs = performance.now() + SECONDS * 1000; performance.now() < endMs; await sleep(2000)) {
+    for (const endMs = performance.now() + SECONDS * 1000; performance.now() < endMs;) {
+      await sleep(2000)
       await run('kcat', [...target, '-P', '-X', 'message.timeout.ms=30000'], { input: 'probe\n' })
     }
   }

@@ -44,7 +44,7 @@ describe('the page', () => {
     await tab.page.goto('about:blank')
     await tab.page.goto(`${world().url}/${hash}`)
   }
-  const cells = async (): Promise<string[][]> => (await tab.page.evaluate(CELLS)) as string[][]
+  const cells = (): Promise<string[][]> => tab.page.evaluate<string[][]>(CELLS)
   const hash = async (): Promise<string> => String(await tab.page.evaluate('location.hash'))
 
   it('says what to do while there is nothing', async () => {

@@ -192,8 +192,7 @@ function stateOf(pod: Pod, broker: Broker | undefined): string {
     return `waits with ${waiting.reason}${waiting.message === undefined ? '' : `: ${waiting.message.slice(0, MAX_QUOTE_LENGTH)}`}`
   }
   const ended = container?.state?.terminated
-  if (ended !== undefined)
-    return `has ended (${ended.reason ?? 'Error'}, exit code ${ended.exitCode ?? '?'}) and starts again`
+  if (ended !== undefined) return `has ended (${ended.reason ?? 'Error'}, exit code ${ended.exitCode}) and starts again`
   if (container?.state?.running === undefined) return 'is being created'
   const problem = brokerFinding(broker, pod)
   if (problem !== undefined) return `is not ready (${problem.reason})`
