@@ -3,6 +3,7 @@
  * that suite needs.
  */
 import { installChartTools } from './chart/tools.ts'
+import { openJavaClients } from './kafka/java-clients.ts'
 import { KafkaTools } from './kafka/tools.ts'
 import { installClients, installPackages } from './interop/install-clients.ts'
 import { findChromium } from './web/chromium.ts'
@@ -18,7 +19,7 @@ try {
     if (findChromium() === undefined) await installPackages(['chromium'])
     await installPackages(['kcat'])
   } else {
-    await KafkaTools.open()
+    await openJavaClients(await KafkaTools.open())
     await installClients()
   }
   console.log(`ready for ${suite === undefined ? 'e2e:interop, e2e:web, e2e:crash and bench' : `e2e:${suite}`}`)

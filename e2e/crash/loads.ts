@@ -2,6 +2,7 @@
 import { SeededRandom } from '../../common/random.ts'
 import type { InteropClient } from '../interop/client.ts'
 import type { InstalledClients } from '../interop/install-clients.ts'
+import type { JavaClients } from '../kafka/java-clients.ts'
 import type { KafkaTools } from '../kafka/tools.ts'
 import type { BrokerProcess } from '../lib/broker.ts'
 import { Committers } from './committers.ts'
@@ -12,6 +13,7 @@ import { Ledger } from './ledger.ts'
 import { Load } from './load.ts'
 import { OffsetLedger } from './offset-ledger.ts'
 import { TopicChurn } from './topic-churn.ts'
+import { Transfers } from './transfers.ts'
 import { valueOf } from './value.ts'
 
 /** How long producers may take to deliver what they have when the kills are over. */
@@ -27,11 +29,13 @@ export class Loads {
   readonly #keyed: KeyedLoad
   readonly #churn: TopicChurn
   readonly #groups: GroupChurn
+  readonly #transfers: Transfers
 
   /** `membersTopicId`: of the topic to which members of groups subscribe. */
   constructor(
     tools: KafkaTools,
     clients: InstalledClients,
+    javaClients: JavaClients,
     broker: BrokerProcess,
     admin: InteropClient,
     membersTopicId: string,
@@ -44,10 +48,11 @@ export class Loads {
     this.#churn.start()
     this.#groups = new GroupChurn(broker, membersTopicId, seed + 20)
     this.#groups.start()
+    this.#transfers = new Transfers(javaClients, broker.bootstrap, seed + 30)
   }
 
   get violations(): string[] {
-    const ledgers = [this.ledger, this.#offsets, this.#keys, this.#groups, this.#churn]
+    const ledgers = [this.ledger, this.#offsets, this.#keys, this.#groups, this.#churn, this.#transfers]
     return ledgers.flatMap(({ violations }) => violations)
   }
 
@@ -71,7 +76,7 @@ export class Loads {
   /** `thoroughly`: also what takes long. */
   async checkAfterRestart(thoroughly: boolean): Promise<void> {
     this.#churn.noteRestart()
-    await Promise.all([this.#committers.check(), this.#groups.settle()])
+    await Promise.all([this.#committers.check(), this.#groups.settle(), this.#transfers.waitForCommits()])
     if (thoroughly) await this.#keyed.check()
   }
 
@@ -83,6 +88,7 @@ export class Loads {
       this.#producers.finish(finishTimeoutMs),
       this.#committers.finish(finishTimeoutMs),
       this.#keyed.finish(finishTimeoutMs),
+      this.#transfers.finish(),
     ])
     await this.#churn.stop()
   }
@@ -92,6 +98,7 @@ export class Loads {
     this.#producers.killAll()
     this.#committers.killAll()
     this.#keyed.killAll()
+    this.#transfers.killAll()
     await this.#groups.stop()
   }
 
@@ -104,6 +111,7 @@ export class Loads {
       `keys: ${this.#keys.acknowledgedCount} records acknowledged, ${JSON.stringify(this.#keyed.counts)}`,
       `groups: ${this.#groups.describe()}`,
       `topics: ${JSON.stringify(this.#churn.counts)}`,
+      this.#transfers.describe(),
     ].join('\n')
   }
 }

@@ -11,6 +11,7 @@ import { randomInt, SeededRandom } from '../../common/random.ts'
 import { type DescribedTopic, type InteropClient, WorkerClient } from '../interop/client.ts'
 import { findClients } from '../interop/install-clients.ts'
 import { clientTraits } from '../interop/world.ts'
+import { openJavaClients } from '../kafka/java-clients.ts'
 import { KafkaTools } from '../kafka/tools.ts'
 import { type BrokerProcess, chosenBrokerKind } from '../lib/broker.ts'
 import { createBroker } from '../lib/create-broker.ts'
@@ -28,6 +29,7 @@ import { allTopics } from './load.ts'
 import { Loads } from './loads.ts'
 import { type CrashOptions, parseOptions, usage } from './options.ts'
 import { readBack } from './read-back.ts'
+import { transfersTopic } from './transfers.ts'
 
 /** How many violations are printed. */
 const shownViolations = 20
@@ -38,9 +40,9 @@ const progressTimeoutMs = 60_000
 /** Few partitions, so that each gets many commits and is compacted all the time. */
 const offsetsTopic = { topic: '__consumer_offsets', partitions: 3 }
 
-const madeTopics = [...allTopics, positionsTopic, compactedTopic, membersTopic]
+const madeTopics = [...allTopics, positionsTopic, compactedTopic, membersTopic, transfersTopic]
 
-const compactedTopics = [compactedTopic.topic, offsetsTopic.topic]
+const compactedTopics = [compactedTopic.topic, offsetsTopic.topic, '__transaction_state']
 
 const leaders = Object.fromEntries([...madeTopics, offsetsTopic].map(({ topic, partitions }) => [topic, partitions]))
 
@@ -58,7 +60,7 @@ async function runCrashes(options: CrashOptions, folder: string): Promise<string
     await findCoordinator(broker, 'any')
     await admin.call('alterConfig', { topic: offsetsTopic.topic, key: 'segment.ms', value: '1500' })
     const { topicId = '' } = await admin.call<DescribedTopic>('describeTopic', { topic: membersTopic.topic })
-    const loads = new Loads(tools, clients, broker, admin, topicId, options.seed)
+    const loads = new Loads(tools, clients, await openJavaClients(tools), broker, admin, topicId, options.seed)
     return await crashUnderLoad(options, broker, loads, tools)
   } finally {
     await broker.kill().catch(() => undefined)
@@ -100,6 +102,8 @@ function brokerConfig(options: CrashOptions): Record<string, string> {
     'log.segment.delete.delay.ms': '1000',
     'offsets.topic.num.partitions': String(offsetsTopic.partitions),
     'offsets.topic.segment.bytes': '1048576',
+    'transaction.state.log.num.partitions': '1',
+    'transaction.state.log.segment.bytes': '1048576',
     'log.cleaner.min.cleanable.ratio': '0.01',
     'log.cleaner.backoff.ms': '100',
     'group.initial.rebalance.delay.ms': '0',

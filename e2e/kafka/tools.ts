@@ -25,6 +25,7 @@ const toolClasses = {
   'kafka-delete-records': 'org.apache.kafka.tools.DeleteRecordsCommand',
   'kafka-dump-log': 'org.apache.kafka.tools.DumpLogSegments',
   'kafka-e2e-latency': 'org.apache.kafka.tools.EndToEndLatency',
+  'kafka-features': 'org.apache.kafka.tools.FeatureCommand',
   'kafka-get-offsets': 'org.apache.kafka.tools.GetOffsetShell',
   'kafka-groups': 'org.apache.kafka.tools.GroupsCommand',
   'kafka-leader-election': 'org.apache.kafka.tools.LeaderElectionCommand',
@@ -33,6 +34,7 @@ const toolClasses = {
   'kafka-reassign-partitions': 'org.apache.kafka.tools.reassign.ReassignPartitionsCommand',
   'kafka-storage': 'kafka.tools.StorageTool',
   'kafka-topics': 'org.apache.kafka.tools.TopicCommand',
+  'kafka-transactions': 'org.apache.kafka.tools.TransactionsCommand',
   'kafka-verifiable-consumer': 'org.apache.kafka.tools.VerifiableConsumer',
   'kafka-verifiable-producer': 'org.apache.kafka.tools.VerifiableProducer',
   'client-worker': 'ClientWorker',
@@ -43,6 +45,8 @@ const toolClasses = {
   'log-reader': 'LogReader',
   'partition-consumer': 'PartitionConsumer',
   'round-trip': 'RoundTrip',
+  'transaction-loop': 'TransactionLoop',
+  'transfer-load': 'TransferLoad',
 } as const
 
 export type ToolName = keyof typeof toolClasses

@@ -1,6 +1,7 @@
 /** Three brokers, an operator and the store, each a process of its own, with a link to each broker. */
 import { join } from 'node:path'
 import { freePort } from '../lib/net.ts'
+import { rootFolder } from '../lib/paths.ts'
 import { LongProcess } from '../lib/process.ts'
 import { waitFor } from '../lib/wait.ts'
 import { Link } from './link.ts'
@@ -111,9 +112,14 @@ export class Cluster {
   }
 
   /** `hasLinks`: whether clients and brokers reach each broker by a link that can be cut. */
-  static async start(folder: string, config: Readonly<Record<string, string>>, hasLinks = true): Promise<Cluster> {
+  static async start(
+    folder: string,
+    config: Readonly<Record<string, string>>,
+    hasLinks = true,
+    checkout = rootFolder,
+  ): Promise<Cluster> {
     const first = await freePort(1 + 3 * BROKER_COUNT)
-    const main = (name: string): string => join(import.meta.dirname, `${name}-main.ts`)
+    const main = (name: string): string => join(checkout, 'e2e', 'robustness', `${name}-main.ts`)
     const configText = JSON.stringify(config)
     const storePort = first
     const ids = Array.from({ length: BROKER_COUNT }, (_, brokerId) => brokerId)

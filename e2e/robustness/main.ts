@@ -9,9 +9,11 @@ import { SeededRandom } from '../../common/random.ts'
 import { Ledger } from '../crash/ledger.ts'
 import { allTopics, Load } from '../crash/load.ts'
 import { readBack } from '../crash/read-back.ts'
+import { Transfers, transfersTopic } from '../crash/transfers.ts'
 import { WorkerClient } from '../interop/client.ts'
 import { findClients } from '../interop/install-clients.ts'
 import { clientTraits } from '../interop/world.ts'
+import { openJavaClients } from '../kafka/java-clients.ts'
 import { KafkaTools } from '../kafka/tools.ts'
 import { dumpLogFiles } from '../lib/dump-log.ts'
 import { makeRunFolder } from '../lib/paths.ts'
@@ -22,6 +24,11 @@ import { drawBroker, drawFault } from './faults.ts'
 import { parseOptions, usage, type RobustnessOptions } from './options.ts'
 import { compareReplicas } from './replicas.ts'
 
+const topics = [...allTopics, transfersTopic]
+const internalTopics = ['__consumer_offsets', '__transaction_state'].map((topic) => ({
+  topic,
+  partitions: BROKER_COUNT,
+}))
 const shownViolations = 20
 /** How long after all is well again producers may take to get an acknowledgement, and replicas to be in sync. */
 const recoveryTimeoutMs = 60_000
@@ -38,17 +45,22 @@ async function run(options: RobustnessOptions, folder: string): Promise<string[]
     'broker.heartbeat.interval.ms': '500',
     'broker.session.timeout.ms': '3000',
     'replica.lag.time.max.ms': '5000',
+    'offsets.topic.num.partitions': String(BROKER_COUNT),
+    'transaction.state.log.num.partitions': String(BROKER_COUNT),
     ...options.settings,
   })
   const ledger = new Ledger()
   const admin = new WorkerClient(clientTraits.java, 'java', tools.javaArgs('client-worker', [cluster.bootstrap]))
   let load: Load | undefined
+  let transfers: Transfers | undefined
   try {
-    for (const topic of allTopics) await admin.call('createTopic', { ...topic, replicationFactor: BROKER_COUNT })
+    for (const topic of topics) await admin.call('createTopic', { ...topic, replicationFactor: BROKER_COUNT })
     load = new Load(tools, clients, cluster.bootstrap, ledger)
+    transfers = new Transfers(await openJavaClients(tools), cluster.bootstrap, options.seed)
     await progress(ledger, load)
-    await goWrong(cluster, ledger, load, options)
-    await load.finish(120_000)
+    await transfers.waitForCommits()
+    await goWrong(cluster, ledger, load, transfers, options)
+    await Promise.all([load.finish(120_000), transfers.finish()])
     await waitFor('all replicas to be in sync', recoveryTimeoutMs, async () => {
       const { stdout } = await tools.run('kafka-topics', [
         ...['--bootstrap-server', cluster.bootstrap, '--describe', '--under-replicated-partitions'],
@@ -58,7 +70,7 @@ async function run(options: RobustnessOptions, folder: string): Promise<string[]
     await readBack(tools, cluster.bootstrap, ledger)
     await admin.close()
     await cluster.stop()
-    const differences = allTopics.flatMap(({ topic, partitions }) =>
+    const differences = [...topics, ...internalTopics].flatMap(({ topic, partitions }) =>
       Array.from({ length: partitions }, (_, index) => compareReplicas(`${topic}-${index}`, cluster.folders)).flat(),
     )
     // The logs of all brokers are the same, so Kafka's judgement of one is that of all; whose indexes it sees is drawn.
@@ -66,13 +78,15 @@ async function run(options: RobustnessOptions, folder: string): Promise<string[]
     const { complaints, counts } = await dumpLogFiles(tools, judged)
     console.log(`files judged: ${[...counts].map(([ending, count]) => `${count} ${ending}`).join(', ')}`)
     console.log(`acknowledged: ${ledger.acknowledgedCount} records; seen by the follower: ${ledger.seenCount}`)
-    return [...ledger.violations, ...differences, ...complaints]
+    console.log(transfers.describe())
+    return [...ledger.violations, ...transfers.violations, ...differences, ...complaints]
   } catch (error) {
     console.error(cluster.describe())
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error)
     return [...ledger.violations, `the run could not go on: ${text}`]
   } finally {
     load?.killAll()
+    transfers?.killAll()
     await admin.close()
     await cluster.abandon()
   }
@@ -83,6 +97,7 @@ async function goWrong(
   cluster: Cluster,
   ledger: Ledger,
   load: Load,
+  transfers: Transfers,
   { seed, seconds }: RobustnessOptions,
 ): Promise<void> {
   const random = new SeededRandom(seed)
@@ -109,7 +124,7 @@ async function goWrong(
     console.log(
       `${count}: ${names}; ${ledger.acknowledgedCount - acknowledgedBefore} acknowledged; on ${(performance.now() - healedMs).toFixed(0)} ms after its end; ${ledger.violations.length} violations`,
     )
-    await sleep(random.next() * 3000)
+    await Promise.all([sleep(random.next() * 3000), transfers.waitForCommits()])
   }
 }
 

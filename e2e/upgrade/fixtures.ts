@@ -5,6 +5,7 @@ import { compactedTopic } from './fixtures/compacted-topic.ts'
 import { brokerConfigs, quotas, topicConfigs } from './fixtures/configs.ts'
 import { groupOffsets } from './fixtures/group-offsets.ts'
 import { records, topicMetadata } from './fixtures/topics.ts'
+import { transactions } from './fixtures/transactions.ts'
 
 const FIXTURES: Readonly<Record<string, Fixture>> = {
   'records of every codec': records,
@@ -15,6 +16,7 @@ const FIXTURES: Readonly<Record<string, Fixture>> = {
   'client quotas': quotas,
   'the offsets of a classic group': groupOffsets('classic'),
   'the offsets of a consumer-protocol group': groupOffsets('consumer'),
+  'a topic that transactions then write to': transactions,
 }
 
 export class StoredState {

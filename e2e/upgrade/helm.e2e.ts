@@ -5,8 +5,9 @@ import { Drill } from '../kubernetes/lib/drill.ts'
 import { ottlaImage } from '../kubernetes/lib/images.ts'
 import type { Objects, Pod } from '../kubernetes/lib/objects.ts'
 import { openWorld, upgradeTo, type World } from '../kubernetes/lib/world.ts'
-import { BROKER_CONFIG, type Clients } from './fixture.ts'
+import { BROKER_CONFIG, eventuallyEqual, type Clients } from './fixture.ts'
 import { StoredState } from './fixtures.ts'
+import { transactionVersion } from './fixtures/transactions.ts'
 
 describe('helm upgrade', () => {
   const state = new StoredState()
@@ -23,17 +24,19 @@ describe('helm upgrade', () => {
     world = await openWorld({ name: 'ottla-upgrade', isReleased: true, spec: { config: BROKER_CONFIG } })
     // run.sh removes the local cluster as a whole, which is quicker.
     if (!world.kubernetes.isOwn) cleanup.defer(() => world.remove())
-    await state.write(connect())
+    clients = connect()
+    await state.write(clients)
   })
   after(() => cleanup.disposeAsync())
 
-  it('rolls the operator and the brokers, and loses no acknowledged record', async () => {
+  it('rolls the operator and the brokers, turns transactions on, and loses no acknowledged record', async () => {
     const image = await ottlaImage(world.kubernetes)
     const drill = await Drill.begin(world, 'during-upgrade')
     cleanup.defer(() => drill.end())
-    await drill.incident({ name: 'helm upgrade from the released version' }, () =>
-      untilRolled(world, () => upgradeTo(world, image)),
-    )
+    await drill.incident({ name: 'helm upgrade from the released version' }, async () => {
+      await untilRolled(world, () => upgradeTo(world, image))
+      await eventuallyEqual(() => transactionVersion(clients), 2)
+    })
     await drill.end()
     assert.deepEqual(await imagesOf(world.objects, BROKER_PODS), [image, image, image])
     assert.deepEqual(new Set(await imagesOf(world.system, 'app.kubernetes.io/component=operator')), new Set([image]))

@@ -1,14 +1,16 @@
 /** `ottla start` of this checkout opens a data directory that the released version wrote. */
+import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'
 import { WorkerClient } from '../interop/client.ts'
 import { clientTraits } from '../interop/world.ts'
 import { KafkaTools } from '../kafka/tools.ts'
 import { createBroker } from '../lib/create-broker.ts'
-import type { BrokerProcess } from '../lib/broker.ts'
+import type { BrokerProcess, StartOptions } from '../lib/broker.ts'
 import { makeRunFolder } from '../lib/paths.ts'
 import { releasedCheckout } from '../lib/released.ts'
-import { BROKER_CONFIG, type Clients } from './fixture.ts'
+import { BROKER_CONFIG, eventuallyEqual, type Clients } from './fixture.ts'
 import { StoredState } from './fixtures.ts'
+import { transactionVersion } from './fixtures/transactions.ts'
 
 for (const [ending, title] of [
   ['stop', 'a clean shutdown'],
@@ -50,3 +52,26 @@ for (const [ending, title] of [
     }
   })
 }
+
+describe('a standalone rollback', () => {
+  it('works while features are held, and is refused once transactions are on', async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const checkout = await releasedCheckout()
+    const tools = await KafkaTools.open()
+    const folder = cleanup.adopt(makeRunFolder('rollback'), (path) => rmSync(path, { recursive: true }))
+    const runAtVersion = async (version: number, options: StartOptions, config = {}): Promise<void> => {
+      const broker = await createBroker('ottla', tools, { folder, config })
+      const tool: Clients['tool'] = async (name, ...args) =>
+        (await tools.runOk(name, ['--bootstrap-server', broker.bootstrap, ...args])).stdout
+      await broker.start(options)
+      await eventuallyEqual(() => transactionVersion({ tool }), version).finally(() => broker.stop())
+    }
+
+    await runAtVersion(0, { checkout })
+    await runAtVersion(0, {}, { 'ottla.features.finalize': 'false' })
+    await runAtVersion(0, { checkout })
+    await runAtVersion(2, {})
+    await assert.rejects(runAtVersion(0, { checkout }), /meta\.properties has version 2/)
+    await runAtVersion(2, {})
+  })
+})

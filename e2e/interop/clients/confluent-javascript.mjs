@@ -1,5 +1,6 @@
 // usage: node confluent-javascript.mjs BOOTSTRAP       @confluentinc/kafka-javascript (librdkafka) as an interop worker
 import { memberOperations } from './confluent-javascript-member.mjs'
+import { transactionOperations } from './confluent-javascript-transactions.mjs'
 import { KafkaCodeError, requireClient, serve, toBytes, toText } from './worker.mjs'
 
 const library = requireClient('@confluentinc/kafka-javascript')
@@ -100,6 +101,7 @@ async function read(request) {
 
 const operations = {
   ...memberOperations(KafkaConsumer, bootstrap, describeError),
+  ...transactionOperations(library, bootstrap),
   write,
   read,
   createTopic: (r) =>

@@ -3,6 +3,7 @@
 import { promisify } from 'node:util'
 import zlib from 'node:zlib'
 import { memberOperations } from './kafkajs-member.mjs'
+import { transactionOperations } from './kafkajs-transactions.mjs'
 import { requireClient, serve, toBytes, toText } from './worker.mjs'
 
 const { Kafka, CompressionTypes, CompressionCodecs, ConfigResourceTypes, logLevel, Partitioners } =
@@ -124,6 +125,7 @@ async function read(request) {
 
 const operations = {
   ...memberOperations(brokers, describeError),
+  ...transactionOperations(kafka),
   write,
   read,
   createTopic: async (r) => {

@@ -58,6 +58,7 @@ public class ClientWorker {
     private static final int WHOLE_VALUE_BYTES = 65536;
     private final String bootstrap;
     private final Admin admin;
+    private final TransactionOperations transactions;
     private final PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
     private KafkaConsumer<byte[], byte[]> consumer;
     private GroupMember member;
@@ -67,6 +68,7 @@ public class ClientWorker {
         Properties properties = new Properties();
         properties.put("bootstrap.servers", bootstrap);
         admin = Admin.create(properties);
+        transactions = new TransactionOperations(bootstrap);
     }
 
     public static void main(String[] args) throws Exception {
@@ -145,7 +147,7 @@ public class ClientWorker {
                 admin.removeMembersFromConsumerGroup(r.get("group").asText(), new RemoveMembersFromConsumerGroupOptions(List.of(removed))).all().get();
                 return JSON.createObjectNode();
             }
-            default: throw new IllegalArgumentException("unknown op " + r.get("op"));
+            default: return JSON.valueToTree(transactions.handle(r));
         }
     }
 
