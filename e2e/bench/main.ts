@@ -9,6 +9,7 @@ import { KafkaTools } from '../kafka/tools.ts'
 import { kafkaVersion } from '../kafka/install.ts'
 import { e2eFolder, makeRunFolder } from '../lib/paths.ts'
 import { MissingRequirementError, requireProgram } from '../lib/requirements.ts'
+import { baseline } from './baseline.ts'
 import { compaction } from './compaction.ts'
 import { Contestant } from './contestants.ts'
 import { failover } from './failover.ts'
@@ -29,6 +30,7 @@ import {
 } from './parts.ts'
 import { replication } from './replication.ts'
 import { markdownTable, targetList } from './report.ts'
+import { transactionalIds, transactions } from './transactions.ts'
 
 const parts: Readonly<Record<Part, (bench: Bench) => Promise<void>>> = {
   produce,
@@ -44,6 +46,9 @@ const parts: Readonly<Record<Part, (bench: Bench) => Promise<void>>> = {
   'offsets-start': offsetsStart,
   replication,
   failover,
+  transactions,
+  'transactional-ids': transactionalIds,
+  baseline,
 }
 
 async function runBench(options: BenchOptions): Promise<void> {

@@ -18,6 +18,8 @@ export interface Metric {
   readonly better: 'higher' | 'lower'
   /** What is wanted of Ottla, at least or at most. */
   readonly target?: number
+  /** A target for the ratio to Kafka's figure in the same run. */
+  readonly targetRatio?: number
 }
 
 export interface Measurement {

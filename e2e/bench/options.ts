@@ -14,6 +14,9 @@ export const allParts = [
   'offsets-start',
   'replication',
   'failover',
+  'transactions',
+  'transactional-ids',
+  'baseline',
 ] as const
 
 export type Part = (typeof allParts)[number]
@@ -26,18 +29,21 @@ export interface BenchOptions {
   readonly parts: readonly Part[]
   readonly contestants: readonly ContestantName[]
   readonly rounds: number
-  /** Everything smaller, for a look in about five minutes. */
+  /** Everything smaller, for a look in about ten minutes. */
   readonly quick: boolean
   /** How long to wait for idle cores before each measurement. */
   readonly idleLimitMs: number
+  /** The checkout that the part `baseline` compares with. Default: the released version. */
+  readonly baseline: string | undefined
 }
 
-export const usage = `usage: node e2e/bench/main.ts [--quick] [--only PART,...] [--contestants NAME,...] [--rounds N] [--idle-limit SECONDS]
-  --quick          small amounts and one round: about five minutes
+export const usage = `usage: node e2e/bench/main.ts [--quick] [--only PART,...] [--contestants NAME,...] [--rounds N] [--idle-limit SECONDS] [--baseline DIR]
+  --quick          small amounts and one round: about ten minutes
   --only           some of ${allParts.join(',')}
   --contestants    some of ${allContestants.join(',')} (default: all; ottla has flushing relaxed as in Kafka, ottla-fsync is the default)
   --rounds N       measurements of each kind, taken in turn (default 3)
-  --idle-limit S   how long to wait for idle cores before each measurement (default 120)`
+  --idle-limit S   how long to wait for idle cores before each measurement (default 120)
+  --baseline DIR   an earlier checkout, with its dependencies, for the part baseline (default: the released version)`
 
 /** Throws an Error with one sentence when an argument is wrong. */
 export function parseOptions(args: readonly string[]): BenchOptions {
@@ -47,6 +53,7 @@ export function parseOptions(args: readonly string[]): BenchOptions {
       quick: { type: 'boolean', default: false },
       only: { type: 'string', default: allParts.join(',') },
       contestants: { type: 'string', default: allContestants.join(',') },
+      baseline: { type: 'string' },
       rounds: { type: 'string' },
       'idle-limit': { type: 'string' },
     },
@@ -56,6 +63,7 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     contestants: oneOf('--contestants', values.contestants, allContestants),
     rounds: positive('--rounds', values.rounds ?? (values.quick ? '1' : '3')),
     quick: values.quick,
+    baseline: values.baseline,
     idleLimitMs: positive('--idle-limit', values['idle-limit'] ?? (values.quick ? '10' : '120')) * 1000,
   }
 }

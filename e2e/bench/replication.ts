@@ -1,4 +1,5 @@
 /** Three brokers, each a process of its own, replication factor 3, min.insync.replicas 2, acks=all. */
+import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import { WorkerClient } from '../interop/client.ts'
 import { clientTraits } from '../interop/world.ts'
@@ -79,9 +80,9 @@ export async function replication(bench: Bench): Promise<void> {
   }
 }
 
-async function start(name: ContestantName, { tools, folder }: Bench): Promise<ReplicatedContestant> {
+export async function start(name: ContestantName, { tools, folder }: Bench): Promise<ReplicatedContestant> {
   const config = { 'log.segment.delete.delay.ms': '1000', ...brokerConfig[name] }
-  const files = join(folder, `${name}-cluster`)
+  const files = mkdtempSync(join(folder, `${name}-cluster-`))
   if (name === 'kafka') {
     const cluster = await KafkaCluster.start(tools, files, nodeCount, config)
     return { name, broker: cluster, pids: cluster.brokers.map(({ pid }) => pid), end: () => cluster.kill() }
@@ -108,7 +109,11 @@ async function produce(
 
 let nextTopic = 1
 
-async function createTopic(tools: KafkaTools, contestant: ReplicatedContestant, partitions: number): Promise<string> {
+export async function createTopic(
+  tools: KafkaTools,
+  contestant: ReplicatedContestant,
+  partitions: number,
+): Promise<string> {
   const topic = `bench-replicated-${nextTopic++}`
   const config = { 'min.insync.replicas': '2' }
   await withAdmin(tools, contestant, (admin) =>

@@ -47,7 +47,7 @@ export function markdownTable(measurements: readonly Measurement[], contestants:
 /** One row a figure that has a target, with whether the median meets it; nothing if none has. */
 export function targetList(measurements: readonly Measurement[], contestants: readonly ContestantName[]): string[] {
   const rows = new Map<string, { metric: Metric; values: Map<ContestantName, number[]> }>()
-  for (const { what, contestant, metrics } of measurements) {
+  for (const { what, contestant, metrics } of withRatios(measurements)) {
     for (const metric of metrics) {
       if (metric.target === undefined) continue
       const key = `${what}: ${metric.name} (${metric.unit})`
@@ -71,6 +71,21 @@ export function targetList(measurements: readonly Measurement[], contestants: re
     ...lines,
     '',
   ]
+}
+
+/** Replaces each figure that has a `targetRatio` by its ratio to Kafka's median. */
+function withRatios(measurements: readonly Measurement[]): Measurement[] {
+  return measurements.map((measurement) => {
+    const ofKafka = measurements
+      .filter(({ what, contestant }) => what === measurement.what && contestant === 'kafka')
+      .flatMap(({ metrics }) => metrics)
+    const metrics = measurement.metrics.map((metric) => {
+      const kafka = median(ofKafka.filter(({ name }) => name === metric.name).map(({ value }) => value))
+      if (metric.targetRatio === undefined || kafka === undefined || measurement.contestant === 'kafka') return metric
+      return { ...metric, unit: 'ratio to Kafka', target: metric.targetRatio, value: metric.value / kafka }
+    })
+    return { ...measurement, metrics }
+  })
 }
 
 export function median(values: readonly number[]): number | undefined {
