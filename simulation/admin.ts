@@ -30,6 +30,9 @@ export interface TopicPlan {
   readonly minIsr: number
   /** Its records have keys, and of each the newest one counts. */
   readonly isCompacted: boolean
+  readonly configs?: Readonly<Record<string, string>>
+  /** The replicas of its only partition; by default the operator places them. */
+  readonly assignment?: readonly number[]
 }
 
 export class Admin {
@@ -37,13 +40,19 @@ export class Admin {
   isDone = false
 
   /** Returns once the topic is there, whoever made it. */
-  async createTopic(client: SimClient, { name, partitions, replicas, minIsr, isCompacted }: TopicPlan): Promise<void> {
+  async createTopic(client: SimClient, plan: TopicPlan): Promise<void> {
+    const { name, partitions, replicas, minIsr, isCompacted, assignment } = plan
+    const placement =
+      assignment === undefined
+        ? { numPartitions: partitions, replicationFactor: replicas, assignments: [] }
+        : { numPartitions: -1, replicationFactor: -1, assignments: [{ partitionIndex: 0, brokerIds: assignment }] }
     for (;;) {
       const configs = [
         { name: 'min.insync.replicas', value: String(minIsr) },
         { name: 'cleanup.policy', value: isCompacted ? 'compact,delete' : 'delete' },
+        ...Object.entries(plan.configs ?? {}).map(([key, value]) => ({ name: key, value })),
       ]
-      const topics = [{ name, numPartitions: partitions, replicationFactor: replicas, assignments: [], configs }]
+      const topics = [{ name, ...placement, configs }]
       const code = await client.call(
         client.anyBroker(),
         createTopicsApi,

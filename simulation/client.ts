@@ -100,9 +100,9 @@ export class SimClient {
     })
   }
 
-  /** The broker that coordinates a group; undefined if nobody says so. */
-  coordinator(group: string): Promise<number | undefined> {
-    const body = { keyType: 0, coordinatorKeys: [group] }
+  /** The broker that coordinates a group or a transactional id; undefined if nobody says so. */
+  coordinator(key: string, type: 'group' | 'transaction' = 'group'): Promise<number | undefined> {
+    const body = { keyType: type === 'group' ? 0 : 1, coordinatorKeys: [key] }
     return this.call(this.anyBroker(), findCoordinatorApi, body, ({ coordinators: [found] }) =>
       found?.errorCode === 0 ? found.nodeId : undefined,
     )

@@ -10,30 +10,36 @@ import { MUTATIONS } from './mutations.ts'
 const index = Number(process.argv[2])
 const mutation = MUTATIONS[index]
 if (mutation === undefined) throw new Error(`there is no mutation ${index}`)
-const url = pathToFileURL(join(import.meta.dirname, '..', mutation.file)).href
-const applied: string[] = []
+const edits = mutation.also === undefined ? [mutation] : [mutation, mutation.also]
+const unapplied = new Map(edits.map((edit) => [pathToFileURL(join(import.meta.dirname, '..', edit.file)).href, edit]))
 
 registerHooks({
   load(loaded, context, nextLoad) {
     const result = nextLoad(loaded, context)
-    if (loaded !== url) return result
-    if (!(result.source instanceof Uint8Array)) throw new Error(`${mutation.file} has no source text`)
-    const parts = Buffer.from(result.source).toString().split(mutation.find)
+    const edit = unapplied.get(loaded)
+    if (edit === undefined) return result
+    if (!(result.source instanceof Uint8Array)) throw new Error(`${edit.file} has no source text`)
+    const parts = Buffer.from(result.source).toString().split(edit.find)
     if (parts.length !== 2) throw new Error(`${mutation.name}: found ${parts.length - 1} times, not once`)
-    applied.push(loaded)
-    return { ...result, source: parts.join(mutation.replace) }
+    unapplied.delete(loaded)
+    return { ...result, source: parts.join(edit.replace) }
   },
 })
 
 const { simulate } = await import('./simulation.ts')
 const { runDeletionDrill } = await import('./deletion-drills.ts')
-if (applied.length === 0) throw new Error(`${mutation.file} was not loaded`)
+if (unapplied.size > 0) throw new Error(`${[...unapplied.keys()].join()} was not loaded`)
 let found: { seed: number; violation: string } | undefined
 for (let seed = 1; seed <= mutation.seeds && found === undefined; seed++) {
   const { violation } =
     mutation.deletion !== undefined
       ? await runDeletionDrill(mutation.deletion, seed, mutation.brokers)
-      : await simulate({ seed, brokers: mutation.brokers, cut: mutation.cut })
+      : await simulate({
+          seed,
+          brokers: mutation.brokers,
+          cut: mutation.cut,
+          transactions: mutation.transaction ?? false,
+        })
   if (violation !== undefined) found = { seed, violation: violation.message.slice(0, 200) }
 }
 console.log(JSON.stringify(found ?? null))

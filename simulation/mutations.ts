@@ -4,13 +4,20 @@
  */
 import type { Cut } from './cut-drill.ts'
 import type { DeletionDrill } from './deletion-drills.ts'
+import type { TransactionDrill } from './transactions/drills.ts'
+import { TRANSACTION_MUTATIONS } from './transactions/mutations.ts'
 
-export interface Mutation {
-  readonly name: string
+export interface SourceEdit {
   /** Relative to the root of the repository. */
   readonly file: string
   readonly find: string
   readonly replace: string
+}
+
+export interface Mutation extends SourceEdit {
+  readonly name: string
+  /** Removes the same check from a second file. */
+  readonly also?: SourceEdit
   /** How many brokers the runs have. */
   readonly brokers: number
   /** Within how many seeds, from 1 on, it has to be found. */
@@ -19,6 +26,8 @@ export interface Mutation {
   readonly cut?: Cut
   /** The deletion drill that has to find it, in place of random faults. */
   readonly deletion?: DeletionDrill
+  /** The transaction drill that has to find it, in place of random faults. */
+  readonly transaction?: TransactionDrill
 }
 
 export const MUTATIONS: readonly Mutation[] = [
@@ -241,4 +250,5 @@ export const MUTATIONS: readonly Mutation[] = [
     deletion: 'internalTopic',
     seeds: 2,
   },
+  ...TRANSACTION_MUTATIONS,
 ]

@@ -24,6 +24,18 @@ export interface NetworkFaults {
   slowRate: number
 }
 
+/** A request that is about to be sent. Once it is intercepted, its sender waits without a timeout. */
+export interface InterceptedRequest {
+  readonly name: string
+  readonly from: string
+  readonly to: string
+  readonly body: object
+  /** The sender sees a lost connection. The request can still be delivered. */
+  readonly fail: () => void
+  /** Sends it on a new connection. The result passes the response, which must have no byte fields, to the sender. */
+  readonly deliver: () => Promise<() => void>
+}
+
 export const LISTENER = 'PLAINTEXT'
 
 export class SimNetwork {
@@ -33,6 +45,8 @@ export class SimNetwork {
   readonly #cut = new Set<string>()
   readonly #blocked = new Set<string>()
   readonly faults: NetworkFaults = { lossRate: 0, slowRate: 0 }
+  /** Returns true to take a request off the network. */
+  interceptor: ((request: InterceptedRequest) => boolean) | undefined
 
   constructor(scheduler: Scheduler, random: Random) {
     this.scheduler = scheduler
@@ -188,6 +202,33 @@ class SimConnection implements PeerConnection {
   }
 
   send<Request extends Message, Response extends Message>(
+    api: PeerApi<Request, Response>,
+    body: Input<Request>,
+    timeoutMs: number,
+    done: (outcome: PeerOutcome<Response>) => void,
+  ): void {
+    const respond = (outcome: PeerOutcome<Response>): void => {
+      this.#client.schedule(1, () => done(outcome))
+    }
+    const isIntercepted = this.#network.interceptor?.({
+      name: api.request.name,
+      from: this.#client.name,
+      to: this.#host,
+      body,
+      fail: () => respond({ ok: false, error: new Error('the connection was lost') }),
+      deliver: () =>
+        new Promise((resolve) => {
+          const connection = new SimConnection(this.#network, this.#client, this.#host)
+          connection.#transmit(api, body, timeoutMs, (outcome) => {
+            connection.close()
+            resolve(() => respond(outcome))
+          })
+        }),
+    })
+    if (isIntercepted !== true) this.#transmit(api, body, timeoutMs, done)
+  }
+
+  #transmit<Request extends Message, Response extends Message>(
     { request, response, apiVersion }: PeerApi<Request, Response>,
     body: Input<Request>,
     timeoutMs: number,

@@ -52,6 +52,13 @@ export class Probe {
     }
   }
 
+  /** The replica that leads a partition in the leader epoch that the store has. */
+  leader(topicName: string, index: number): Partition | undefined {
+    const entry = this.#entry(`${topicName}-${index}`)
+    const replica = entry && this.#targets.brokers[entry.leader]?.broker?.replicas.partition(topicName, index)
+    return replica?.isLeader === true && replica.leaderEpoch === entry?.leaderEpoch ? replica : undefined
+  }
+
   isWhole(topics: readonly TopicPlan[]): boolean {
     return this.whatIsMissing(topics).length === 0
   }

@@ -23,6 +23,9 @@ import { Scheduler } from './scheduler.ts'
 import { SimProcess } from './sim-process.ts'
 import { StoreServer } from './store-server.ts'
 import { Trace } from './trace.ts'
+import { COORDINATOR_PARTITIONS } from './transactions/context.ts'
+import type { TransactionDrill } from './transactions/drills.ts'
+import { TransactionRun } from './transactions/transaction-run.ts'
 import { Workload } from './workload.ts'
 
 export interface SimulationOptions {
@@ -35,6 +38,8 @@ export interface SimulationOptions {
   readonly hasRestores?: boolean
   /** Runs only this cut drill, without random faults. Needs three brokers or more. */
   readonly cut?: Cut | undefined
+  /** Whether transactional clients run; default: with every third seed. Or a drill to run alone, on three brokers. */
+  readonly transactions?: boolean | TransactionDrill
 }
 
 export interface SimulationResult {
@@ -49,8 +54,6 @@ const SAFETY_MS = 60_000
 /** Within it a healed cluster has to be whole. */
 const LIVENESS_MS = 120_000
 const PROBE_INTERVAL_MS = 20
-/** Of `__consumer_offsets`. */
-const GROUP_PARTITIONS = 2
 
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
   const run = new Run(options)
@@ -85,6 +88,7 @@ class Run {
   readonly #hasTrims: boolean
   /** Whether records count before they are flushed, as in Kafka. */
   readonly #isFlushRelaxed: boolean
+  readonly #transactions: boolean | TransactionDrill
   readonly #clients: SimClient[] = []
   #violation: Error | undefined
 
@@ -92,6 +96,9 @@ class Run {
     this.#options = options
     const random = new SeededRandom(options.seed)
     this.#random = random
+    // Atomicity is not promised after a restore.
+    this.#transactions = options.transactions ?? (options.seed % 3 === 0 && options.hasRestores !== true)
+    const isDrill = typeof this.#transactions === 'string'
     const trace = new Trace(this.#scheduler, options.traceLines ?? 200)
     this.#trace = trace
     this.#ledger = new Ledger((violation) => this.fail(violation))
@@ -99,12 +106,13 @@ class Run {
       topicIdAt: (brokerId: number, name: string, partition: number) =>
         this.#brokers[brokerId]?.broker?.replicas.partition(name, partition)?.topicId,
       isCoordinator: (brokerId: number, group: string) => {
-        const partition = groupPartition(group, GROUP_PARTITIONS)
+        const partition = groupPartition(group, COORDINATOR_PARTITIONS)
         return this.#ledger.leaderOf(partitionKey(GROUP_METADATA_TOPIC, partition)) === brokerId
       },
     }
     // Where few records come, logs often part at the offsets at which others begin or end.
-    this.#workload = new Workload(this.#ledger, outside, random.next() < 0.4 ? 4000 : 250)
+    const isQuiet = random.next() < 0.4 || this.#transactions === true
+    this.#workload = new Workload(this.#ledger, outside, isQuiet ? 4000 : 250)
     const network = new SimNetwork(this.#scheduler, random)
     const brokerCount = options.brokers ?? [1, 3, 3, 3, 4][randomInt(random, 0, 4)] ?? 3
     this.#ledger.hasCopies = brokerCount > 1
@@ -112,7 +120,7 @@ class Run {
     this.#hasMoves = hasAdmin && brokerCount > 1 && random.next() < 0.4
     this.#hasDeletions = hasAdmin && random.next() < 0.3
     this.#hasTrims = hasAdmin && random.next() < 0.3
-    this.#isFlushRelaxed = random.next() < 0.15
+    this.#isFlushRelaxed = !isDrill && random.next() < 0.15
     const segmentMs = random.next() < 0.5 ? randomInt(random, 500, 10_000) : undefined
     const replicas = Math.min(3, brokerCount)
     const minIsr = replicas === 3 ? 2 : 1
@@ -126,7 +134,8 @@ class Run {
       config: {
         'default.replication.factor': String(replicas),
         'min.insync.replicas': String(minIsr),
-        'offsets.topic.num.partitions': String(GROUP_PARTITIONS),
+        'offsets.topic.num.partitions': String(COORDINATOR_PARTITIONS),
+        'transaction.state.log.num.partitions': String(COORDINATOR_PARTITIONS),
         ...(this.#isFlushRelaxed && { 'log.flush.interval.messages': '1000' }),
         ...(segmentMs !== undefined && { 'log.roll.ms': String(segmentMs) }),
         'log.cleaner.backoff.ms': '1000',
@@ -140,7 +149,9 @@ class Run {
       { length: random.next() < 0.3 ? 2 : 1 },
       (_, i) => new OperatorNode(`operator-${i}`, this.#world),
     )
-    this.#topics = Array.from({ length: randomInt(random, 1, 2) }, (_, i) => ({
+    // Transactions bring their own topics.
+    const topicCount = isDrill ? 0 : randomInt(random, 1, this.#transactions === true ? 1 : 2)
+    this.#topics = Array.from({ length: topicCount }, (_, i) => ({
       name: `topic-${i}`,
       partitions: randomInt(random, 1, 2),
       replicas,
@@ -174,18 +185,22 @@ class Run {
     })
     void this.#begin()
     const probe = new Probe({ brokers: this.#brokers, store, ledger: this.#ledger })
+    const hasFailed = (): boolean => this.#violation !== undefined
+    const transactions = this.#startTransactions(probe, hasFailed)
     const look = (): void => {
       probe.look()
+      transactions?.look()
       this.#scheduler.schedule(PROBE_INTERVAL_MS, look)
     }
     look()
-    const hasFailed = (): boolean => this.#violation !== undefined
+    if (typeof this.#transactions === 'string') await transactions?.runDrill(this.#transactions)
     const cut = this.#options.cut ?? this.#drawCut()
     if (cut !== undefined) {
       const cluster = { world: this.#world, brokers: this.#brokers, topics: this.#topics }
       await runCutDrill(cut, { ...cluster, ledger: this.#ledger, workload: this.#workload, probe, hasFailed })
     }
-    const healMs = this.#scheduler.nowMs + (this.#options.cut === undefined ? SAFETY_MS : 0)
+    const hasFaults = this.#options.cut === undefined && typeof this.#transactions !== 'string'
+    const healMs = this.#scheduler.nowMs + (hasFaults ? SAFETY_MS : 0)
     const faults = new FaultPlan({
       world: this.#world,
       brokers: this.#brokers,
@@ -210,18 +225,35 @@ class Run {
       }
     }
     if (!hasFailed()) await this.#finish(probe)
+    if (!hasFailed()) await transactions?.finish()
     const { acknowledgedCount, readCount, commitCount } = this.#ledger
     return {
       seed: this.#options.seed,
       hash: this.#trace.hash,
       violation: this.#violation,
       trace: this.#trace.lastLines,
-      summary: `${this.#brokers.length} brokers, ${acknowledgedCount} acknowledged, ${readCount} read, ${commitCount} commits, ${this.#scheduler.count} events, ${Math.round(this.#scheduler.nowMs / 1000)} s`,
+      summary: `${this.#brokers.length} brokers, ${acknowledgedCount} acknowledged, ${readCount} read, ${commitCount} commits, ${this.#scheduler.count} events, ${Math.round(this.#scheduler.nowMs / 1000)} s${transactions === undefined ? '' : `, ${transactions.summary}`}`,
     }
+  }
+
+  #startTransactions(probe: Probe, hasFailed: () => boolean): TransactionRun | undefined {
+    if (this.#transactions === false) return undefined
+    const cluster = { world: this.#world, brokers: this.#brokers, ledger: this.#ledger, probe }
+    const run = new TransactionRun({ ...cluster, newClient: () => this.#client() }, hasFailed)
+    if (this.#transactions === true) {
+      run.startWorkload(async (plan) => {
+        await this.#admin.createTopic(this.#client(), plan)
+        if (this.#hasMoves) void this.#admin.administer(this.#client(), plan, this.#brokers.length)
+        if (this.#hasTrims && plan.isCompacted)
+          void this.#admin.trim(this.#client(), plan, this.#ledger, this.#workload)
+      })
+    }
+    return run
   }
 
   /** Some runs begin with a cut drill, if no admin moves leaders or pauses producers in them. */
   #drawCut(): Cut | undefined {
+    if (this.#transactions !== false) return undefined
     if (this.#brokers.length < 3 || this.#hasMoves || this.#hasDeletions || this.#hasTrims) return undefined
     return this.#random.next() < 0.5 ? CUTS[randomInt(this.#random, 0, CUTS.length - 1)] : undefined
   }

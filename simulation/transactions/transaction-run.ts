@@ -1,0 +1,74 @@
+/** The transactional part of a run: a drill or the random workload, and the checks during and after it. */
+import { asError } from '../../common/as-error.ts'
+import { randomInt } from '../../common/random.ts'
+import type { TopicPlan } from '../admin.ts'
+import { audit } from './audit.ts'
+import { topicPlans, type TransactionContext } from './context.ts'
+import { runTransactionDrill, type TransactionDrill } from './drills.ts'
+import { TransactionHistory } from './history.ts'
+import { checkPartitions, findUnfinished } from './invariants.ts'
+import { TransactionWorkload } from './workload.ts'
+
+/** For each step that must end. */
+const LIMIT_MS = 120_000
+
+export class TransactionRun {
+  readonly #context: TransactionContext
+  readonly #hasFailed: () => boolean
+  #workload: Promise<TransactionWorkload> | undefined
+
+  constructor(cluster: Omit<TransactionContext, 'history'>, hasFailed: () => boolean) {
+    this.#context = { ...cluster, history: new TransactionHistory(cluster.ledger) }
+    this.#hasFailed = hasFailed
+  }
+
+  get summary(): string {
+    const { committed, aborted } = this.#context.history.counts
+    return `${committed} transactions committed, ${aborted} aborted`
+  }
+
+  startWorkload(createTopic: (plan: TopicPlan) => Promise<void>): void {
+    const { brokers, world } = this.#context
+    const plans = topicPlans(brokers.length, { 'delete.retention.ms': String(randomInt(world.random, 1000, 20_000)) })
+    this.#workload = Promise.all(plans.map(createTopic)).then(() => {
+      const workload = new TransactionWorkload(this.#context)
+      workload.start()
+      return workload
+    })
+  }
+
+  runDrill(drill: TransactionDrill): Promise<void> {
+    return this.#complete('the drill ends', runTransactionDrill(drill, this.#context))
+  }
+
+  look(): void {
+    checkPartitions(this.#context)
+  }
+
+  /** For a healed cluster whose other clients have stopped writing. */
+  async finish(): Promise<void> {
+    const context = this.#context
+    const stopped = this.#workload?.then((workload) => workload.finish(context.newClient()))
+    if (stopped !== undefined) await this.#complete('a healed cluster commits transactions', stopped)
+    await this.#runUntil('every transaction ends', () => findUnfinished(context))
+    // A drill has few batches, so a fetch can start at each of them.
+    const maxFetchBytes = stopped === undefined ? 1 : 2000
+    await this.#complete('replicas can be read and no offset stays pending', audit(context, maxFetchBytes))
+  }
+
+  #complete(invariant: string, step: Promise<void>): Promise<void> {
+    let obstacle: string | undefined = `not within ${LIMIT_MS} ms`
+    step.then(
+      () => (obstacle = undefined),
+      (error: unknown) => this.#context.ledger.fail(invariant, asError(error).stack ?? ''),
+    )
+    return this.#runUntil(invariant, () => obstacle)
+  }
+
+  async #runUntil(invariant: string, findObstacle: () => string | undefined): Promise<void> {
+    const { scheduler } = this.#context.world.network
+    await scheduler.run(scheduler.nowMs + LIMIT_MS, () => this.#hasFailed() || findObstacle() === undefined)
+    const obstacle = findObstacle()
+    if (obstacle !== undefined) this.#context.ledger.fail(invariant, obstacle)
+  }
+}
