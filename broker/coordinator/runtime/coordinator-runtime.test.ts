@@ -29,6 +29,7 @@ class MapShard implements CoordinatorShard<Put> {
   readonly values = new Map<string, string>()
   readonly offsets: number[] = []
   readonly timer: CoordinatorTimer<Put>
+  readonly transactions: string[] = []
   loadedCount = 0
   unloadedWith: number | undefined
 
@@ -36,11 +37,16 @@ class MapShard implements CoordinatorShard<Put> {
     this.timer = timer
   }
 
-  replay({ key, value }: Put, offset: number): void {
+  replay({ key, value }: Put, offset: number, producerId?: number): void {
+    if (producerId !== undefined) this.transactions.push(`${producerId} ${key}`)
     if (key.startsWith('poison')) throw new RangeError('what replay does not take')
     this.offsets.push(offset)
     if (value === null) this.values.delete(key)
     else this.values.set(key, value)
+  }
+
+  replayMarker(producerId: number, isCommit: boolean): void {
+    this.transactions.push(`${producerId} ${isCommit ? 'commit' : 'abort'}`)
   }
 
   onLoaded(): void {
@@ -147,6 +153,35 @@ describe('coordinator runtime', () => {
     await cluster.close()
   })
 
+  it('replays transactions in log order, and keeps its state when a producer is fenced', async () => {
+    const producer = { producerId: 7, producerEpoch: 0 }
+    const marker = { producerId: 7, producerEpoch: 1, coordinatorEpoch: 0, isCommit: false }
+    const send = (key: string) => runtime.write(0, TIMEOUT_MS, () => ({ ...put(key, '1'), producer }))
+    await Promise.all([
+      write('a', '1'),
+      send('b'),
+      runtime.write(0, TIMEOUT_MS, () => ({ records: [], reply: 0, marker })),
+    ])
+    await assert.rejects(send('late'), { code: ErrorCode.INVALID_PRODUCER_EPOCH })
+    await write('c', '1')
+    const before = await active()
+    await restart()
+    for (const { offsets, transactions } of [before, await active()]) {
+      assert.deepEqual(offsets, [0, 1, 3])
+      assert.deepEqual(transactions, ['7 b', '7 abort'])
+    }
+  })
+
+  it('lets records linger until their time is over or another operation comes', async () => {
+    const linger = (lingerMs: number) => runtime.write(0, TIMEOUT_MS, () => ({ ...put('a', '1'), lingerMs }))
+    await linger(1)
+    const waiting = linger(60_000)
+    await new Promise(setImmediate)
+    assert.equal(log()?.log.nextOffset, 1)
+    await Promise.all([waiting, write('b', '1')])
+    assert.equal(runtime.stats.flushCount, 2)
+  })
+
   it('has everything that it replied to after a power loss', async () => {
     assert.equal(await write('a', '1'), 'a put')
     await Promise.all(Array.from({ length: 100 }, (_, i) => write(`k${i}`, String(i))))
@@ -195,7 +230,6 @@ describe('coordinator runtime', () => {
   })
 
   it('tells nothing that needs no commit while another broker may lead', async () => {
-    await start()
     await runtime.write(0, TIMEOUT_MS, () => put('a', '1'))
     mayBeReplaced = true
     const isRefused = (error: unknown): boolean =>

@@ -114,6 +114,65 @@ describe('offset manager', () => {
       partitions.map((one) => [name, one.partitionIndex ?? -1, one.committedOffset ?? -1] as const),
     )
 
+  describe('in transactions', () => {
+    function send(producerId: number, offset: number, generationId = -1): void {
+      const body = { ...request([[0, offset]]), transactionalId: 'x', producerId, producerEpoch: 0, generationId }
+      for (const record of manager.commitTransactional(body, 4).records)
+        if (record.type === 'OffsetCommit') manager.replay(record, producerId)
+    }
+    const stable = () =>
+      manager.fetch({ groupId: 'g', memberId: null, memberEpoch: -1, topics: null }, true).topics?.[0]?.partitions?.[0]
+
+    it('holds an offset back until its marker', () => {
+      commit([[0, 1]])
+      for (const isCommit of [false, true]) {
+        send(7, 2)
+        assert.deepEqual(offsets(), [['t', 0, 1]])
+        assert.equal(stable()?.errorCode, ErrorCode.UNSTABLE_OFFSET_COMMIT)
+        manager.replayMarker(7, isCommit)
+        assert.equal(stable()?.committedOffset, isCommit ? 2 : 1)
+      }
+    })
+
+    it('lets the latest record win, whatever the order of the markers', () => {
+      send(7, 1)
+      send(8, 2)
+      manager.replayMarker(8, true)
+      manager.replayMarker(7, true)
+      assert.equal(stable()?.committedOffset, 2)
+      send(7, 3)
+      commit([[0, 4]])
+      manager.replayMarker(7, true)
+      assert.equal(stable()?.committedOffset, 4)
+    })
+
+    it('expires nothing that is pending', () => {
+      manager.onLoaded()
+      commit([[0, 1]])
+      send(7, 2)
+      harness.advance(2 * WEEK_MS)
+      manager.replayMarker(7, true)
+      assert.deepEqual(offsets(), [['t', 0, 2]])
+    })
+
+    it('deletes pending offsets with their group or topic', () => {
+      for (const remove of [() => manager.removeAll('g'), () => manager.removeLost()]) {
+        harness.topics.put('t', 4)
+        send(7, 2)
+        harness.topics.delete('t')
+        for (const record of remove().records) replay(record)
+        manager.replayMarker(7, true)
+        assert.equal(manager.offsets.count, 0)
+      }
+    })
+
+    it('checks the member', () => {
+      assert.throws(() => send(7, 1, 3), { code: ErrorCode.ILLEGAL_GENERATION })
+      commit([[0, 1]])
+      assert.throws(() => send(7, 1, 3), { code: ErrorCode.UNKNOWN_MEMBER_ID })
+    })
+  })
+
   it('gives back what was committed, and -1 for the rest', () => {
     assert.deepEqual(
       commit([
