@@ -8,6 +8,7 @@ import {
   listOffsetsResponse,
   type ListOffsetsRequest,
 } from '../protocol/messages/02-list-offsets.ts'
+import { refreshRecordEnd } from '../replication/record-ends.ts'
 import type { Partition } from '../replication/partition.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
@@ -33,6 +34,7 @@ interface Found {
   readonly timestamp: number
   readonly offset: number
   readonly leaderEpoch: number
+  readonly recordEndOffset?: number
 }
 
 const NOTHING: Found = { errorCode: ErrorCode.NONE, timestamp: -1, offset: -1, leaderEpoch: -1 }
@@ -126,7 +128,12 @@ async function find(
   switch (wanted.timestamp) {
     case LATEST:
       if (nothing !== NOTHING) return nothing
-      return { ...NOTHING, offset: upperBoundOffset, leaderEpoch: partition.leaderEpoch }
+      return {
+        ...NOTHING,
+        offset: upperBoundOffset,
+        leaderEpoch: partition.leaderEpoch,
+        ...(request.includeRecordEnd && log.hasMarkers && { recordEndOffset: await refreshRecordEnd(log) }),
+      }
     case EARLIEST:
     case EARLIEST_LOCAL:
       return { ...NOTHING, offset: log.logStartOffset, leaderEpoch: epochAt(partition, log.logStartOffset) }

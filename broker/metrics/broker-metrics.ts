@@ -76,7 +76,7 @@ function counter(registry: Registry, name: string, help: string, value: () => nu
   })
 }
 
-function addReplicaMetrics(registry: Registry, { broker: { replicas } }: MetricsSources): void {
+function addReplicaMetrics(registry: Registry, { broker: { replicas, configs } }: MetricsSources): void {
   const counting = (name: string, help: string, counts: (partition: Partition) => boolean): void => {
     gauge(registry, `kafka_server_replicamanager_${name}`, help, () => {
       let count = 0
@@ -100,6 +100,11 @@ function addReplicaMetrics(registry: Registry, { broker: { replicas } }: Metrics
     'atminisrpartitioncount',
     'Led partitions with an ISR of exactly min.insync.replicas',
     ({ isAtMinIsr }) => isAtMinIsr,
+  )
+  counting(
+    'partitionswithlatetransactionscount',
+    'Led partitions with a transaction that has outlived transaction.max.timeout.ms',
+    ({ isLeader, log }) => isLeader && log.hasLateTransaction(configs.current.get('transaction.max.timeout.ms')),
   )
   const changes = 'kafka_server_replicamanager_isr'
   counter(registry, `${changes}shrinks_total`, 'Times that an ISR here became smaller', () => replicas.isrShrinks)

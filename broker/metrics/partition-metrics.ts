@@ -18,6 +18,8 @@ interface ReplicaRow extends LabelledRow {
   readonly isUnderMinIsr: boolean
   readonly isAtMinIsr: boolean
   readonly highWatermark: number
+  /** Undefined for a partition without transactions. */
+  readonly lastStableOffsetLag: number | undefined
   readonly logStartOffset: number
   readonly logEndOffset: number
   readonly sizeBytes: number
@@ -55,7 +57,7 @@ export function partitionMetrics(sources: PartitionSources): Iterable<string> {
     isAtMinIsr,
   } of sources.replicas.partitions()) {
     const labels = labelText({ topic: topicName, partition })
-    const { highWatermark, logStartOffset, logEndOffset, sizeBytes, segmentCount } = log
+    const { highWatermark, lastStableOffset, logStartOffset, logEndOffset, sizeBytes, segmentCount } = log
     replicas.push({
       labels,
       topicName,
@@ -63,6 +65,8 @@ export function partitionMetrics(sources: PartitionSources): Iterable<string> {
       isUnderMinIsr,
       isAtMinIsr,
       highWatermark,
+      lastStableOffsetLag:
+        log.hasMarkers || lastStableOffset < highWatermark ? highWatermark - lastStableOffset : undefined,
       logStartOffset,
       logEndOffset,
       sizeBytes,
@@ -136,6 +140,12 @@ const REPLICA_FAMILIES: readonly MetricFamily<ReplicaRow>[] = [
     type: 'gauge',
     help: '1 while the ISR is exactly min.insync.replicas',
     value: (row) => (row.isLeader ? Number(row.isAtMinIsr) : undefined),
+  },
+  {
+    name: 'kafka_cluster_partition_laststableoffsetlag',
+    type: 'gauge',
+    help: 'Offsets that open transactions hide from read_committed consumers',
+    value: (row) => (row.isLeader ? row.lastStableOffsetLag : undefined),
   },
   { name: 'kafka_log_log_size', type: 'gauge', help: 'Bytes of all segments', value: (row) => row.sizeBytes },
   {

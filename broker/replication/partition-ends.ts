@@ -7,9 +7,10 @@ import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import { listOffsetsRequest, listOffsetsResponse } from '../protocol/messages/02-list-offsets.ts'
 import type { PeerConnection, PeerNetwork, PeerOutcome } from './peer-network.ts'
+import { recordEndOf, refreshRecordEnd } from './record-ends.ts'
 import type { ReplicaManager } from './replica-manager.ts'
 
-/** High watermarks by topic and partition. */
+/** The offsets that lag is measured to, by topic and partition; see `record-ends.ts`. */
 export type Ends = ReadonlyMap<string, readonly (number | undefined)[]>
 
 export interface PartitionEndsOptions {
@@ -26,6 +27,11 @@ interface Leader {
   readonly connection: PeerConnection
 }
 
+interface RemoteEnd {
+  readonly highWatermark: number
+  readonly recordEndOffset: number
+}
+
 type Partitions = Map<string, number[]>
 
 const LIST_OFFSETS = { apiVersion: 7, request: listOffsetsRequest, response: listOffsetsResponse } as const
@@ -37,7 +43,7 @@ export class PartitionEnds {
   readonly #options: PartitionEndsOptions
   readonly #leaders = new Map<number, Leader>()
   /** By topic and partition. */
-  readonly #told = new Map<string, Map<number, number>>()
+  readonly #told = new Map<string, Map<number, RemoteEnd>>()
 
   constructor(options: PartitionEndsOptions) {
     this.#options = options
@@ -46,7 +52,7 @@ export class PartitionEnds {
   /** Undefined where another broker leads, and did not answer. */
   highWatermark(topicName: string, partition: number): number | undefined {
     const replica = this.#options.replicas.partition(topicName, partition)
-    return replica?.isLeader === true ? replica.highWatermark : this.#told.get(topicName)?.get(partition)
+    return replica?.isLeader === true ? replica.highWatermark : this.#told.get(topicName)?.get(partition)?.highWatermark
   }
 
   /** All that are known, as of now. */
@@ -57,9 +63,10 @@ export class PartitionEnds {
       if (ofTopic === undefined) ends.set(topicName, (ofTopic = []))
       ofTopic[partition] = end
     }
-    for (const [topicName, told] of this.#told) for (const [partition, end] of told) put(topicName, partition, end)
-    for (const { topicName, partition, isLeader, highWatermark } of this.#options.replicas.partitions())
-      if (isLeader) put(topicName, partition, highWatermark)
+    for (const [topicName, told] of this.#told)
+      for (const [partition, end] of told) put(topicName, partition, end.recordEndOffset)
+    for (const { topicName, partition, isLeader, log } of this.#options.replicas.partitions())
+      if (isLeader) put(topicName, partition, recordEndOf(log))
     return ends
   }
 
@@ -68,7 +75,9 @@ export class PartitionEnds {
    * Undefined where the end is not known.
    */
   lag(topicName: string, partition: number, committedOffset: number): number | undefined | 'no-partition' {
-    const end = this.highWatermark(topicName, partition)
+    const replica = this.#options.replicas.partition(topicName, partition)
+    const end =
+      replica?.isLeader === true ? recordEndOf(replica.log) : this.#told.get(topicName)?.get(partition)?.recordEndOffset
     if (end !== undefined) return Math.max(0, end - committedOffset)
     return this.#options.metadata.partition(topicName, partition) === undefined ? 'no-partition' : undefined
   }
@@ -80,7 +89,11 @@ export class PartitionEnds {
     const byLeader = new Map<number, Partitions>()
     for (const name of topicNames) {
       for (const [partition, { leader }] of metadata.topic(name)?.partitions ?? []) {
-        if (leader === brokerId) continue
+        if (leader === brokerId) {
+          const log = this.#options.replicas.partition(name, partition)?.log
+          if (log?.hasMarkers === true) await refreshRecordEnd(log)
+          continue
+        }
         const partitions: Partitions = byLeader.get(leader) ?? new Map<string, number[]>()
         byLeader.set(leader, partitions)
         const indexes = partitions.get(name)
@@ -104,15 +117,19 @@ export class PartitionEnds {
     }))
     const outcome = await new Promise<PeerOutcome<typeof listOffsetsResponse> | undefined>((resolve) => {
       if (connection === undefined) resolve(undefined)
-      else connection.send(LIST_OFFSETS, { replicaId: -1, topics }, TIMEOUT_MS, resolve)
+      else connection.send(LIST_OFFSETS, { replicaId: -1, topics, includeRecordEnd: true }, TIMEOUT_MS, resolve)
     })
     for (const [name, indexes] of partitions) for (const partition of indexes) this.#told.get(name)?.delete(partition)
     if (outcome?.ok !== true) return
     for (const { name, partitions: answered } of outcome.response.topics) {
-      const ends = this.#told.get(name) ?? new Map<number, number>()
+      const ends = this.#told.get(name) ?? new Map<number, RemoteEnd>()
       this.#told.set(name, ends)
-      for (const { partitionIndex, errorCode, offset } of answered)
-        if (errorCode === ErrorCode.NONE) ends.set(partitionIndex, offset)
+      for (const { partitionIndex, errorCode, offset, recordEndOffset } of answered)
+        if (errorCode === ErrorCode.NONE)
+          ends.set(partitionIndex, {
+            highWatermark: offset,
+            recordEndOffset: recordEndOffset < 0 ? offset : recordEndOffset,
+          })
     }
   }
 

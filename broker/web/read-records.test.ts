@@ -26,6 +26,8 @@ class BatchLog implements ReadableRecords {
   held = 0
   /** What estimates are multiplied by: they are only estimates. */
   estimateFactor = 1
+  readonly abortedTransactions = () => Promise.resolve([])
+  readonly producerEntry = () => undefined
 
   constructor(batches: readonly Omit<EncodeBatchOptions, 'partitionLeaderEpoch'>[]) {
     this.batches = batches.map((batch) => encodeBatch(batch))

@@ -16,6 +16,7 @@ import * as recordBatch from '../protocol/records/record-batch.ts'
 import { decompressedRecords, RecordCursor } from '../protocol/records/record.ts'
 import { RecordsError } from '../protocol/records/records-error.ts'
 import type { ReadResult } from '../storage/log/log-types.ts'
+import type { AbortedTxn } from '../storage/segment/transaction-index.ts'
 import { bytesView, cutText, type BytesView } from './bytes-view.ts'
 
 export interface RecordView {
@@ -33,6 +34,8 @@ export interface RecordView {
   readonly compression: string
   /** Of the record in its uncompressed batch. */
   readonly sizeBytes: number
+  /** Absent for a record outside of transactions. */
+  readonly transaction?: 'committed' | 'aborted' | 'open'
 }
 
 /** What is needed of a log; a UnifiedLog is one. */
@@ -45,6 +48,8 @@ export interface ReadableRecords {
     done: (result: ReadResult) => void,
   ): void
   estimateBytesBetween(startOffset: number, endOffset: number): number
+  abortedTransactions(startOffset: number, endOffset: number): Promise<readonly AbortedTxn[]>
+  producerEntry(producerId: number): { readonly currentTxnFirstOffset: number } | undefined
 }
 
 export interface ReadRecordsLimits {
@@ -160,7 +165,10 @@ async function scanRecords(
         for (const position of recordBatch.batchPositions(buffer)) {
           if (kept === 'first' && records.length >= limits.maxRecords) break
           const leftBytes = limits.decompression.leftBytes
-          const range = { partition, startOffset: offset, endOffset }
+          const transaction = recordBatch.isTransactional(buffer, position)
+            ? await outcomeOf(log, buffer, position)
+            : undefined
+          const range = { partition, startOffset: offset, endOffset, transaction }
           const problem = addRecords(buffer, position, range, limits, kept, records)
           if (problem !== undefined) notes.push(problem)
           // Each batch that costs time leaves the event loop to others.
@@ -184,17 +192,32 @@ async function scanRecords(
   return { records, notes, end: 'complete' }
 }
 
+async function outcomeOf(log: ReadableRecords, buffer: Buffer, position: number): Promise<RecordView['transaction']> {
+  if (recordBatch.isControlBatch(buffer, position)) return undefined
+  const producerId = recordBatch.producerId(buffer, position)
+  const offset = recordBatch.baseOffset(buffer, position)
+  const openFrom = log.producerEntry(producerId)?.currentTxnFirstOffset ?? -1
+  if (openFrom >= 0 && openFrom <= offset) return 'open'
+  const aborted = await log.abortedTransactions(offset, offset + 1)
+  return aborted.some((txn) => txn.producerId === producerId) ? 'aborted' : 'committed'
+}
+
 /** Adds the records of one batch; returns a sentence where it can't be looked into. */
 function addRecords(
   buffer: Buffer,
   position: number,
-  range: { readonly partition: number; readonly startOffset: number; readonly endOffset: number },
+  range: {
+    readonly partition: number
+    readonly startOffset: number
+    readonly endOffset: number
+    readonly transaction: RecordView['transaction']
+  },
   limits: ReadRecordsLimits,
   kept: 'first' | 'newest',
   records: RecordView[],
 ): string | undefined {
   if (recordBatch.isControlBatch(buffer, position)) return undefined
-  const { partition, startOffset, endOffset } = range
+  const { partition, startOffset, endOffset, transaction } = range
   const { maxRecords, maxValueBytes } = limits
   try {
     const compression = compressionTypeOf(recordBatch.compressionId(buffer, position))
@@ -218,6 +241,7 @@ function addRecords(
         hasMoreHeaders: cursor.headerCount > MAX_HEADERS,
         compression,
         sizeBytes: cursor.sizeInBytes,
+        ...(transaction !== undefined && { transaction }),
       })
       if (records.length > 2 * maxRecords) records.splice(0, records.length - maxRecords)
     }

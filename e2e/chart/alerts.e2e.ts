@@ -47,6 +47,7 @@ const CASES: readonly Case[] = [
   incident('OttlaVolumeNotExpanded', 'VolumeResizeFailed', 30),
   raised('OttlaOfflinePartitions', 'kafka_controller_kafkacontroller_offlinepartitionscount', 1),
   raised('OttlaUnderMinIsr', 'kafka_server_replicamanager_underminisrpartitioncount', 1),
+  raised('OttlaHangingTransaction', 'kafka_server_replicamanager_partitionswithlatetransactionscount', 1),
   raised('OttlaUnderReplicated', 'kafka_server_replicamanager_underreplicatedpartitions', 10),
   raised('OttlaBrokerDown', 'kafka_controller_kafkacontroller_fencedbrokercount', 5),
   {

@@ -6,6 +6,8 @@
  */
 import {
   array,
+  bool,
+  FIRST_PRIVATE_TAG,
   int16,
   int32,
   int64,
@@ -38,6 +40,7 @@ export const listOffsetsRequest = request(2, {
       }),
     }),
     timeoutMs: int32('10+', { ignorable: true, about: 'How long a search in tiered storage may take.' }),
+    includeRecordEnd: bool('6+', { tag: FIRST_PRIVATE_TAG, about: 'Set by brokers that compute consumer lag.' }),
   },
 })
 export type ListOffsetsRequest = Decoded<typeof listOffsetsRequest>
@@ -57,6 +60,11 @@ export const listOffsetsResponse = response(2, {
         timestamp: int64('1+', { default: -1, about: 'Of the record found, or -1.' }),
         offset: int64('1+', { default: -1, about: '-1 if there is no such record.' }),
         leaderEpoch: int32('4+', { default: -1 }),
+        recordEndOffset: int64('6+', {
+          default: -1,
+          tag: FIRST_PRIVATE_TAG,
+          about: 'The latest offset without trailing markers and aborted records.',
+        }),
       }),
     }),
   },

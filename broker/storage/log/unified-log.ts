@@ -225,6 +225,11 @@ export class UnifiedLog {
     return highest
   }
 
+  /** False for a log without transactions. */
+  get hasMarkers(): boolean {
+    return this.#core.parts.producers.hasMarkers
+  }
+
   producerEntry(producerId: number): Readonly<ProducerStateEntry> | undefined {
     return this.#core.parts.producers.lastEntry(producerId)
   }

@@ -80,6 +80,7 @@ export class ProducerStateManager {
   /** Offsets of the snapshot files, ascending. */
   #snapshotOffsets: number[] = []
   #lacksSnapshot = false
+  #hasMarkers = false
   /** The state covers all records before this offset. */
   #lastMapOffset = 0
   #lastSnapOffset = 0
@@ -109,6 +110,11 @@ export class ProducerStateManager {
   /** Producers had written, and the last snapshot that told of them is gone: only the whole log tells. */
   get lacksSnapshot(): boolean {
     return this.#lacksSnapshot
+  }
+
+  /** Whether a transaction has ended in this log, as far as the state since the last load shows. */
+  get hasMarkers(): boolean {
+    return this.#hasMarkers
   }
 
   /** How many producers are known. */
@@ -192,6 +198,7 @@ export class ProducerStateManager {
     let started: TxnMetadata[] | undefined
     for (const info of prepared.updates) {
       const { updated } = info
+      if (updated.coordinatorEpoch >= 0) this.#hasMarkers = true
       const current = this.#producers.get(updated.producerId)
       if (current === undefined) this.#producers.set(updated.producerId, updated)
       else current.update(updated)
@@ -402,6 +409,7 @@ export class ProducerStateManager {
     const nowSeconds = this.#nowSeconds()
     for (const entry of entries) {
       entry.lastAppendSeconds = nowSeconds
+      if (entry.coordinatorEpoch >= 0) this.#hasMarkers = true
       this.#producers.set(entry.producerId, entry)
     }
     const open = entries.filter((entry) => entry.currentTxnFirstOffset !== NO_TXN)

@@ -88,7 +88,7 @@ export function recordsPanel(topicName, params) {
     const next = new Map()
     let position = body.firstElementChild
     for (const record of records) {
-      const key = `${record.partition}-${record.offset}-${record.timestampMs}`
+      const key = `${record.partition}-${record.offset}-${record.timestampMs}-${record.transaction ?? ''}`
       const row = rows.get(key) ?? new RecordRow(topicName, record)
       next.set(key, row)
       for (const element of row.elements) {
@@ -155,6 +155,8 @@ class RecordRow {
       'button',
       { type: 'button', class: 'row-link', 'aria-expanded': 'false', click: () => this.#toggle() },
       formatCount(offset),
+      record.transaction === 'aborted' && h('span', { class: 'tag bad' }, 'aborted'),
+      record.transaction === 'open' && h('span', { class: 'tag' }, 'open transaction'),
     )
     const summary = h(
       'tr',

@@ -24,6 +24,16 @@ groups:
             missing, or find out why they lag.
           runbook: docs/monitoring.md#ottlaunderminisr
 
+      - alert: OttlaHangingTransaction
+        expr: sum by (namespace, ottla_cluster) (kafka_server_replicamanager_partitionswithlatetransactionscount) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The last stable offset of {{ $value }} partitions of {{ $labels.ottla_cluster }} is stuck'
+          description: >-
+            A transaction has outlived transaction.max.timeout.ms. It blocks read_committed consumers and compaction.
+          runbook: docs/monitoring.md#ottlahangingtransaction
+
       - alert: OttlaUnderReplicated
         expr: sum by (namespace, ottla_cluster) (kafka_server_replicamanager_underreplicatedpartitions) > 0
         for: 10m
