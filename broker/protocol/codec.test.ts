@@ -166,6 +166,7 @@ describe('decoding', () => {
     assert.deepEqual(decode(listOffsetsRequest, 1, 'ffffffff 00000000'), {
       replicaId: -1,
       isolationLevel: 0,
+      includeRecordEnd: false,
       topics: [],
       timeoutMs: 0,
     })
