@@ -7,7 +7,7 @@ describe('simulation', () => {
     for (const [seed, brokers] of [
       [1, 1],
       [1, 3],
-      [4, 3],
+      [6, 3],
     ] as const) {
       const first = await simulate({ seed, brokers, traceLines: 100_000 })
       const second = await simulate({ seed, brokers, traceLines: 100_000 })

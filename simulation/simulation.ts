@@ -121,7 +121,7 @@ class Run {
     this.#hasDeletions = hasAdmin && random.next() < 0.3
     this.#hasTrims = hasAdmin && random.next() < 0.3
     this.#isFlushRelaxed = !isDrill && random.next() < 0.15
-    const segmentMs = random.next() < 0.5 ? randomInt(random, 500, 10_000) : undefined
+    const segmentMs = !isDrill && random.next() < 0.5 ? randomInt(random, 500, 10_000) : undefined
     const replicas = Math.min(3, brokerCount)
     const minIsr = replicas === 3 ? 2 : 1
     this.#world = {
@@ -189,7 +189,6 @@ class Run {
     const transactions = this.#startTransactions(probe, hasFailed)
     const look = (): void => {
       probe.look()
-      transactions?.look()
       this.#scheduler.schedule(PROBE_INTERVAL_MS, look)
     }
     look()

@@ -1,5 +1,6 @@
 /** Three brokers in known roles, and the faults that transaction drills place exactly. */
 import assert from 'node:assert/strict'
+import { LOCAL_NAMESPACE } from '../../crds/resource.ts'
 import { Admin } from '../admin.ts'
 import type { BrokerNode } from '../broker-node.ts'
 import type { SimClient } from '../client.ts'
@@ -37,7 +38,7 @@ export class DrillCluster {
     await producer.init()
     const cluster = new DrillCluster(context, coordinatorOf(context, TRANSACTIONAL_ID) ?? -1)
     const assignment = [cluster.leader, cluster.follower, cluster.coordinator].map(({ brokerId }) => brokerId)
-    const configs = { 'segment.ms': String(SEGMENT_MS), 'delete.retention.ms': '1000' }
+    const configs = { 'delete.retention.ms': '1000' }
     for (const plan of topicPlans(3, configs)) await new Admin().createTopic(cluster.client, { ...plan, assignment })
     await cluster.consumer.stableOffset()
     await cluster.sleep(1000)
@@ -102,6 +103,12 @@ export class DrillCluster {
           this.context.probe.leader(topicName, partition)?.entry.isr.includes(brokerId) === false,
       ),
     )
+  }
+
+  async shortenSegments(name: string): Promise<void> {
+    const operation = { op: 'add', path: '/spec/config/segment.ms', value: String(SEGMENT_MS) } as const
+    await this.context.world.store.current?.patch('Topic', { namespace: LOCAL_NAMESPACE, name }, [operation])
+    await this.sleep()
   }
 
   async checkpoint(): Promise<void> {

@@ -231,6 +231,7 @@ async function untaggedMarkers(cluster: DrillCluster): Promise<void> {
 
 /** T9 to T11: a transaction is read while it is open, is aborted in a later segment, and all brokers lose power. */
 async function abortAndPowerLoss(cluster: DrillCluster): Promise<void> {
+  await cluster.shortenSegments(INPUT)
   const producer = await cluster.begin(2)
   await succeeds(producer.send(INPUT))
   await cluster.sleep(2 * SEGMENT_MS)
@@ -245,7 +246,11 @@ async function abortAndPowerLoss(cluster: DrillCluster): Promise<void> {
 /** T10: a deposed leader truncates an aborted transaction, and a committed one takes its offsets. */
 async function truncatedAbort(cluster: DrillCluster): Promise<void> {
   const producer = await cluster.begin(1)
+  // The cut has to fall inside a segment.
+  await commitRecord(producer)
+  await cluster.sleep()
   await cluster.stopReplication(cluster.leader)
+  producer.begin()
   void producer.send(INPUT, [{}, {}, {}])
   await cluster.sleep()
   await succeeds(producer.abort())
@@ -257,6 +262,7 @@ async function truncatedAbort(cluster: DrillCluster): Promise<void> {
 
 /** T12: a replica has a transaction's records, and is away for longer than `delete.retention.ms` after the abort. */
 async function absentReplica(cluster: DrillCluster): Promise<void> {
+  await cluster.shortenSegments(COMPACTED)
   const producer = await cluster.begin(2)
   await succeeds(producer.send(COMPACTED))
   await cluster.crash(cluster.follower)

@@ -11,6 +11,7 @@ import { TransactionWorkload } from './workload.ts'
 
 /** For each step that must end. */
 const LIMIT_MS = 120_000
+const CHECK_INTERVAL_MS = 100
 
 export class TransactionRun {
   readonly #context: TransactionContext
@@ -20,6 +21,7 @@ export class TransactionRun {
   constructor(cluster: Omit<TransactionContext, 'history'>, hasFailed: () => boolean) {
     this.#context = { ...cluster, history: new TransactionHistory(cluster.ledger) }
     this.#hasFailed = hasFailed
+    this.#checkPeriodically()
   }
 
   get summary(): string {
@@ -41,10 +43,6 @@ export class TransactionRun {
     return this.#complete('the drill ends', runTransactionDrill(drill, this.#context))
   }
 
-  look(): void {
-    checkPartitions(this.#context)
-  }
-
   /** For a healed cluster whose other clients have stopped writing. */
   async finish(): Promise<void> {
     const context = this.#context
@@ -54,6 +52,11 @@ export class TransactionRun {
     // A drill has few batches, so a fetch can start at each of them.
     const maxFetchBytes = stopped === undefined ? 1 : 2000
     await this.#complete('replicas can be read and no offset stays pending', audit(context, maxFetchBytes))
+  }
+
+  #checkPeriodically(): void {
+    checkPartitions(this.#context)
+    this.#context.world.network.scheduler.schedule(CHECK_INTERVAL_MS, () => this.#checkPeriodically())
   }
 
   #complete(invariant: string, step: Promise<void>): Promise<void> {
