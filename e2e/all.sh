@@ -17,6 +17,7 @@ replication  e2e:replication
 interop      e2e:interop
 crash        e2e:crash -- --kills 25
 robustness   e2e:robustness -- --seconds 180
+ecosystem    e2e:ecosystem
 kubernetes   e2e:kubernetes
 "
 names=$(awk 'NF { printf "%s ", $1 }' <<<"$SUITES")
