@@ -12,7 +12,7 @@ step() {
   shift
   log=$(mktemp -p "$steps_directory")
   echo "=== $name"
-  timeout --verbose --kill-after=60 "$STEP_TIMEOUT_S" "$@" </dev/null 2>&1 | tee "$log"
+  with_timeout "$@" 2>&1 | tee "$log"
   status=${PIPESTATUS[0]}
   passed=$(mocha_count passing "$log") failed=$(mocha_count failing "$log") skipped=$(mocha_count pending "$log")
   if [ "$status" -ne 0 ]; then
@@ -27,6 +27,13 @@ step() {
   echo "=== $name: $outcome ($((SECONDS - started)) s)"
   printf '%s\t%s\t%s\t%s\t%s\n' "$name" $((SECONDS - started)) "$outcome" "$passed" "$failed" >>"$steps_directory/results"
   [ "$failed" -eq 0 ]
+}
+
+# timeout has a process group of its own, which Ctrl-C does not reach.
+with_timeout() {
+  timeout --verbose --kill-after=60 "$STEP_TIMEOUT_S" "$@" </dev/null &
+  trap "kill $!" INT TERM
+  wait $!
 }
 
 mocha_count() { grep -aoE "^ +[0-9]+ $1" "$2" | awk '{ sum += $1 } END { print sum + 0 }'; }
