@@ -150,7 +150,7 @@ class Run {
       (_, i) => new OperatorNode(`operator-${i}`, this.#world),
     )
     // Transactions bring their own topics.
-    const topicCount = isDrill ? 0 : randomInt(random, 1, this.#transactions === true ? 1 : 2)
+    const topicCount = isDrill ? 0 : randomInt(random, 1, this.#transactions ? 1 : 2)
     this.#topics = Array.from({ length: topicCount }, (_, i) => ({
       name: `topic-${i}`,
       partitions: randomInt(random, 1, 2),

@@ -99,5 +99,5 @@ export function celList(values: readonly string[]): string {
   return `[${values.map(celText).join(', ')}]`
 }
 
-export const featureLevels = (description: string) =>
+export const featureLevels = (description: string): Schema<Readonly<Record<string, number>>> =>
   map(description, integer(undefined, { min: 0, max: 32_767 }), { maxSize: 64 })

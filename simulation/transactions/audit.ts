@@ -23,7 +23,8 @@ export async function audit(context: TransactionContext, maxFetchBytes: number):
   }
 
   async function readReplicas(topic: string): Promise<CommittedRead> {
-    for (; ; await consumer.client.sleep(500)) {
+    for (let attempt = 0; ; attempt++) {
+      if (attempt > 0) await consumer.client.sleep(500)
       const leader = probe.leader(topic, 0)
       if (leader === undefined) continue
       const [first, ...others] = await Promise.all(

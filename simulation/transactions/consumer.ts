@@ -75,7 +75,8 @@ export class SimConsumer {
     const partitions = [{ partitionIndex: 0, committedOffset: 0, committedMetadata: null }]
     const write = { groupId: GROUP, memberId: '', topics: [{ name: OUTPUT, partitions }] }
     const read = { groupId: GROUP, topics: [{ name: INPUT, partitionIndexes: [0] }], requireStable: true }
-    for (; ; await client.sleep(700)) {
+    for (let attempt = 0; ; attempt++) {
+      if (attempt > 0) await client.sleep(700)
       const brokerId = await client.coordinator(GROUP)
       if (brokerId === undefined) continue
       const written = await client.call(brokerId, apis.offsetCommit, write, ({ topics }) => topics[0]?.partitions[0])
