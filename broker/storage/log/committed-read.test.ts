@@ -78,6 +78,38 @@ describe('a transactional log', () => {
     assert.deepEqual(offsets, [])
   })
 
+  it('keeps the last stable offset at or below an open transaction throughout a truncation', async () => {
+    const { log } = await open()
+    await play(log, '1:a 1:COMMIT 1:b 2:c 2:COMMIT 1:d')
+    const seen = new Set<number>()
+    const truncated = log.truncateTo(5).then(() => true)
+    while (!(await Promise.race([truncated, Promise.resolve(false)]))) seen.add(log.lastStableOffset)
+    assert.deepEqual([Math.max(...seen), log.lastStableOffset], [2, 2])
+  })
+
+  it('does not reopen a transaction from a snapshot after compaction has removed its marker', async () => {
+    const cleanupPolicy = { delete: false, compact: true }
+    const { log, manager } = await open({
+      cleanupPolicy,
+      segmentBytes: 240,
+      deleteRetentionMs: 0,
+      minCleanableDirtyRatio: 0,
+    })
+    log.isFullyReplicated = true
+    // Three batches fill a segment, so the snapshot at offset 3 has producer 1's transaction open.
+    await play(log, '2:k 2:COMMIT 1:a')
+    await log.checkpoint()
+    await play(log, '1:ABORT 2:l 2:COMMIT')
+    for (let i = 0; i < 3; i++) {
+      await play(log, '1:z 1:z 1:COMMIT')
+      await manager.compact()
+    }
+    assert.deepEqual(baseOffsets(await readAll(log)).slice(0, 4), [0, 1, 4, 5])
+    await log.truncateTo(5)
+    await play(log, '2:COMMIT')
+    assert.deepEqual([log.lastStableOffset, await consume(log)], [6, [0, 4]])
+  })
+
   it('rebuilds a corrupt index', async () => {
     for (const content of [Buffer.alloc(20), Buffer.alloc(34), Buffer.alloc(68, 0xff)]) {
       const { log, disk, manager } = await open()
