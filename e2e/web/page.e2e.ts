@@ -8,6 +8,7 @@ import { requireProgram } from '../lib/requirements.ts'
 import { sleep } from '../lib/wait.ts'
 import { Tab } from './chromium.ts'
 import { LOW_CONTRAST, NAMELESS } from './page-checks.ts'
+import { beginTransaction } from './transaction.ts'
 import { world } from './world.ts'
 
 const WIDE = { width: 1280, height: 800 }
@@ -209,6 +210,23 @@ describe('the page', () => {
         `[...document.querySelectorAll('button.row-link')].find((b) => b.innerText === '1').click()`,
       )
       await tab.waitForText('00000000  00 06 0c 12 18 1e 24 2a  30 36 3c 42 48 4e 54 5a  ......$*06<BHNTZ')
+    })
+
+    it('hides transaction markers, and marks open and aborted records', async () => {
+      await world().createTopics(['payments'])
+      const first = await beginTransaction('payments', 'paid')
+      const second = await beginTransaction('payments', 'declined')
+      await first.end(true)
+      await open('#/topics/payments')
+      await tab.waitForText('1 open transaction')
+      await second.end(false)
+      await tab.waitForText('aborted')
+      await world().keepScreenshot(tab, 'transactions')
+      const records = (await cells()).filter((row) => row.length > 2).map((row) => [row[0], row[4]])
+      assert.deepEqual(records, [
+        ['1 aborted', 'declined'],
+        ['0', 'paid'],
+      ])
     })
 
     it('treats hostile contents as text', async () => {

@@ -155,6 +155,7 @@ class RecordRow {
       'button',
       { type: 'button', class: 'row-link', 'aria-expanded': 'false', click: () => this.#toggle() },
       formatCount(offset),
+      ' ',
       record.transaction === 'aborted' && h('span', { class: 'tag bad' }, 'aborted'),
       record.transaction === 'open' && h('span', { class: 'tag' }, 'open transaction'),
     )
