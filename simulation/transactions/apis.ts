@@ -1,7 +1,6 @@
 /** The requests of transactional clients. Names that end in 2 select transaction version 2. */
 import { produceRequest, produceResponse } from '../../broker/protocol/messages/00-produce.ts'
 import { fetchRequest, fetchResponse } from '../../broker/protocol/messages/01-fetch.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../../broker/protocol/messages/08-offset-commit.ts'
 import { offsetFetchRequest, offsetFetchResponse } from '../../broker/protocol/messages/09-offset-fetch.ts'
 import { initProducerIdRequest, initProducerIdResponse } from '../../broker/protocol/messages/22-init-producer-id.ts'
 import {
@@ -19,7 +18,6 @@ import { txnOffsetCommitRequest, txnOffsetCommitResponse } from '../../broker/pr
 export const produce = { apiVersion: 11, request: produceRequest, response: produceResponse }
 export const produce2 = { ...produce, apiVersion: 12 }
 export const fetch = { apiVersion: 12, request: fetchRequest, response: fetchResponse }
-export const offsetCommit = { apiVersion: 8, request: offsetCommitRequest, response: offsetCommitResponse }
 export const offsetFetch = { apiVersion: 7, request: offsetFetchRequest, response: offsetFetchResponse }
 export const initProducerId = { apiVersion: 5, request: initProducerIdRequest, response: initProducerIdResponse }
 export const addPartitionsToTxn = {

@@ -5,7 +5,7 @@ import * as recordBatch from '../../broker/protocol/records/record-batch.ts'
 import { decodeRecords } from '../../broker/protocol/records/record.ts'
 import type { SimClient } from '../client.ts'
 import * as apis from './apis.ts'
-import { GROUP, INPUT, OUTPUT, type TransactionContext } from './context.ts'
+import { GROUP, INPUT, type TransactionContext } from './context.ts'
 import type { CommittedRead } from './history.ts'
 
 export class SimConsumer {
@@ -66,26 +66,23 @@ export class SimConsumer {
     }
   }
 
-  /**
-   * Waits until the group's offset is not pending. A write comes first, as joining a group has one: a deposed coordinator
-   * cannot commit it, but would return old offsets for a few seconds.
-   */
+  /** Waits until the group's offset is not pending. */
   async stableOffset(): Promise<number> {
-    const { client } = this
-    const partitions = [{ partitionIndex: 0, committedOffset: 0, committedMetadata: null }]
-    const write = { groupId: GROUP, memberId: '', topics: [{ name: OUTPUT, partitions }] }
-    const read = { groupId: GROUP, topics: [{ name: INPUT, partitionIndexes: [0] }], requireStable: true }
-    for (let attempt = 0; ; attempt++) {
-      if (attempt > 0) await client.sleep(700)
-      const brokerId = await client.coordinator(GROUP)
-      if (brokerId === undefined) continue
-      const written = await client.call(brokerId, apis.offsetCommit, write, ({ topics }) => topics[0]?.partitions[0])
-      if (written?.errorCode !== ErrorCode.NONE) continue
-      const found = await client.call(brokerId, apis.offsetFetch, read, ({ errorCode, topics }) =>
-        errorCode === ErrorCode.NONE ? topics[0]?.partitions[0] : undefined,
-      )
-      if (found?.errorCode === ErrorCode.NONE) return Math.max(0, found.committedOffset)
+    for (;;) {
+      const brokerId = await this.client.coordinator(GROUP)
+      const offset = brokerId === undefined ? undefined : await this.fetchOffset(brokerId, true)
+      if (offset !== undefined) return offset
+      await this.client.sleep(700)
     }
+  }
+
+  /** Undefined if it fails. */
+  async fetchOffset(brokerId: number, requireStable: boolean): Promise<number | undefined> {
+    const request = { groupId: GROUP, topics: [{ name: INPUT, partitionIndexes: [0] }], requireStable }
+    const found = await this.client.call(brokerId, apis.offsetFetch, request, ({ errorCode, topics }) =>
+      errorCode === ErrorCode.NONE ? topics[0]?.partitions[0] : undefined,
+    )
+    return found?.errorCode === ErrorCode.NONE ? Math.max(0, found.committedOffset) : undefined
   }
 }
 

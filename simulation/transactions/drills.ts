@@ -33,6 +33,7 @@ const DRILLS = {
   absentReplica,
   pendingOffset,
   abortedOffset,
+  isolatedGroupCoordinator,
 }
 export type TransactionDrill = keyof typeof DRILLS
 export const TRANSACTION_DRILLS = Object.keys(DRILLS) as TransactionDrill[]
@@ -290,6 +291,23 @@ async function abortedOffset(cluster: DrillCluster): Promise<void> {
   await succeeds((await transformOneRecord(cluster)).abort())
   await cluster.sleep()
   await cluster.crash(cluster.node(cluster.context.probe.leader(...GROUP_PARTITION)?.entry.leader))
+}
+
+/** T13: a group coordinator has just lost its followers, which may have a new leader and newer offsets. */
+async function isolatedGroupCoordinator(cluster: DrillCluster): Promise<void> {
+  await succeeds((await transformOneRecord(cluster)).commit())
+  const { consumer } = cluster
+  const offset = await consumer.stableOffset()
+  const node = cluster.node(cluster.context.probe.leader(...GROUP_PARTITION)?.entry.leader)
+  await cluster.stopReplication(node)
+  assert.equal(await consumer.fetchOffset(node.brokerId, false), offset)
+  assert.equal(
+    await consumer.fetchOffset(node.brokerId, true),
+    undefined,
+    'an unconfirmed leader returned a stable offset',
+  )
+  await cluster.crash(node)
+  assert.equal(await consumer.stableOffset(), offset)
 }
 
 /** Leaves the transaction open. */

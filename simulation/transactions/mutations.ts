@@ -173,6 +173,13 @@ export const TRANSACTION_MUTATIONS = (
       transaction: 'pendingOffset',
     },
     {
+      name: 'T13: a stable read does not confirm the leadership',
+      file: 'broker/coordinator/group/group-coordinator.ts',
+      find: 'if (needsBarrier)',
+      replace: 'if (false)',
+      transaction: 'isolatedGroupCoordinator',
+    },
+    {
       name: 'T13: a coordinator loads aborted offsets',
       file: 'broker/coordinator/runtime/shard-loader.ts',
       find: "marker.type === 'COMMIT'",

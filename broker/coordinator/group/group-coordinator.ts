@@ -12,7 +12,7 @@ import type { Random } from '../../../common/random.ts'
 import type { Timers } from '../../../common/timers.ts'
 import type { BrokerConfig } from '../../../crds/config/resolve.ts'
 import { parsePartitionKey } from '../../../crds/partition-slice.ts'
-import { GROUP_METADATA_TOPIC } from '../../../crds/topic.ts'
+import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../../../crds/topic.ts'
 import type { MetadataCache, MetadataDelta } from '../../metadata/metadata-cache.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { OffsetCommitRequest, OffsetCommitResponseInput } from '../../protocol/messages/08-offset-commit.ts'
@@ -54,6 +54,9 @@ export interface GroupCoordinatorDependencies {
   readonly random: Random
   readonly logger: Logger
 }
+
+/** A tombstone for an offset that cannot exist. A deposed coordinator cannot commit it, so it returns no stale offset (T13). */
+const READ_BARRIER: GroupRecord = { type: 'OffsetCommit', key: { group: '', topic: '', partition: 0 }, value: null }
 
 export class GroupCoordinator implements GroupViews {
   readonly stats = newGroupStats()
@@ -171,8 +174,12 @@ export class GroupCoordinator implements GroupViews {
 
   /** What it answers is committed: it waits for commits under way, so that no offset it tells can be lost. */
   async fetchOffsets(request: OffsetFetchGroup, requireStable = false): Promise<OffsetFetchGroupResponse> {
+    // Ordinary consumers set `requireStable` too, so a cluster without transactions is spared the write.
+    const needsBarrier = requireStable && this.#dependencies.metadata.topic(TRANSACTION_STATE_TOPIC) !== undefined
     try {
-      return await this.#read(request.groupId, (shard) => shard.fetchOffsets(request, requireStable))
+      const response = await this.#read(request.groupId, (shard) => shard.fetchOffsets(request, requireStable))
+      if (needsBarrier) await this.#write(request.groupId, () => ({ records: [READ_BARRIER], reply: undefined }))
+      return response
     } catch (error) {
       // Java's consumers before 3.9 don't expect COORDINATOR_NOT_AVAILABLE here, and give up (KAFKA-17267).
       if (isError(error, ErrorCode.COORDINATOR_NOT_AVAILABLE)) throw new KafkaError(ErrorCode.NOT_COORDINATOR)
