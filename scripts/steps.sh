@@ -31,7 +31,7 @@ step() {
 
 # timeout has a process group of its own, which Ctrl-C does not reach.
 with_timeout() {
-  timeout --verbose --kill-after=60 "$STEP_TIMEOUT_S" "$@" </dev/null &
+  timeout --kill-after=60 "$STEP_TIMEOUT_S" "$@" </dev/null &
   trap "kill $!" INT TERM
   wait $!
 }
