@@ -417,8 +417,9 @@ export class LogManager {
       loading.loaded++
     })
     this.#loading = undefined
+    const present = new Set(names)
     for (const [name, recoveryPoint] of recoveryPoints) {
-      if (recoveryPoint === 0 || names.includes(name)) continue
+      if (recoveryPoint === 0 || present.has(name)) continue
       this.#dependencies.logger.error({ log: name, recoveryPoint }, 'the folder of a log is gone, with all it held')
       await this.#openLostLogs.add(name, true)
     }

@@ -24,10 +24,11 @@ export function addEdits(plan: TopicPlan, view: SliceView, edits: SliceEdits): S
     }
     return touched
   }
+  const keys = new Set(located.map(({ key }) => key))
   for (const { slice, key, entry } of plan.births) {
-    if (!located.some((other) => other.key === key)) of(slice).births.set(key, entry)
+    if (!keys.has(key)) of(slice).births.set(key, entry)
   }
-  const own = ownEntries(located, plan.topicId, plan.topic.status)
+  const own = new Set(ownEntries(located, plan.topicId, plan.topic.status))
   for (const each of own) {
     const { slice, key, entry: from } = each
     const moved = plan.moves?.change(each) ?? from
@@ -38,7 +39,7 @@ export function addEdits(plan: TopicPlan, view: SliceView, edits: SliceEdits): S
   }
   for (const other of located) {
     // The same entry in two slices: the one that the record does not name goes.
-    if (other.entry.topicId === plan.topicId && !own.includes(other))
+    if (other.entry.topicId === plan.topicId && !own.has(other))
       of(other.slice).removals.set(other.key, other.entry.topicId)
   }
   return touched
