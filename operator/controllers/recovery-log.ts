@@ -1,29 +1,31 @@
 import type { Logger } from '../../common/logger.ts'
-import { NO_LEADER, type PartitionEntry } from '../../crds/partition-slice.ts'
+import { NO_LEADER } from '../../crds/partition-slice.ts'
 import type { EditOutcome, SliceEdits } from './slice-edits.ts'
 
 /** Tells of the elections that may lose records, and of partitions that were stopped, among the edits that were applied. */
 export function tellOfRecoveries(edits: SliceEdits, outcomes: ReadonlyMap<string, EditOutcome>, logger: Logger): void {
+  const recovered: string[] = []
   for (const [slice, { changes }] of edits.all()) {
     if (outcomes.get(slice) !== 'applied') continue
-    for (const [key, { from, to }] of changes) tell(key, from, to, logger)
+    for (const [key, { from, to }] of changes) {
+      if (to.leaderEpoch === from.leaderEpoch) continue
+      const fields = { partition: key, leader: to.leader, leaderEpoch: to.leaderEpoch }
+      if (to.leader !== NO_LEADER && to.unclean === to.leaderEpoch) {
+        logger.warn(
+          { ...fields, isr: from.isr, elr: from.elr },
+          'an unclean election: records that only the in-sync replicas had may be lost',
+        )
+      } else if (to.recovery !== undefined && from.recovery === undefined) {
+        logger.error(
+          { ...fields, refused: from.leader, isr: from.isr },
+          'metadata regressed: a replica knows more than its leader; the partition is stopped until its replicas have answered',
+        )
+      } else if (to.recovery !== undefined && from.leader === NO_LEADER) {
+        recovered.push(key)
+      }
+    }
   }
-}
-
-function tell(key: string, from: PartitionEntry, to: PartitionEntry, logger: Logger): void {
-  if (to.leaderEpoch === from.leaderEpoch) return
-  const fields = { partition: key, leader: to.leader, leaderEpoch: to.leaderEpoch }
-  if (to.leader !== NO_LEADER && to.unclean === to.leaderEpoch) {
-    logger.warn(
-      { ...fields, isr: from.isr, elr: from.elr },
-      'an unclean election: records that only the in-sync replicas had may be lost',
-    )
-  } else if (to.recovery !== undefined && from.recovery === undefined) {
-    logger.error(
-      { ...fields, refused: from.leader, isr: from.isr },
-      'metadata regressed: a replica knows more than its leader; the partition is stopped until its replicas have answered',
-    )
-  } else if (to.recovery !== undefined && from.leader === NO_LEADER) {
-    logger.warn(fields, 'a partition whose metadata had regressed is led by its longest log')
+  if (recovered.length > 0) {
+    logger.warn({ count: recovered.length, first: recovered[0] }, 'recovered partitions are led by their longest logs')
   }
 }
