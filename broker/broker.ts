@@ -173,6 +173,7 @@ export class Broker {
       timers,
       logger,
     })
+    const isSuperseded = (name: string, topicId: string): boolean => this.#snapshots.isSuperseded(name, topicId)
     this.replicas = new ReplicaManager({
       brokerId,
       metadata,
@@ -182,6 +183,7 @@ export class Broker {
       logger,
       maxReadBytes: readBytes,
       logConfigOf,
+      isSuperseded,
       readEntry: this.replication.readEntry,
       askEpochEnd: this.replication.askEpochEnd,
       proposeIsrChange: this.replication.proposeIsrChange,
@@ -189,6 +191,7 @@ export class Broker {
     })
     this.groups = new GroupCoordinator({
       metadata,
+      isSuperseded,
       replicas: this.replicas,
       config: () => configs.current,
       clock,
@@ -248,6 +251,7 @@ export class Broker {
     const { store, random, timers, logger } = this.#dependencies
     const { brokerId, config, version, pod } = this.#options
     await this.logs.open()
+    await this.#snapshots.load()
     await this.metadata.start(store)
     watchTimeline(this.metadata, this.#dependencies.onLeaseLost ?? throwUncaught)
     const incarnation = randomUuid(random)

@@ -2,7 +2,7 @@
 export interface BrokerStorage {
   /** The topic ids of the current deletion records that this broker has carried out. */
   readonly deletedTopicIds: readonly string[]
-  /** At most {@link MAX_LISTED_STRAYS}, those that are not set aside first. */
+  /** At most {@link MAX_LISTED_STRAYS}, those that are not set aside first, then by topic name. */
   readonly stray: readonly StrayData[]
   readonly strayCount: number
   readonly strayBytes: number

@@ -51,6 +51,8 @@ export interface SavedTopic {
   readonly topicId: string
   /** Absent for retained data, whose Topic was deleted. */
   readonly resource?: TopicManifest
+  /** Wall clock: when the broker saw this topic id come back after its deletion. */
+  readonly restoredAtMs?: number
   /** By partition index. */
   readonly partitions: Readonly<Record<number, SavedPartition>>
 }

@@ -11,12 +11,12 @@ import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { LiveConfig } from '../../crds/config/live-config.ts'
 import { recordedDeletions } from '../../crds/deletions.ts'
 import { timelineOf } from '../../crds/recovery.ts'
-import type { MetadataSnapshot } from '../../crds/volume-contents.ts'
+import type { MetadataSnapshot, SavedTopic } from '../../crds/volume-contents.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { Coalesced } from '../storage/coalesced.ts'
 import type { LogManager } from '../storage/log-manager.ts'
 import { readSnapshot, writeSnapshot } from './snapshot-file.ts'
-import { takeSnapshot } from './take-snapshot.ts'
+import { isSuperseded, takeSnapshot } from './take-snapshot.ts'
 
 export interface SnapshotWriterOptions {
   readonly brokerId: number
@@ -37,6 +37,9 @@ export class SnapshotWriter {
   readonly #write = new Coalesced(() => this.#writeIfChanged())
   readonly #deletedTopicIds = new Set<string>()
   #snapshot: MetadataSnapshot | undefined
+  /** Of `#snapshot`: the topic ids by name, and the deleted ones. */
+  #savedIds = new Map<string, string>()
+  #savedDeletions = new Set<string>()
   #incarnation: string | undefined
   #timeline: string | undefined
   #timer: TimerHandle | undefined
@@ -48,16 +51,28 @@ export class SnapshotWriter {
     this.#options = options
   }
 
-  /** To be called once `incarnation` is acknowledged. */
+  /** To be called before any replica is opened. */
+  async load(): Promise<void> {
+    const { logs, disk, logger } = this.#options
+    this.#setSnapshot(await readSnapshot(disk, logs.folder, logger))
+  }
+
+  /** Whether this broker saw the topic id deleted and its name reused, so that an entry of it comes from outdated metadata. */
+  isSuperseded(topicName: string, topicId: string): boolean {
+    const isDeleted = (id: string): boolean => this.#savedDeletions.has(id) || this.#deletedTopicIds.has(id)
+    return isSuperseded(topicId, this.#savedIds.get(topicName), isDeleted)
+  }
+
+  /** To be called after {@link load}, once `incarnation` is acknowledged. */
   async start(incarnation: string): Promise<void> {
-    const { metadata, configs, logs, disk, logger } = this.#options
+    const { metadata, configs, logs } = this.#options
     this.#incarnation = incarnation
     this.#timeline = metadata.cluster && timelineOf(metadata.cluster)
-    const saved = await readSnapshot(disk, logs.folder, logger)
-    // A topic that is neither in the store nor on this volume is left to the brokers that hold it.
+    const saved = this.#snapshot
+    // A topic that is not on this volume, and whose name is not in the store, is left to the brokers that hold it.
     const held = new Set([...logs.logs()].map(({ topicId }) => topicId))
-    const exists = (topicId: string): boolean => held.has(topicId) || metadata.topicNameById(topicId) !== undefined
-    this.#snapshot = saved && { ...saved, topics: saved.topics.filter(({ topicId }) => exists(topicId)) }
+    const exists = ({ name, topicId }: SavedTopic): boolean => held.has(topicId) || metadata.topic(name) !== undefined
+    this.#setSnapshot(saved && { ...saved, topics: saved.topics.filter(exists) })
     metadata.subscribe(({ clusterChanged }) => {
       if (clusterChanged) this.#noteDeletions()
       this.#scheduleWrite()
@@ -72,6 +87,12 @@ export class SnapshotWriter {
     this.#isClosed = true
     this.#timer?.cancel()
     await this.#write.run()
+  }
+
+  #setSnapshot(snapshot: MetadataSnapshot | undefined): void {
+    this.#snapshot = snapshot
+    this.#savedIds = new Map(snapshot?.topics.map(({ name, topicId }) => [name, topicId]))
+    this.#savedDeletions = new Set(snapshot?.deletedTopicIds)
   }
 
   /** A deletion record may be gone again before the next write. */
@@ -94,7 +115,7 @@ export class SnapshotWriter {
     if (!this.#hasChanged || logs.isOffline || state === undefined || timelineOf(state) !== this.#timeline) return
     if (metadata.brokerResource(brokerId)?.status?.incarnation !== this.#incarnation) return
     this.#hasChanged = false
-    this.#snapshot = takeSnapshot({
+    const snapshot = takeSnapshot({
       metadata,
       state,
       config: configs.current,
@@ -102,9 +123,10 @@ export class SnapshotWriter {
       deletedTopicIds: this.#deletedTopicIds,
       nowMs: clock.wallMs(),
     })
+    this.#setSnapshot(snapshot)
     this.#deletedTopicIds.clear()
     try {
-      await writeSnapshot(disk, logs.folder, this.#snapshot)
+      await writeSnapshot(disk, logs.folder, snapshot)
       this.#isFailing = false
     } catch (error) {
       // The file is replaced atomically, so the previous snapshot stands.

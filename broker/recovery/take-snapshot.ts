@@ -30,16 +30,21 @@ export interface SnapshotSources {
 export function takeSnapshot(sources: SnapshotSources): MetadataSnapshot {
   const { metadata, state, previous } = sources
   const deleted = new Set([...(previous?.deletedTopicIds ?? []), ...sources.deletedTopicIds])
-  // A restore can bring a deleted topic id back. Its deletion must not hide the records written since.
   const recorded = recordedDeletions(state)
-  for (const { topicId } of metadata.topics()) if (!recorded.has(topicId)) deleted.delete(topicId)
+  const savedAtMs = Math.max(sources.nowMs, previous?.savedAtMs ?? 0)
   // A topic whose entries have merely vanished stays: that is the loss to recover from.
   const topics = new Map(previous?.topics.map((topic) => [topic.name, topic]))
-  for (const image of metadata.topics()) topics.set(image.name, savedTopic(image, topics.get(image.name), metadata))
+  for (const image of metadata.topics()) {
+    const namesake = topics.get(image.name)
+    if (isSuperseded(image.topicId, namesake?.topicId, (topicId) => deleted.has(topicId))) continue
+    // A restore can bring a deleted topic id back. Its deletion must not hide the records written since.
+    const isRestored = !recorded.has(image.topicId) && deleted.delete(image.topicId)
+    topics.set(image.name, { ...savedTopic(image, namesake, metadata), ...(isRestored && { restoredAtMs: savedAtMs }) })
+  }
   const sliceNames = [...metadata.keys()].flatMap((key) => metadata.sliceOf(key) ?? [])
   const defaults = sources.config.topic({})
   return {
-    savedAtMs: Math.max(sources.nowMs, previous?.savedAtMs ?? 0),
+    savedAtMs,
     stateUid: state.metadata.uid,
     brokerCount: state.spec.brokers,
     highestBrokerEpoch: Math.max(
@@ -61,6 +66,15 @@ export function takeSnapshot(sources: SnapshotSources): MetadataSnapshot {
   }
 }
 
+/** Whether `topicId` was deleted, and the topic that the snapshot has under its name was not (V15). */
+export function isSuperseded(
+  topicId: string,
+  savedTopicId: string | undefined,
+  isDeleted: (topicId: string) => boolean,
+): boolean {
+  return savedTopicId !== undefined && isDeleted(topicId) && !isDeleted(savedTopicId)
+}
+
 function savedTopic(image: TopicImage, namesake: SavedTopic | undefined, metadata: MetadataCache): SavedTopic {
   const { name, topicId } = image
   const previous = namesake?.topicId === topicId ? namesake : undefined
@@ -72,7 +86,14 @@ function savedTopic(image: TopicImage, namesake: SavedTopic | undefined, metadat
   // Retained data has no retention; bringing its Topic back would start deleting it.
   const kept = previous?.resource?.spec.deletionPolicy === 'Retain' ? undefined : previous?.resource
   const resource = topic === undefined ? kept : manifestOf(topic)
-  return { name, topicId, partitions, ...(resource !== undefined && { resource }) }
+  const restoredAtMs = previous?.restoredAtMs
+  return {
+    name,
+    topicId,
+    partitions,
+    ...(resource !== undefined && { resource }),
+    ...(restoredAtMs !== undefined && { restoredAtMs }),
+  }
 }
 
 /** Labels and annotations are kept so that Helm, Argo CD and kubectl recognize the Topic as theirs. */

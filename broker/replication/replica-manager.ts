@@ -33,6 +33,8 @@ export interface ReplicaManagerDependencies extends UnassignedLogsDependencies {
   readonly maxReadBytes: number
   /** The effective log configuration of a topic. */
   readonly logConfigOf: (topicName: string) => LogConfig
+  /** Whether the topic id was deleted and its name reused (docs/design/recovery.md, V15). */
+  readonly isSuperseded: (topicName: string, topicId: string) => boolean
   /** Has a change of an ISR made that a leader here wants. */
   readonly proposeIsrChange: (change: IsrChange) => void
   /** After so long without a fetch a follower counts as silent. */
@@ -384,9 +386,18 @@ export class ReplicaManager {
   }
 
   async #apply(key: string): Promise<void> {
-    const { logs, metadata, logConfigOf } = this.#dependencies
+    const { logs, metadata, logConfigOf, isSuperseded } = this.#dependencies
     const { topicName, partition } = splitKey(key)
     const before = metadata.entry(key)
+    if (before !== undefined && isSuperseded(topicName, before.topicId)) {
+      if (this.#isAssigned(before)) {
+        throw new Error(
+          `the metadata is outdated: ${topicName} has since been deleted and recreated; request a recovery`,
+        )
+      }
+      this.#failures.delete(key)
+      return
+    }
     const log = logs.getLog(topicName, partition)
     if (log !== undefined && (!this.#isAssigned(before) || before.topicId !== log.topicId)) {
       await this.#unassigned.dispose(key, log)

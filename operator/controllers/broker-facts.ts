@@ -118,7 +118,11 @@ export class BrokerFacts implements ReplicaFacts, RecoveryFacts {
   fingerprint(): string {
     return JSON.stringify([
       this.placement(),
-      [...this.#brokers.values()].map(({ status }) => [status?.logEnds, status?.storage?.stray.map(({ id }) => id)]),
+      [...this.#brokers.values()].map(({ status }) => [
+        status?.logEnds,
+        status?.storage?.strayCount,
+        status?.storage?.stray.map(({ id }) => id),
+      ]),
     ])
   }
 

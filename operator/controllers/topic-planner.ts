@@ -11,7 +11,7 @@ import { electUncleanly } from '../planner/recovery.ts'
 import { SlicePacker } from '../planner/slice-packing.ts'
 import type { BrokerFacts } from './broker-facts.ts'
 import type { Notice } from './notices.ts'
-import { placedRecord, placementProblem } from './recovery/placement-guard.ts'
+import { placedRecord, placementProblem, supersededProblem } from './recovery/placement-guard.ts'
 import type { SliceView, LocatedEntry } from './slice-view.ts'
 import { planMoves, type TopicMoves } from './topic-moves.ts'
 import { topicStatus, type TopicProblem } from './topic-status.ts'
@@ -107,6 +107,7 @@ export class TopicPlanner {
     }
     const { topicId, slices, replicationFactor } = topic.status
     const placed = placedRecord(topic, entries, this.#options.state?.())
+    if (supersededProblem(topic, entries, this.#options.state?.(), brokers) !== undefined) return false
     const facts = { topicId, slices, placed, entries, problem: undefined, replicationFactor, brokers }
     return topicStatus(topic, facts, '') === topic.status
   }
@@ -174,6 +175,7 @@ export class TopicPlanner {
     const moves = planMoves(topic, shared.brokers, shared.load, this.#allowsUnclean(topic))
     const problem =
       placementProblem(topic, missing, this.#options.state?.(), shared.brokers) ??
+      supersededProblem(topic, entries, this.#options.state?.(), shared.brokers) ??
       (placement.isPlaced ? moves.problem(entries) : placement)
     const moving = { ...plan, moves, isResizing: moves.canResize(entries) }
     if (!placement.isPlaced || problem !== undefined) return { ...moving, slices: recordOf(entries), problem }

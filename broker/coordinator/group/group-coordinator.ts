@@ -42,6 +42,8 @@ import { topicDirectory } from './topic-directory.ts'
 
 export interface GroupCoordinatorDependencies {
   readonly metadata: MetadataCache
+  /** Whether the topic id was deleted and its name reused (docs/design/recovery.md, V15). */
+  readonly isSuperseded: (topicName: string, topicId: string) => boolean
   readonly replicas: ReplicaManager
   /** The broker's configs as of now. */
   readonly config: () => BrokerConfig
@@ -63,7 +65,7 @@ export class GroupCoordinator implements GroupViews {
   constructor(dependencies: GroupCoordinatorDependencies) {
     this.#dependencies = dependencies
     const { replicas, metadata, clock, timers, random, logger } = dependencies
-    const topics = topicDirectory(metadata)
+    const topics = topicDirectory(metadata, dependencies.isSuperseded)
     this.#runtime = new CoordinatorRuntime({
       topicName: GROUP_METADATA_TOPIC,
       replicas,

@@ -2,11 +2,15 @@
 import type { MetadataCache } from '../../metadata/metadata-cache.ts'
 import type { TopicDirectory } from './group-shard-context.ts'
 
-export function topicDirectory(metadata: MetadataCache): TopicDirectory {
+/** A superseded topic counts as absent, so that the offsets of its successor are kept. */
+export function topicDirectory(
+  metadata: MetadataCache,
+  isSuperseded: (topicName: string, topicId: string) => boolean,
+): TopicDirectory {
   return {
     topic(name) {
       const topic = metadata.topic(name)
-      if (topic === undefined) return undefined
+      if (topic === undefined || isSuperseded(name, topic.topicId)) return undefined
       return { topicId: topic.topicId, partitionCount: topic.partitions.size }
     },
     topicNameById: (topicId) => metadata.topicNameById(topicId),

@@ -52,6 +52,7 @@ export async function startReplicas(
     logger: silentLogger,
     maxReadBytes,
     logConfigOf: () => logConfig,
+    isSuperseded: () => false,
     readEntry: () => Promise.resolve(undefined),
     askEpochEnd: () => Promise.resolve(undefined),
     proposeIsrChange: () => undefined,

@@ -30,13 +30,26 @@ export function topicsToRecover(
   slices: readonly PartitionSlice[],
   deletedTopicIds: readonly string[],
 ): Map<string, TopicEvidence> {
-  const deleted = new Set([...deletedTopicIds, ...survey.snapshots.flatMap((each) => each.deletedTopicIds)])
+  const deleted = new Set([...deletedTopicIds, ...savedDeletions(survey)])
   const topics = new Map<string, TopicEvidence>()
   for (const topic of collectEvidence(survey, slices).sort(byPrecedence)) {
     const exists = topic.holders.size > 0 || topic.isInStore || topic.seenAtMs === survey.snapshots[0]?.savedAtMs
     if (exists && !deleted.has(topic.topicId) && !topics.has(topic.name)) topics.set(topic.name, topic)
   }
   return topics
+}
+
+/** The snapshots' deletions, except of ids that were restored after the snapshot was saved and have no successor in it. */
+function savedDeletions({ snapshots }: VolumeSurvey): string[] {
+  const restored = snapshots.flatMap(({ topics }) => topics.filter(({ restoredAtMs }) => restoredAtMs !== undefined))
+  return snapshots.flatMap(({ deletedTopicIds, savedAtMs, topics }) => {
+    const deleted = new Set(deletedTopicIds)
+    const names = new Set(topics.map(({ name }) => name))
+    for (const { name, topicId, restoredAtMs = 0 } of restored) {
+      if (restoredAtMs > savedAtMs && !names.has(name)) deleted.delete(topicId)
+    }
+    return [...deleted]
+  })
 }
 
 function byPrecedence(a: TopicEvidence, b: TopicEvidence): number {
