@@ -163,6 +163,14 @@ export class LeaderEpochFileCache {
     return true
   }
 
+  /**
+   * Drops the history of deleted records, except the epoch of the last one. Without it, a follower whose diverged log ends
+   * exactly at the log start would look identical, and keep the producer state of records that were never committed.
+   */
+  followLogStart(logStartOffset: number): boolean {
+    return this.truncateFromStart(logStartOffset - 1)
+  }
+
   /** Forgets everything. */
   clear(): void {
     if (this.#entries.length === 0) return

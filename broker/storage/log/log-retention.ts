@@ -87,5 +87,5 @@ async function deleteSegmentFiles(
   producers.onLogStartOffsetIncremented(logStartOffset)
   // One below the log start offset, in the segment that holds it, may be all that a start can begin with.
   await producers.deleteSnapshotsBefore(segments.first.baseOffset)
-  if (epochs.truncateFromStart(logStartOffset)) await epochs.flush()
+  if (epochs.followLogStart(logStartOffset)) await epochs.flush()
 }

@@ -508,6 +508,22 @@ describe('UnifiedLog: retention', () => {
     assert.deepEqual([again.logStartOffset, again.logEndOffset], [9, 12])
   })
 
+  it('exposes a follower whose diverged log ends at the log start, also after a restart', async () => {
+    const disk = new MemoryDisk()
+    const { log } = await fresh({ segmentBytes: 500 }, { disk })
+    append(log, batchOf(3, { valueBytes: 100 }), 2)
+    append(log, batchOf(3, { valueBytes: 100 }), 3)
+    await log.flush()
+    log.updateHighWatermark(6)
+    await log.deleteRecordsBefore(6)
+    await log.deleteOldSegments()
+    for (const leader of [log, await openLog(await openManager(disk.powerLoss()))]) {
+      // A follower that reached offset 6 in epoch 2 has diverged; one that reached it in epoch 3 has not.
+      assert.deepEqual(leader.endOffsetForEpoch(2), { leaderEpoch: 2, endOffset: 5 })
+      assert.deepEqual(leader.endOffsetForEpoch(3), { leaderEpoch: 3, endOffset: 6 })
+    }
+  })
+
   it('knows in which epoch it ended where all records were deleted, also after a restart', async () => {
     const disk = new MemoryDisk()
     const { log, manager } = await fresh({}, { disk })

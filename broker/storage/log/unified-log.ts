@@ -323,7 +323,7 @@ export class UnifiedLog {
   /** Where leader epochs begin, but for epoch 0: there is none before it that could have been parted from. */
   epochStartOffsets(): number[] {
     const entries = this.#core.parts.epochs.entries().filter(({ epoch }) => epoch > 0)
-    return entries.map(({ startOffset }) => startOffset)
+    return entries.map(({ startOffset }) => Math.max(startOffset, this.logStartOffset))
   }
 
   /** Where `leaderEpoch`, or the largest epoch below it, ends. */

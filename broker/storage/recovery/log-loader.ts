@@ -78,7 +78,7 @@ export async function loadLog(input: LoadInput, dependencies: UnifiedLogDependen
     logEndOffset = logStartOffset
   }
   epochs.truncateFromEnd(logEndOffset)
-  epochs.truncateFromStart(logStartOffset)
+  epochs.followLogStart(logStartOffset)
   if (logEndOffset === logStartOffset) {
     // Nothing else tells in which epoch the records were written that were all deleted.
     const last = knownEpochs.findLast(({ startOffset }) => startOffset <= logEndOffset)
