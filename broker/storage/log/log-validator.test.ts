@@ -264,6 +264,7 @@ describe('validateAndAssignOffsets', () => {
         error.recordErrors.map((each) => each.batchIndex),
         [3],
       )
+      assert.equal(validate(at(timestamp), bounds, { origin: 'coordinator' }).recordsCount, 4)
       assert.equal(validate(at(timestamp), { ...bounds, messageTimestampType: 'LogAppendTime' }).recordsCount, 4)
     }
   })

@@ -250,7 +250,7 @@ function targetCompression(config: CompressionConfig, source: CompressionType, i
 /** Judges the records by what the scan gathered; only where that is not enough are they looked at one by one. */
 function checkRecords(batch: Buffer, plain: Buffer, config: ValidatorConfig, append: LeaderAppend): void {
   const { minTimestamp, maxTimestamp, allKeyed } = summary
-  const { earliest, latest } = timestampBounds(config, append.nowMs)
+  const { earliest, latest } = timestampBounds(config, append)
   const timestampsMatter = config.messageTimestampType === 'CreateTime'
   const doubtful =
     (timestampsMatter && (minTimestamp < earliest || maxTimestamp > latest)) ||
@@ -261,7 +261,12 @@ function checkRecords(batch: Buffer, plain: Buffer, config: ValidatorConfig, app
 }
 
 /** The CreateTime timestamps that a topic takes. */
-function timestampBounds(config: ValidatorConfig, nowMs: number): { earliest: number; latest: number } {
+function timestampBounds(
+  config: ValidatorConfig,
+  { nowMs, origin }: LeaderAppend,
+): { earliest: number; latest: number } {
+  // A coordinator's records wait for their batch, and the clock may step meanwhile.
+  if (origin === 'coordinator') return { earliest: -MAX_ABSOLUTE_TIMESTAMP, latest: MAX_ABSOLUTE_TIMESTAMP }
   return {
     earliest: Math.max(nowMs - config.messageTimestampBeforeMaxMs, -MAX_ABSOLUTE_TIMESTAMP),
     latest: Math.min(nowMs + config.messageTimestampAfterMaxMs, MAX_ABSOLUTE_TIMESTAMP),
@@ -271,7 +276,7 @@ function timestampBounds(config: ValidatorConfig, nowMs: number): { earliest: nu
 /** Throws with the records that are to blame (KIP-467), if any is: a record without a timestamp is never out of bounds. */
 function refuseSingleRecords(batch: Buffer, plain: Buffer, config: ValidatorConfig, append: LeaderAppend): void {
   const { topicPartition } = append
-  const { earliest, latest } = timestampBounds(config, append.nowMs)
+  const { earliest, latest } = timestampBounds(config, append)
   const createTime = config.messageTimestampType === 'CreateTime'
   const baseTimestamp = recordBatch.baseTimestamp(batch, 0)
   if (Math.abs(baseTimestamp) > MAX_ABSOLUTE_TIMESTAMP) {
