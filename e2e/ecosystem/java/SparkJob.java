@@ -16,6 +16,9 @@ public class SparkJob {
             .option("kafka.bootstrap.servers", args[0])
             .option("kafka.isolation.level", "read_committed")
             .option("kafka.fetch.max.wait.ms", 50)
+            // The admin client waits this long for a dead leader before Spark retries. The default is a minute.
+            .option("kafka.default.api.timeout.ms", 10_000)
+            .option("kafka.request.timeout.ms", 10_000)
             .option("subscribe", "events")
             .option("startingOffsets", "earliest")
             .load();
