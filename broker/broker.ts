@@ -193,6 +193,7 @@ export class Broker {
       askEpochEnd: this.replication.askEpochEnd,
       proposeIsrChange: this.replication.proposeIsrChange,
       silenceMs: () => silenceMsOf(configs.current),
+      isLeaseExpired: () => this.storeContactAgeMs > configs.current.get('broker.session.timeout.ms'),
     })
     this.groups = new GroupCoordinator({
       metadata,

@@ -55,6 +55,8 @@ export interface PartitionDependencies {
   readonly proposeIsrChange: (change: IsrChange) => void
   /** After so long without a fetch a follower counts as silent. */
   readonly silenceMs: () => number
+  /** Whether this broker has not written its Lease for a session timeout. */
+  readonly isLeaseExpired: () => boolean
 }
 
 /** Whom a follower fetches from. */
@@ -288,10 +290,19 @@ export class Partition {
    * there are none, where too few are in sync anyway, and where this broker doesn't lead.
    */
   get isDeserted(): boolean {
+    return !this.isUnderMinIsr && this.#areCandidatesSilent
+  }
+
+  /** As {@link isDeserted}, but also below min ISR once the Lease has expired: an eligible replica may be back (R33a). */
+  get mayBeReplaced(): boolean {
+    return (!this.isUnderMinIsr || this.#dependencies.isLeaseExpired()) && this.#areCandidatesSilent
+  }
+
+  get #areCandidatesSilent(): boolean {
     const { isr, elr } = this.#entry
     const isOther = (brokerId: number): boolean => brokerId !== this.#dependencies.brokerId
     const isOut = (brokerId: number): boolean => !isOther(brokerId) || this.isSilent(brokerId)
-    return !this.isUnderMinIsr && (isr.some(isOther) || elr.some(isOther)) && isr.every(isOut) && elr.every(isOut)
+    return (isr.some(isOther) || elr.some(isOther)) && isr.every(isOut) && elr.every(isOut)
   }
 
   /** How far a follower is, as its leader knows it; -1 if that is not known here. */

@@ -120,6 +120,7 @@ async function start() {
       clock: time,
       proposeIsrChange: () => undefined,
       silenceMs: () => 3000,
+      isLeaseExpired: () => false,
     }
     const partition = new Partition(dependencies, `t-${index}`, 't', index, log, entry)
     partitions.push(partition)

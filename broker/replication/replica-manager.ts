@@ -39,6 +39,8 @@ export interface ReplicaManagerDependencies extends UnassignedLogsDependencies {
   readonly proposeIsrChange: (change: IsrChange) => void
   /** After so long without a fetch a follower counts as silent. */
   readonly silenceMs: () => number
+  /** Whether this broker has not written its Lease for a session timeout. */
+  readonly isLeaseExpired: () => boolean
 }
 
 interface SettleWaiter {

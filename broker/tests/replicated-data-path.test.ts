@@ -203,6 +203,21 @@ describe('the data path of replicated partitions', function () {
     await until('silence', isDeserted)
   })
 
+  it('suspects below min ISR that it was replaced only once its Lease has expired', async () => {
+    await start({ 'replica.lag.time.max.ms': '150', 'replica.fetch.wait.max.ms': '50' })
+    const partition = replica(leader())
+    for (const { replication } of followers()) replication.close()
+    await produce(['a'], { acks: 1 })
+    await until(
+      'silence below min ISR',
+      () => partition.isUnderMinIsr && partition.entry.elr.every((id) => partition.isSilent(id)),
+    )
+    assert.equal(partition.mayBeReplaced, false)
+    Object.defineProperty(leader(), 'storeContactAgeMs', { value: Infinity })
+    assert.equal(partition.mayBeReplaced, true)
+    assert.equal(partition.isDeserted, false)
+  })
+
   it('sends clients elsewhere when nobody has followed for a while: others may lead by now', async () => {
     await start({ 'replica.fetch.wait.max.ms': '100' })
     assert.equal((await produce(['a'])).errorCode, ErrorCode.NONE)

@@ -80,7 +80,7 @@ export class GroupCoordinator implements GroupViews {
       timers,
       logger,
       serde: groupRecordSerde,
-      mayBeReplaced: (partition) => partition.isDeserted,
+      mayBeReplaced: (partition) => partition.mayBeReplaced,
       createShard: (timer) =>
         new GroupShard({
           clock,

@@ -62,7 +62,7 @@ export class TransactionCoordinator {
       ...options,
       topicName: TRANSACTION_STATE_TOPIC,
       serde: transactionRecordSerde,
-      mayBeReplaced: (partition) => partition.isDeserted,
+      mayBeReplaced: (partition) => partition.mayBeReplaced,
       createShard: (timer, { leaderEpoch }) =>
         new TransactionShard({ ...options, timer, coordinatorEpoch: leaderEpoch, newProducerId, stats: this.stats }),
     })

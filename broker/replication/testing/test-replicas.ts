@@ -57,6 +57,7 @@ export async function startReplicas(
     askEpochEnd: () => Promise.resolve(undefined),
     proposeIsrChange: () => undefined,
     silenceMs: () => 3000,
+    isLeaseExpired: () => false,
     ...others,
   })
   started.replicas = replicas
