@@ -16,12 +16,10 @@ export function transactionOperations(kafka) {
       await transactions.get(handle).send({ topic, messages: [0, 1].map((partition) => ({ partition, value })) })
     },
     sendOffset: ({ handle, group, topic, offset }) =>
-      transactions
-        .get(handle)
-        .sendOffsets({
-          consumerGroupId: group,
-          topics: [{ topic, partitions: [{ partition: 0, offset: String(offset) }] }],
-        }),
+      transactions.get(handle).sendOffsets({
+        consumerGroupId: group,
+        topics: [{ topic, partitions: [{ partition: 0, offset: String(offset) }] }],
+      }),
     commitTransaction: ({ handle }) => transactions.get(handle).commit(),
     abortTransaction: ({ handle }) => transactions.get(handle).abort(),
     closeProducer: ({ handle }) => producers.get(handle).disconnect(),
