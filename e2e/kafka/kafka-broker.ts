@@ -63,7 +63,7 @@ export class KafkaBroker implements BrokerProcess {
       [
         '-Xms1G',
         '-Xmx1G',
-        ...serverJvmFlags,
+        ...(options.jvmFlags ?? serverJvmFlags),
         `-Dkafka.logs.dir=${join(this.#folder, 'logs')}`,
         `-Dlog4j2.configurationFile=${join(e2eFolder, 'kafka', 'log4j2-server.properties')}`,
         '-cp',
