@@ -1,6 +1,7 @@
 import type { Condition, Resource } from './resource.ts'
 import type { BrokerStorage } from './broker-storage.ts'
 import type { FeatureLevels } from './features.ts'
+import type { BrokerSecurityStatus } from './security-settings.ts'
 
 export interface BrokerSpec {
   /** The ordinal; fixed for the life of the cluster. */
@@ -55,6 +56,8 @@ export interface BrokerStatus {
   readonly highestProducerId?: number
   /** From the broker, soon after it has joined. */
   readonly storage?: BrokerStorage
+  /** From a broker with security settings, soon after it has joined. */
+  readonly security?: BrokerSecurityStatus
   /** From the operator: the incarnation it has acknowledged, and the epoch it gave to it. */
   readonly acknowledged?: { readonly incarnation: string; readonly brokerEpoch: number }
   /** From the operator: {@link FENCED_CONDITION} and others. */

@@ -8,6 +8,21 @@ export const TRANSACTION_VERSION = 'transaction.version'
 /** The highest levels of this release. */
 export const SUPPORTED_FEATURES: FeatureLevels = { [TRANSACTION_VERSION]: 2 }
 
+/** 1: the broker has run with security settings. 2: only the replication listener accepts broker-to-broker requests. */
+export const SECURITY_VERSION = 'security.version'
+
+/**
+ * The highest levels of features that a broker records on its own volume when it first uses them, so that releases without them
+ * refuse the volume. They are not finalized automatically, and clients do not see them.
+ */
+export const VOLUME_FEATURES: FeatureLevels = { [SECURITY_VERSION]: 2 }
+
+export const KNOWN_FEATURES: FeatureLevels = { ...SUPPORTED_FEATURES, ...VOLUME_FEATURES }
+
+export function withoutVolumeFeatures(levels: FeatureLevels = {}): FeatureLevels {
+  return Object.fromEntries(Object.entries(levels).filter(([name]) => !(name in VOLUME_FEATURES)))
+}
+
 /** With the value `true` on the ClusterState, no new level is finalized. Earlier releases ignore it. */
 export const HOLD_FEATURES_ANNOTATION = 'ottla.dev/hold-features'
 

@@ -21,6 +21,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
       'broker/replication',
       'broker/coordinator',
       'broker/quota',
+      'broker/security',
       'broker/network',
       'broker/admin',
       'broker/lifecycle',
@@ -36,6 +37,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   cli: [
     ...BASE,
     'broker/storage',
+    'broker/security',
     'broker/network',
     'broker/lifecycle',
     'broker/recovery',

@@ -4,7 +4,13 @@
  */
 import type { Logger } from '../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
-import { highestLevels, missingFeatures, SUPPORTED_FEATURES, type FeatureLevels } from '../../crds/features.ts'
+import {
+  highestLevels,
+  missingFeatures,
+  SUPPORTED_FEATURES,
+  withoutVolumeFeatures,
+  type FeatureLevels,
+} from '../../crds/features.ts'
 import type { Disk } from '../../common/disk.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { Coalesced } from '../storage/coalesced.ts'
@@ -25,6 +31,7 @@ export class FinalizedFeatures {
   readonly #update = new Coalesced(() => this.#record())
   #levels: FeatureLevels = {}
   #retry: TimerHandle | undefined
+  #lastWrite: Promise<unknown> = Promise.resolve()
   #isClosed = false
 
   constructor(options: FinalizedFeaturesOptions) {
@@ -43,7 +50,7 @@ export class FinalizedFeatures {
   /** Call with the data directory open. */
   async start(): Promise<void> {
     const { metadata, disk, folder } = this.#options
-    this.#levels = await readFeatures(disk, folder)
+    this.#levels = withoutVolumeFeatures(await readFeatures(disk, folder))
     metadata.subscribe(({ clusterChanged }) => {
       if (clusterChanged) void this.refresh()
     })
@@ -55,15 +62,23 @@ export class FinalizedFeatures {
     return this.#update.run()
   }
 
+  /** Records levels in the data directory, after any write that is under way. */
+  markVolume(levels: FeatureLevels): Promise<void> {
+    const write = this.#lastWrite.then(() => writeFeatures(this.#options.disk, this.#options.folder, levels))
+    this.#lastWrite = Promise.allSettled([write])
+    return write
+  }
+
   async close(): Promise<void> {
     this.#isClosed = true
     await this.#update.run()
+    await this.#lastWrite
   }
 
   async #record(): Promise<void> {
-    const { metadata, disk, folder, timers, logger } = this.#options
+    const { metadata, timers, logger } = this.#options
     this.#retry?.cancel()
-    const levels = highestLevels([this.#levels, metadata.cluster?.spec.features])
+    const levels = highestLevels([this.#levels, withoutVolumeFeatures(metadata.cluster?.spec.features)])
     if (this.#isClosed || missingFeatures(this.#levels, levels).length === 0) return
     if (missingFeatures(SUPPORTED_FEATURES, levels).length > 0) {
       logger.error(
@@ -73,7 +88,7 @@ export class FinalizedFeatures {
       return
     }
     try {
-      await writeFeatures(disk, folder, levels)
+      await this.markVolume(levels)
       this.#levels = levels
     } catch (error) {
       logger.warn({ err: error }, 'could not record the finalized features in the data directory; retrying')

@@ -4,14 +4,13 @@ import type { Releasable } from '../../common/block-pool.ts'
 import type { AppendProgress } from '../replication/append-tracker.ts'
 import type { ClientSignal } from '../replication/client-signal.ts'
 import type { ErrorCode } from '../protocol/error-codes.ts'
+import type { Identity } from '../security/identity.ts'
 
 /** What a handler knows of the request besides its body. */
-export interface RequestContext {
+export interface RequestContext extends Identity {
   readonly apiVersion: number
   readonly correlationId: number
   readonly clientId: string | null
-  /** Who the client is; without authentication everybody is ANONYMOUS. */
-  readonly user: string
   /** Name of the listener that the request came through: it decides which endpoints Metadata answers. */
   readonly listener: string
   /** The client's address, for its quota and for log lines. */

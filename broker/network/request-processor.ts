@@ -14,6 +14,7 @@ import { includes } from '../protocol/schema.ts'
 import { EncodeError, ProtocolError } from '../protocol/wire/errors.ts'
 import type { AppendProgress } from '../replication/append-tracker.ts'
 import type { ClientSignal } from '../replication/client-signal.ts'
+import { ANONYMOUS_PEER, type Identity } from '../security/identity.ts'
 import type { ApiHandler, RequestContext } from './api-handler.ts'
 import { legacyProduceResponse } from './legacy-produce.ts'
 import type { ClientQuotas } from '../quota/client-quotas.ts'
@@ -50,8 +51,6 @@ interface Arrival {
 const NOTHING_HELD: readonly Releasable[] = []
 const SEQUENTIAL = { isPipelined: false }
 const PIPELINED = { isPipelined: true }
-/** Kafka's name of who has not said who it is. */
-const ANONYMOUS = 'ANONYMOUS'
 
 export class RequestProcessor {
   readonly #handlers = new Map<number, ApiHandler>()
@@ -89,7 +88,13 @@ export class RequestProcessor {
     }
   }
 
-  process(frame: Buffer, connection: ConnectionInfo, listener: string, respond: Respond): ProcessOutcome {
+  process(
+    frame: Buffer,
+    connection: ConnectionInfo,
+    listener: string,
+    respond: Respond,
+    identity: Identity = ANONYMOUS_PEER,
+  ): ProcessOutcome {
     const startMs = this.#clock.monotonicMs()
     let header: RequestHeader
     let body: unknown
@@ -113,11 +118,14 @@ export class RequestProcessor {
       throw error
     }
     const held: Releasable[] = []
+    const { user, isAuthenticated, isPeer } = identity
     const context: RequestContext = {
       apiVersion: header.apiVersion,
       correlationId: header.correlationId,
       clientId: header.clientId,
-      user: ANONYMOUS,
+      user,
+      isAuthenticated,
+      isPeer,
       listener,
       remoteAddress: connection.remoteAddress,
       signal: connection,

@@ -7,7 +7,7 @@
 import { dirname } from 'node:path'
 import type { Disk, DiskLock } from '../../common/disk.ts'
 import { randomUuid, type Random } from '../../common/random.ts'
-import { missingFeatures, SUPPORTED_FEATURES, type FeatureLevels } from '../../crds/features.ts'
+import { missingFeatures, KNOWN_FEATURES, type FeatureLevels } from '../../crds/features.ts'
 
 /** The data dir can't be used; the message is one sentence for the person who starts the broker. */
 export class DataDirError extends Error {
@@ -159,7 +159,7 @@ async function checkIdentity(
     if (version !== '1' && version !== VERSION_WITH_FEATURES) {
       throw new DataDirError(`${path} has version ${version ?? '(none)'}, but only versions 1 and 2 are known`)
     }
-    const missing = missingFeatures(SUPPORTED_FEATURES, featuresOf(path, properties))
+    const missing = missingFeatures(KNOWN_FEATURES, featuresOf(path, properties))
     if (missing.length > 0) throw new DataDirError(`${path} needs a newer release of Ottla, for ${missing.join(', ')}`)
     expectSame(path, 'cluster.id', properties.get('cluster.id'), clusterId)
     expectSame(path, 'node.id', properties.get('node.id'), String(nodeId))
@@ -191,11 +191,15 @@ export async function readFeatures(disk: Disk, folder: string): Promise<FeatureL
   return featuresOf(path, await readProperties(disk, path))
 }
 
-/** Records them atomically and durably. */
+/** Records them atomically and durably; level 0 removes a feature. Calls must not overlap. */
 export async function writeFeatures(disk: Disk, folder: string, levels: FeatureLevels): Promise<void> {
   const path = `${folder}/${META_PROPERTIES}`
-  const properties = (await readProperties(disk, path)).set('version', VERSION_WITH_FEATURES)
-  for (const [name, level] of Object.entries(levels)) properties.set(FEATURE_PREFIX + name, String(level))
+  const properties = await readProperties(disk, path)
+  for (const [name, level] of Object.entries(levels)) {
+    if (level === 0) properties.delete(FEATURE_PREFIX + name)
+    else properties.set(FEATURE_PREFIX + name, String(level))
+  }
+  properties.set('version', Object.keys(featuresOf(path, properties)).length > 0 ? VERSION_WITH_FEATURES : '1')
   await disk.replaceFile(path, [...properties].map(([key, value]) => `${key}=${value}\n`).join(''))
 }
 

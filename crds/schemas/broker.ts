@@ -72,6 +72,13 @@ const status = object<BrokerStatus>('State reported by the broker and the operat
   ),
   highestProducerId: optional(integer("The highest producer id in the broker's logs.")),
   storage: optional(brokerStorage),
+  security: optional(
+    object<NonNullable<BrokerStatus['security']>>('The TLS state of a secured broker.', {
+      certificates: map("The SHA-256 fingerprint of each listener's certificate.", text(), { isAtomic: true }),
+      trustedCas: list('The fingerprints of the trusted cluster and clients CAs.', text(), { isAtomic: true }),
+      isReplicationExclusive: truth('Whether only the replication listener accepts broker-to-broker requests.'),
+    }),
+  ),
   acknowledged: optional(
     object<NonNullable<BrokerStatus['acknowledged']>>('The registration that the operator has accepted.', {
       incarnation: text(),

@@ -5,7 +5,7 @@ metadata:
   name: brokers.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 7bda870cd886afb9
+    ottla.dev/definition: 0a4a7095cee393bc
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -312,6 +312,29 @@ spec:
                       maxItems: 100
                       items:
                         type: string
+                security:
+                  description: The TLS state of a secured broker.
+                  type: object
+                  required:
+                    - certificates
+                    - trustedCas
+                    - isReplicationExclusive
+                  properties:
+                    certificates:
+                      description: The SHA-256 fingerprint of each listener's certificate.
+                      type: object
+                      x-kubernetes-map-type: atomic
+                      additionalProperties:
+                        type: string
+                    trustedCas:
+                      description: The fingerprints of the trusted cluster and clients CAs.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      items:
+                        type: string
+                    isReplicationExclusive:
+                      description: Whether only the replication listener accepts broker-to-broker requests.
+                      type: boolean
                 acknowledged:
                   description: The registration that the operator has accepted.
                   type: object
