@@ -3,6 +3,7 @@
  * measured is the broker. Answers come in the order of the requests.
  */
 import { createConnection, type Socket } from 'node:net'
+import { connect as connectTls } from 'node:tls'
 
 import { decodeResponse, encodeRequest, responseCorrelationId } from '../../broker/protocol/frame.ts'
 import type { Decoded, Input, Message } from '../../broker/protocol/schema.ts'
@@ -10,6 +11,8 @@ import type { Decoded, Input, Message } from '../../broker/protocol/schema.ts'
 export interface Address {
   readonly host: string
   readonly port: number
+  /** Connect with TLS, trusting this PEM certificate. */
+  readonly ca?: string | undefined
 }
 
 interface Waiting {
@@ -22,25 +25,38 @@ interface Waiting {
 /** Length, API key and version come before it. */
 const CORRELATION_ID_POSITION = 8
 const CONNECT_TIMEOUT_MS = 2000
+const MIN_READ_BYTES = 4096
 
 export class WireClient {
   readonly #socket: Socket
   readonly #waiting: Waiting[] = []
   /** The first of `#waiting` that has no answer yet. */
   #firstWaiting = 0
-  #received: Buffer = Buffer.alloc(0)
+  /** The socket reads straight into this buffer, which grows to the largest response. */
+  #received = Buffer.allocUnsafe(MIN_READ_BYTES)
+  #receivedBytes = 0
   #correlationId = 0
   #failure: Error | undefined
 
-  private constructor(socket: Socket) {
-    this.#socket = socket
-    socket.on('data', (chunk: Buffer) => this.#receive(chunk))
+  private constructor({ host, port, ca }: Address) {
+    const onread = {
+      buffer: () => this.#received.subarray(this.#receivedBytes),
+      callback: (bytes: number) => {
+        this.#receive(bytes)
+        return true
+      },
+    }
+    const options = { host, port, onread }
+    const socket = ca === undefined ? createConnection(options) : connectTls({ ...options, ca })
+    this.#socket = socket.setNoDelay()
     socket.on('error', (error) => this.#fail(error))
     socket.on('close', () => this.#fail(new Error('the broker closed the connection')))
   }
 
-  static async connect({ host, port }: Address): Promise<WireClient> {
-    const socket = createConnection({ host, port, noDelay: true })
+  static async connect(address: Address): Promise<WireClient> {
+    const { host, port } = address
+    const client = new WireClient(address)
+    const socket = client.#socket
     // Nobody answers for a machine, or a pod, that is gone.
     socket.setTimeout(CONNECT_TIMEOUT_MS, () => socket.destroy(new Error(`no connection to ${host}:${port}`)))
     await new Promise<void>((resolve, reject) => {
@@ -48,7 +64,7 @@ export class WireClient {
       socket.once('error', reject)
     })
     socket.setTimeout(0)
-    return new WireClient(socket)
+    return client
   }
 
   /** The connection has ended: it takes no more requests. */
@@ -71,6 +87,31 @@ export class WireClient {
     frame.writeInt32BE(correlationId, CORRELATION_ID_POSITION)
     this.#waiting.push({ correlationId, answered, failed })
     this.#socket.write(frame)
+  }
+
+  /** Like {@link call}, without copying records in either direction. They are valid only during `read`. */
+  exchange<Request extends Message, Response extends Message, Result>(
+    [request, response]: readonly [Request, Response],
+    version: number,
+    body: Input<Request>,
+    read: (response: Decoded<Response>) => Result,
+  ): Promise<Result> {
+    if (this.#failure !== undefined) return Promise.reject(this.#failure)
+    return new Promise((resolve, reject) => {
+      const correlationId = this.#nextCorrelationId()
+      const parts = encodeRequest(request, version, correlationId, 'bench', body)
+      const answered = (frame: Buffer): void => {
+        try {
+          resolve(read(decodeResponse(response, version, frame)))
+        } catch (error) {
+          reject(error instanceof Error ? error : new Error(String(error)))
+        }
+      }
+      this.#waiting.push({ correlationId, answered, failed: reject })
+      this.#socket.cork()
+      for (const part of parts) this.#socket.write(part)
+      this.#socket.uncork()
+    })
   }
 
   /** A request and its answer. */
@@ -97,8 +138,8 @@ export class WireClient {
     return this.#correlationId
   }
 
-  #receive(chunk: Buffer): void {
-    const bytes = this.#received.length === 0 ? chunk : Buffer.concat([this.#received, chunk])
+  #receive(readBytes: number): void {
+    const bytes = this.#received.subarray(0, this.#receivedBytes + readBytes)
     let position = 0
     while (bytes.length - position >= 4) {
       const end = position + 4 + bytes.readInt32BE(position)
@@ -106,7 +147,11 @@ export class WireClient {
       this.#answer(bytes.subarray(position + 4, end))
       position = end
     }
-    this.#received = bytes.subarray(position)
+    this.#receivedBytes = bytes.length - position
+    const neededBytes = MIN_READ_BYTES + (this.#receivedBytes >= 4 ? bytes.readInt32BE(position) : 0)
+    const mustGrow = neededBytes > this.#received.length
+    if (mustGrow) this.#received = Buffer.allocUnsafe(2 * neededBytes)
+    if (mustGrow || position > 0) bytes.copy(this.#received, 0, position)
   }
 
   #answer(frame: Buffer): void {
