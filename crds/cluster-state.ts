@@ -1,3 +1,4 @@
+import type { SecurityState } from './cluster-security.ts'
 import type { BrokerConfigLayers } from './config/resolve.ts'
 import type { ObjectRef, Resource } from './resource.ts'
 import type { Deletions } from './deletions.ts'
@@ -18,6 +19,8 @@ export interface ClusterStateSpec {
   readonly nextProducerId: number
   /** Finalized by the operator. */
   readonly features?: FeatureLevels
+  /** Written by the operator. */
+  readonly security?: SecurityState
   readonly deletions?: Deletions
   /** Present while the metadata is rebuilt from the volumes; an empty object requests that. */
   readonly recovery?: { readonly id?: string; readonly waitingFor?: string }

@@ -1,5 +1,7 @@
+import type { ClusterSecurity, ListenerTls } from './cluster-security.ts'
 import type { NetworkPeer } from './network-peer.ts'
 import type { Condition, ObjectRef, Resource } from './resource.ts'
+import type { AuthenticationMethod } from './security-settings.ts'
 
 /** What the user wants of a cluster. Nothing of ours ever writes it. */
 export interface ClusterSpec {
@@ -8,7 +10,7 @@ export interface ClusterSpec {
   /** Default: the image that the operator runs. */
   readonly image?: string
   readonly storage: ClusterStorage
-  /** For clients outside of Kubernetes, besides the internal listener. */
+  /** Besides the plaintext listener on port 9092. */
   readonly listeners?: readonly ExternalListener[]
   /** Kafka broker configs, verbatim: dotted key to value as text. */
   readonly config?: Readonly<Record<string, string>>
@@ -20,6 +22,7 @@ export interface ClusterSpec {
   readonly networkPolicy?: ClusterNetworkPolicy
   /** The DNS domain of the Kubernetes cluster; with it, brokers advertise fully qualified names. */
   readonly clusterDomain?: string
+  readonly security?: ClusterSecurity
 }
 
 /** A port without a list of peers admits every source. */
@@ -39,7 +42,9 @@ export interface ClusterStorage {
 
 export interface ExternalListener {
   readonly name: string
-  readonly type: 'NodePort' | 'LoadBalancer'
+  readonly type: 'Internal' | 'NodePort' | 'LoadBalancer'
+  readonly tls?: ListenerTls
+  readonly authentication?: readonly AuthenticationMethod[]
   /** In the pod; default: 9094 and on, in the order of the list. */
   readonly port?: number
   /** What clients are told; a template with `{ordinal}` and `{node}`. Default: the address of the node or load balancer. */
@@ -86,6 +91,8 @@ export interface TopicNamespace {
   readonly namespace: string
   /** No other namespace has it, nor one that starts with it. */
   readonly topicPrefix: string
+  /** Whether the namespace may also have Users, with ACLs inside the prefix. */
+  readonly users?: boolean
 }
 
 export interface ClusterStatus {

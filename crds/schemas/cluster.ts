@@ -12,6 +12,7 @@ import type {
 } from '../cluster.ts'
 import { BROKER_CONFIGS } from '../config/broker-configs.ts'
 import { MAX_TOPIC_NAME_LENGTH } from '../topic.ts'
+import { clusterSecurity, listenerAuthentication, listenerTls } from './cluster-security.ts'
 import { cidrs, networkPeers } from './network-peer.ts'
 import { conditions, configMap } from './parts.ts'
 import { integer, integerOrText, list, map, object, oneOf, open, optional, text, truth } from './schema.ts'
@@ -61,10 +62,10 @@ const listener = object<ExternalListener>('', {
     pattern: /^[A-Za-z]([-A-Za-z0-9]*[A-Za-z0-9])?$/,
     rules: [{ cel: "!(self.upperAscii() in ['PLAINTEXT', 'HTTP'])", message: 'the brokers have a port of this name' }],
   }),
-  type: oneOf('The Service type. Each broker gets a Service, and there is one for bootstrap.', [
-    'NodePort',
-    'LoadBalancer',
-  ]),
+  type: oneOf(
+    'Internal adds a port to the existing Services. The other types add a Service for each broker and one for bootstrap.',
+    ['Internal', 'NodePort', 'LoadBalancer'],
+  ),
   port: optional(
     integer('The container port. Default: assigned from 9094 in list order.', {
       min: 1024,
@@ -72,6 +73,8 @@ const listener = object<ExternalListener>('', {
       rules: [{ cel: '!(self in [8080, 9092])', message: 'the brokers use this port themselves' }],
     }),
   ),
+  tls: optional(listenerTls),
+  authentication: optional(listenerAuthentication),
   advertisedHost: optional(
     text(
       'The host advertised to clients. {ordinal} expands to the broker id and {node} to its node name. Default: the address of the node or load balancer.',
@@ -117,7 +120,7 @@ const spec = object<ClusterSpec>('The desired state of the cluster.', {
   image: optional(text("The broker image. Default: the operator's image.", { minSize: 1, maxSize: 1000 })),
   storage,
   listeners: optional(
-    list('Listeners for clients outside Kubernetes.', listener, {
+    list('Listeners besides the plaintext one on port 9092.', listener, {
       maxSize: 8,
       uniqueBy: 'name',
       rules: [
@@ -170,6 +173,9 @@ const spec = object<ClusterSpec>('The desired state of the cluster.', {
           maxSize: MAX_TOPIC_NAME_LENGTH - 1,
           pattern: /^[a-zA-Z0-9.-][a-zA-Z0-9._-]*$/,
         }),
+        users: optional(
+          truth('Whether the namespace may also have Users, with ACLs inside the prefix. Default: false.'),
+        ),
       }),
       {
         maxSize: 100,
@@ -182,6 +188,7 @@ const spec = object<ClusterSpec>('The desired state of the cluster.', {
       },
     ),
   ),
+  security: optional(clusterSecurity),
   clusterDomain: optional(
     text(
       "The DNS domain of the Kubernetes cluster, such as cluster.local. With it, brokers advertise fully qualified names, for clients without a pod's DNS search list.",

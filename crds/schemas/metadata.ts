@@ -12,6 +12,7 @@ import { type GroupConfigSpec } from '../group-config.ts'
 import type { LeaseSpec } from '../lease.ts'
 import { configMap, featureLevels, immutable, MAX_INT, neverSmaller } from './parts.ts'
 import { integer, list, map, number, object, oneOf, optional, text } from './schema.ts'
+import { securityState } from './cluster-security.ts'
 import { deletions } from './deletion.ts'
 
 /** The kinds that people hardly ever look at. */
@@ -23,6 +24,7 @@ export const clusterStateSchema = {
       brokers: integer('The current target number of brokers.', { min: 1, max: MAX_INT }),
       config: configMap('Cluster-wide dynamic broker configs, set by Kafka admin clients.', BROKER_CONFIGS),
       features: optional(featureLevels('Finalized feature levels. Brokers without them are refused.')),
+      security: optional(securityState),
       deletions: optional(deletions),
       nextProducerId: integer('The first producer id not yet allocated to a broker.', {
         min: 0,

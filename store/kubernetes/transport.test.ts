@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream'
 import { json } from 'node:stream/consumers'
-import { selfSignedCertificate } from '../testing/certificate.ts'
+import { loopbackCertificate } from '../../common/testing/certificate.ts'
 import { answerJson } from '../testing/fake-api-server.ts'
 import { writeKubeconfig } from '../testing/kubeconfig.ts'
 import { fails } from '../testing/store-contract.ts'
@@ -40,10 +40,10 @@ for (const kind of KINDS) {
     const succeed: http.RequestListener = (_request, response) => answerJson(response, 200, {})
     const tokens = (): unknown[] => requests.map(({ headers }) => headers.authorization)
 
-    function rotateCa(): void {
-      const certificate = selfSignedCertificate()
+    async function rotateCa(): Promise<void> {
+      const certificate = await loopbackCertificate()
       server.setSecureContext(certificate)
-      writeFileSync(join(directory, 'ca.crt'), certificate.cert)
+      writeFileSync(join(directory, 'ca.crt'), certificate.ca)
     }
 
     function open(user?: object, more?: object): void {
@@ -71,7 +71,7 @@ for (const kind of KINDS) {
         requests.push(request)
         answer(request, response)
       })
-      rotateCa()
+      await rotateCa()
       port = await listen(server)
       open()
     })
@@ -146,14 +146,14 @@ for (const kind of KINDS) {
       }
       answer = (_request, response) => response.writeHead(200, { connection: 'close' }).end('{}')
       await client.get(kind, ref)
-      rotateCa()
+      await rotateCa()
       // One request may still be tried with the old CA.
       await Promise.allSettled([client.get(kind, ref)])
       assert.deepEqual(await client.get(kind, ref), {})
     })
 
     it('send nothing to a server of another CA', async () => {
-      server.setSecureContext(selfSignedCertificate())
+      server.setSecureContext(await loopbackCertificate())
       await fails('Unavailable', client.patch(kind, ref, []))
       assert.equal(requests.length, 0)
     })

@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: fd8ece21551a1cda
+    ottla.dev/definition: 8b59d79410eca53e
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -81,7 +81,7 @@ spec:
                     - rule: has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
                       message: storageClassName is immutable
                 listeners:
-                  description: Listeners for clients outside Kubernetes.
+                  description: Listeners besides the plaintext one on port 9092.
                   type: array
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
@@ -103,9 +103,10 @@ spec:
                           - rule: "!(self.upperAscii() in ['PLAINTEXT', 'HTTP'])"
                             message: the brokers have a port of this name
                       type:
-                        description: The Service type. Each broker gets a Service, and there is one for bootstrap.
+                        description: Internal adds a port to the existing Services. The other types add a Service for each broker and one for bootstrap.
                         type: string
                         enum:
+                          - Internal
                           - NodePort
                           - LoadBalancer
                       port:
@@ -117,6 +118,36 @@ spec:
                         x-kubernetes-validations:
                           - rule: '!(self in [8080, 9092])'
                             message: the brokers use this port themselves
+                      tls:
+                        description: Enables TLS. Requires `spec.security` and an explicit `port`.
+                        type: object
+                        properties:
+                          secretName:
+                            description: 'A Secret with `tls.crt` and `tls.key`. Default: a certificate from the cluster CA.'
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            minLength: 1
+                            maxLength: 253
+                          clientCaSecretName:
+                            description: 'A Secret whose `ca.crt` verifies MTLS clients. Default: the clients CA.'
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            minLength: 1
+                            maxLength: 253
+                      authentication:
+                        description: SASL mechanisms, or MTLS alone. Requires `tls`. Without it, clients are `User:ANONYMOUS`.
+                        type: array
+                        x-kubernetes-list-type: set
+                        minItems: 1
+                        maxItems: 5
+                        items:
+                          type: string
+                          enum:
+                            - SCRAM-SHA-256
+                            - SCRAM-SHA-512
+                            - PLAIN
+                            - OAUTHBEARER
+                            - MTLS
                       advertisedHost:
                         description: 'The host advertised to clients. {ordinal} expands to the broker id and {node} to its node name. Default: the address of the node or load balancer.'
                         type: string
@@ -406,9 +437,94 @@ spec:
                         pattern: ^[a-zA-Z0-9.-][a-zA-Z0-9._-]*$
                         minLength: 1
                         maxLength: 248
+                      users:
+                        description: 'Whether the namespace may also have Users, with ACLs inside the prefix. Default: false.'
+                        type: boolean
                   x-kubernetes-validations:
                     - rule: self.all(a, self.exists_one(b, a.topicPrefix.startsWith(b.topicPrefix)))
                       message: no prefix may begin with another
+                security:
+                  description: Enables TLS listeners, Users and mutual TLS between brokers. It cannot be removed once it is in effect.
+                  type: object
+                  properties:
+                    plaintext:
+                      description: 'Disabled closes port 9092, and the console on port 8080. Default: Enabled.'
+                      type: string
+                      enum:
+                        - Enabled
+                        - Disabled
+                    authorization:
+                      description: 'Audit only logs what Enforce denies. Default: Disabled.'
+                      type: string
+                      enum:
+                        - Disabled
+                        - Audit
+                        - Enforce
+                    superUsers:
+                      description: Principals that ACLs do not restrict, such as `User:admin`.
+                      type: array
+                      x-kubernetes-list-type: set
+                      maxItems: 100
+                      items:
+                        type: string
+                        pattern: ^User:.+$
+                        maxLength: 1000
+                    oidc:
+                      description: OpenID Connect issuers whose tokens OAUTHBEARER accepts.
+                      type: array
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - issuer
+                      maxItems: 8
+                      items:
+                        type: object
+                        required:
+                          - issuer
+                          - audience
+                          - principalPrefix
+                        properties:
+                          issuer:
+                            description: The issuer URL, as in the `iss` claim.
+                            type: string
+                            pattern: ^https:\/\/[^\s?#]+$
+                            maxLength: 1000
+                          audience:
+                            description: The value that the `aud` claim must contain.
+                            type: string
+                            minLength: 1
+                            maxLength: 1000
+                          principalClaim:
+                            description: 'The claim that names the user. Default: sub.'
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                          principalPrefix:
+                            description: Prepended to the claim, such as `sso:`. Unique to this issuer.
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                          caSecretName:
+                            description: "A Secret whose `ca.crt` verifies the issuer's certificate. Default: public CAs."
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            minLength: 1
+                            maxLength: 253
+                    certificateAuthority:
+                      description: Rotation of the operator's CAs.
+                      type: object
+                      properties:
+                        generation:
+                          description: 'Raise it to rotate the CAs. Default: 0.'
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 2147483647
+                        overlapSeconds:
+                          description: 'How long clients get to trust a new CA, and then to load new certificates. Default: 30 days.'
+                          type: integer
+                          format: int64
+                          minimum: 0
+                          maximum: 31536000
                 clusterDomain:
                   description: The DNS domain of the Kubernetes cluster, such as cluster.local. With it, brokers advertise fully qualified names, for clients without a pod's DNS search list.
                   type: string

@@ -5,7 +5,7 @@ metadata:
   name: clusterstates.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 9db7bc5c1a0f8d23
+    ottla.dev/definition: fb4be9d5f7fa244a
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -79,6 +79,26 @@ spec:
                     format: int64
                     minimum: 0
                     maximum: 32767
+                security:
+                  description: The security level reached. A weaker Cluster spec is refused.
+                  type: object
+                  required:
+                    - plaintext
+                    - authorization
+                  properties:
+                    plaintext:
+                      description: Whether plaintext listeners are allowed.
+                      type: string
+                      enum:
+                        - Enabled
+                        - Disabled
+                    authorization:
+                      description: The authorization mode.
+                      type: string
+                      enum:
+                        - Disabled
+                        - Audit
+                        - Enforce
                 deletions:
                   description: 'Written by the operator: deleted topics that not every broker has erased yet.'
                   type: object

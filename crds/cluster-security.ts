@@ -1,0 +1,47 @@
+/** The security fields of Cluster and ClusterState (docs/design/security.md). */
+
+/** From the weakest to the strictest. */
+export const AUTHORIZATION_MODES = ['Disabled', 'Audit', 'Enforce'] as const
+export type AuthorizationMode = (typeof AUTHORIZATION_MODES)[number]
+
+export const PLAINTEXT_MODES = ['Enabled', 'Disabled'] as const
+export type PlaintextMode = (typeof PLAINTEXT_MODES)[number]
+
+export interface ClusterSecurity {
+  /** Default: `Enabled`. */
+  readonly plaintext?: PlaintextMode
+  /** Default: `Disabled`. */
+  readonly authorization?: AuthorizationMode
+  readonly superUsers?: readonly string[]
+  readonly oidc?: readonly OidcProvider[]
+  readonly certificateAuthority?: CertificateAuthoritySettings
+}
+
+export interface OidcProvider {
+  readonly issuer: string
+  readonly audience: string
+  /** Default: `sub`. */
+  readonly principalClaim?: string
+  readonly principalPrefix: string
+  readonly caSecretName?: string
+}
+
+export interface CertificateAuthoritySettings {
+  /** Raising it rotates the CAs. Default: 0. */
+  readonly generation?: number
+  /** How long clients get for each step of a rotation. Default: 30 days. */
+  readonly overlapSeconds?: number
+}
+
+export interface ListenerTls {
+  /** Default: a certificate from the cluster CA. */
+  readonly secretName?: string
+  /** Default: the clients CA. */
+  readonly clientCaSecretName?: string
+}
+
+/** What a secured cluster has reached. It outlives the Cluster, and the operator refuses a spec that asks for less. */
+export interface SecurityState {
+  readonly plaintext: PlaintextMode
+  readonly authorization: AuthorizationMode
+}

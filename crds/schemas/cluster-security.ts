@@ -1,0 +1,75 @@
+import {
+  AUTHORIZATION_MODES,
+  PLAINTEXT_MODES,
+  type CertificateAuthoritySettings,
+  type ClusterSecurity,
+  type ListenerTls,
+  type OidcProvider,
+  type SecurityState,
+} from '../cluster-security.ts'
+import { AUTHENTICATION_METHODS } from '../security-settings.ts'
+import { MAX_INT } from './parts.ts'
+import { integer, list, object, oneOf, optional, text } from './schema.ts'
+
+const MAX_OVERLAP_SECONDS = 365 * 86_400
+
+const secretName = (description: string) =>
+  optional(text(description, { minSize: 1, maxSize: 253, pattern: /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/ }))
+
+export const listenerTls = object<ListenerTls>('Enables TLS. Requires `spec.security` and an explicit `port`.', {
+  secretName: secretName('A Secret with `tls.crt` and `tls.key`. Default: a certificate from the cluster CA.'),
+  clientCaSecretName: secretName('A Secret whose `ca.crt` verifies MTLS clients. Default: the clients CA.'),
+})
+
+export const listenerAuthentication = list(
+  'SASL mechanisms, or MTLS alone. Requires `tls`. Without it, clients are `User:ANONYMOUS`.',
+  oneOf('', AUTHENTICATION_METHODS),
+  { minSize: 1, maxSize: AUTHENTICATION_METHODS.length, isSet: true },
+)
+
+const oidcProvider = object<OidcProvider>('', {
+  issuer: text('The issuer URL, as in the `iss` claim.', { maxSize: 1000, pattern: /^https:\/\/[^\s?#]+$/ }),
+  audience: text('The value that the `aud` claim must contain.', { minSize: 1, maxSize: 1000 }),
+  principalClaim: optional(text('The claim that names the user. Default: sub.', { minSize: 1, maxSize: 253 })),
+  principalPrefix: text('Prepended to the claim, such as `sso:`. Unique to this issuer.', { minSize: 1, maxSize: 63 }),
+  caSecretName: secretName("A Secret whose `ca.crt` verifies the issuer's certificate. Default: public CAs."),
+})
+
+export const clusterSecurity = object<ClusterSecurity>(
+  'Enables TLS listeners, Users and mutual TLS between brokers. It cannot be removed once it is in effect.',
+  {
+    plaintext: optional(
+      oneOf('Disabled closes port 9092, and the console on port 8080. Default: Enabled.', PLAINTEXT_MODES),
+    ),
+    authorization: optional(oneOf('Audit only logs what Enforce denies. Default: Disabled.', AUTHORIZATION_MODES)),
+    superUsers: optional(
+      list(
+        'Principals that ACLs do not restrict, such as `User:admin`.',
+        text(undefined, { maxSize: 1000, pattern: /^User:.+$/ }),
+        { maxSize: 100, isSet: true },
+      ),
+    ),
+    oidc: optional(
+      list('OpenID Connect issuers whose tokens OAUTHBEARER accepts.', oidcProvider, {
+        maxSize: 8,
+        uniqueBy: 'issuer',
+      }),
+    ),
+    certificateAuthority: optional(
+      object<CertificateAuthoritySettings>("Rotation of the operator's CAs.", {
+        generation: optional(integer('Raise it to rotate the CAs. Default: 0.', { min: 0, max: MAX_INT })),
+        overlapSeconds: optional(
+          integer('How long clients get to trust a new CA, and then to load new certificates. Default: 30 days.', {
+            min: 0,
+            max: MAX_OVERLAP_SECONDS,
+          }),
+        ),
+      }),
+    ),
+  },
+)
+
+export const securityState = object<SecurityState>('The security level reached. A weaker Cluster spec is refused.', {
+  plaintext: oneOf('Whether plaintext listeners are allowed.', PLAINTEXT_MODES),
+  authorization: oneOf('The authorization mode.', AUTHORIZATION_MODES),
+})
