@@ -5,6 +5,7 @@ import type { GroupConfig } from './group-config.ts'
 import type { Lease } from './lease.ts'
 import type { PartitionSlice } from './partition-slice.ts'
 import type { Topic } from './topic.ts'
+import type { User } from './user.ts'
 import type { VolumeReport } from './volume-report.ts'
 
 /** The kinds that a store holds. */
@@ -15,6 +16,7 @@ export interface Kinds {
   Broker: Broker
   ClientQuota: ClientQuota
   GroupConfig: GroupConfig
+  User: User
   Lease: Lease
   VolumeReport: VolumeReport
 }

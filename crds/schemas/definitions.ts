@@ -10,6 +10,7 @@ import { clientQuotaSchema, clusterStateSchema, groupConfigSchema, leaseSchema }
 import { partitionSliceSchema } from './partition-slice.ts'
 import type { AnySchema, Rule } from './schema.ts'
 import { topicSchema } from './topic.ts'
+import { userSchema } from './user.ts'
 import { volumeReportSchema } from './volume-report.ts'
 
 /** All about a kind: what its objects look like, and how Kubernetes shows them. */
@@ -121,6 +122,21 @@ export const RESOURCES: Readonly<Record<Kind | 'Cluster', ResourceDefinition>> =
         readyReason,
         condition('Writable'),
         { ...text('Topic', '.spec.topicName'), isDetail: true },
+        readyMessage,
+      ],
+    },
+  },
+  User: {
+    ...userSchema,
+    custom: {
+      plural: 'users',
+      shortNames: ['olu'],
+      description: 'A Kafka principal with its credential and ACLs, whether created with kubectl or by a Kafka client.',
+      columns: [
+        text('Principal', '.status.principal'),
+        text('Secret', '.status.secretName'),
+        condition('Ready'),
+        readyReason,
         readyMessage,
       ],
     },
