@@ -16,10 +16,22 @@ describe('BlockPool', () => {
 
   it('gives larger needs a block of their own', () => {
     const pool = new BlockPool({ blockBytes: 100, maxFreeBlocks: 2 })
-    const block = pool.take(101)
-    assert.equal(block.bytes.length, 101)
+    const block = pool.take(1601)
+    assert.equal(block.bytes.length, 1601)
     block.release()
     assert.equal(pool.freeBlocks, 0)
+  })
+
+  it('wastes less than half of a block, and reuses more blocks than it keeps', () => {
+    const pool = new BlockPool({ blockBytes: 1 << 16, maxFreeBlocks: 1 })
+    const sizes = [1025, 5000, 65_536, 65_537, 300_000]
+    const blocks = sizes.map((bytes) => pool.take(bytes))
+    assert.deepEqual(
+      blocks.map(({ bytes }) => bytes.length),
+      [2048, 8192, 65_536, 131_072, 524_288],
+    )
+    for (const block of blocks) block.release()
+    for (const [i, bytes] of sizes.entries()) assert.equal(pool.take(bytes).bytes, blocks[i]?.bytes)
   })
 
   it('keeps only so many free blocks', () => {

@@ -11,41 +11,65 @@
 import { invariant } from './invariant.ts'
 
 export interface BlockPoolOptions {
-  /** Size of a block. Larger needs get a block of their own size, which is not used again. */
+  /** The standard block size. The other size classes are this size halved or doubled repeatedly. */
   readonly blockBytes: number
-  /** Blocks that are kept for use while nobody needs them; more are left to the garbage collector. */
+  /** Free memory that is always kept, in standard blocks. The surplus is reused until the garbage collector takes it. */
   readonly maxFreeBlocks: number
+}
+
+const MIN_BLOCK_BYTES = 1024
+/** Larger blocks have their exact size and are not reused. */
+const MAX_POOLED_MULTIPLE = 16
+
+interface SizeClass {
+  readonly bytes: number
+  readonly kept: Buffer[]
+  readonly surplus: WeakRef<Buffer>[]
 }
 
 export class BlockPool {
   readonly blockBytes: number
-  readonly #maxFreeBlocks: number
-  readonly #free: Buffer[] = []
+  readonly #maxKeptBytes: number
+  /** In ascending order. */
+  readonly #classes: SizeClass[] = []
+  #keptBytes = 0
 
   constructor({ blockBytes, maxFreeBlocks }: BlockPoolOptions) {
     this.blockBytes = blockBytes
-    this.#maxFreeBlocks = maxFreeBlocks
+    this.#maxKeptBytes = maxFreeBlocks * blockBytes
+    for (let bytes = blockBytes * MAX_POOLED_MULTIPLE; bytes >= Math.min(blockBytes, MIN_BLOCK_BYTES); bytes >>>= 1) {
+      this.#classes.unshift({ bytes, kept: [], surplus: [] })
+    }
   }
 
   get freeBlocks(): number {
-    return this.#free.length
+    return this.#keptBytes / this.blockBytes
   }
 
   /** A block of at least `bytes` with one reference, which is the caller's. Its content is arbitrary. */
   take(bytes: number): Block {
-    if (bytes > this.blockBytes) return new Block(undefined, Buffer.allocUnsafeSlow(bytes))
-    return new Block(this, this.#free.pop() ?? Buffer.allocUnsafeSlow(this.blockBytes))
-  }
-
-  /** As {@link take}, but allocates no whole block for a few bytes: a fetch may read a little from thousands of partitions. */
-  takeFitting(bytes: number): Block {
-    const isWasteful = this.#free.length === 0 && bytes < this.blockBytes / 2
-    return isWasteful ? new Block(undefined, Buffer.allocUnsafeSlow(bytes)) : this.take(bytes)
+    const sizeClass = this.#classOf(bytes)
+    if (sizeClass === undefined) return new Block(undefined, Buffer.allocUnsafeSlow(bytes))
+    let buffer = sizeClass.kept.pop()
+    if (buffer !== undefined) this.#keptBytes -= buffer.length
+    while (buffer === undefined && sizeClass.surplus.length > 0) buffer = sizeClass.surplus.pop()?.deref()
+    return new Block(this, buffer ?? Buffer.allocUnsafeSlow(sizeClass.bytes))
   }
 
   /** Called by a block that nobody references any more. */
   returned(bytes: Buffer): void {
-    if (this.#free.length < this.#maxFreeBlocks) this.#free.push(bytes)
+    const sizeClass = this.#classOf(bytes.length)
+    invariant(sizeClass !== undefined, 'a block returns to the pool that it came from')
+    if (this.#keptBytes + bytes.length > this.#maxKeptBytes) {
+      sizeClass.surplus.push(new WeakRef(bytes))
+      return
+    }
+    this.#keptBytes += bytes.length
+    sizeClass.kept.push(bytes)
+  }
+
+  #classOf(bytes: number): SizeClass | undefined {
+    return this.#classes.find((sizeClass) => sizeClass.bytes >= bytes)
   }
 }
 

@@ -329,9 +329,9 @@ describe('Connection', () => {
 
   it('reads only to the end of a frame while waiting frames hold much memory', () => {
     const world = new World({ memoryBytes: 100_000 })
-    assert.equal(world.connection.nextReadBytes, Infinity)
+    assert.equal(world.connection.nextReadTarget(Buffer.alloc(100_000)).length, 100_000)
     world.client(world.produceOf(50_000).subarray(0, -700))
-    assert.equal(world.connection.nextReadBytes, 700)
+    assert.equal(world.connection.nextReadTarget(Buffer.alloc(100_000)).length, 700)
   })
 
   it('lets replicas fetch whatever memory is held: what holds it may wait for them', async () => {

@@ -20,7 +20,7 @@ import type { TimerHandle, Timers } from '../../common/timers.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import type { AppendProgress } from '../replication/append-tracker.ts'
 import type { ClientSignal } from '../replication/client-signal.ts'
-import { FrameDecoder, FrameError } from './frame-decoder.ts'
+import { type Frame, FrameDecoder, FrameError, ownedFrame } from './frame-decoder.ts'
 import type { MemoryBudget } from './memory-budget.ts'
 import { unwrittenBytes } from './read-buffer.ts'
 import type { FrameHolder } from './receive-budget.ts'
@@ -62,12 +62,14 @@ export class Connection implements ClientSignal, FrameHolder {
   readonly #logger: Logger
   readonly #options: ConnectionOptions
   readonly #decoder: FrameDecoder
-  readonly #inbox: Buffer[] = []
+  readonly #inbox: Frame[] = []
   readonly #slots: ResponseSlot[] = []
   readonly #closeListeners = new Set<() => void>()
   readonly remoteAddress: string
   /** Whether a request that is not pipelined is being handled. */
   #isBusy = false
+  /** Whether a pipelined request has yet to do its ordered part. */
+  #isHeld = false
   #isPumping = false
   #isClosed = false
   #isEnding = false
@@ -179,6 +181,17 @@ export class Connection implements ClientSignal, FrameHolder {
     })
   }
 
+  /** Starts no further request until `work` has settled. */
+  async holdFor<T>(work: Promise<T>): Promise<T> {
+    this.#isHeld = true
+    try {
+      return await work
+    } finally {
+      this.#isHeld = false
+      queueMicrotask(this.#resume)
+    }
+  }
+
   /** Records count as memory only until they are written, so a partition that can't commit holds none of it. */
   trackAppend(recordBytes: number): AppendProgress {
     const memory = this.#memory
@@ -196,9 +209,11 @@ export class Connection implements ClientSignal, FrameHolder {
     }
   }
 
-  /** The most bytes that the next read should take. */
-  get nextReadBytes(): number {
-    return this.#memory.received.isUnderPressure ? this.#decoder.missingBytes || SHORT_READ_BYTES : Infinity
+  /** The memory for the next read: the rest of a large frame, or as much of `shared` as the connection may fill. */
+  nextReadTarget(shared: Buffer): Buffer {
+    const { readTarget, missingBytes } = this.#decoder
+    if (readTarget !== undefined) return readTarget
+    return this.#memory.received.isUnderPressure ? shared.subarray(0, missingBytes || SHORT_READ_BYTES) : shared
   }
 
   /** Takes bytes that came; they are not looked at again after the call. */
@@ -217,16 +232,13 @@ export class Connection implements ClientSignal, FrameHolder {
     const hasProgressed = this.#inbox.length > knownFrames
     for (let i = knownFrames; i < this.#inbox.length; i++) this.#inboxBytes += waitingBytes(this.#inbox[i])
     this.#pump()
-    this.#keepWaitingFrames(chunk)
+    this.#keepWaitingFrames()
     this.#countHeld(hasProgressed)
   }
 
   /** Copies frames that could not be handled yet out of the chunk's memory. */
-  #keepWaitingFrames(chunk: Buffer): void {
-    for (const [i, frame] of this.#inbox.entries()) {
-      // Frames that waited before, or were assembled, have memory of their own.
-      if (frame.buffer === chunk.buffer) this.#inbox[i] = Buffer.from(frame)
-    }
+  #keepWaitingFrames(): void {
+    for (const [i, frame] of this.#inbox.entries()) this.#inbox[i] = ownedFrame(frame)
   }
 
   /** Tells what the connection holds of requests that are not worked on yet; may close it. */
@@ -278,7 +290,8 @@ export class Connection implements ClientSignal, FrameHolder {
           this.#turnEndMs = this.#clock.monotonicMs() + MAX_TURN_MS
           setImmediate(this.#onTurn)
         }
-        this.#start(frame)
+        this.#start(frame.bytes)
+        frame.block?.release()
       }
     } finally {
       this.#isPumping = false
@@ -290,10 +303,11 @@ export class Connection implements ClientSignal, FrameHolder {
   #canStart(): boolean {
     const [next] = this.#inbox
     if (this.#isBusy || this.#isClosed || next === undefined || this.#throttleTimer !== undefined) return false
+    if (this.#isHeld) return false
     if (this.#turnEndMs !== Infinity && this.#clock.monotonicMs() >= this.#turnEndMs) return false
     if (this.#slots.length >= this.#options.maxInFlightRequests) return false
     if (this.#socket.writableNeedDrain || this.#memory.unreplicated.isFullFor(this)) return false
-    if (this.#memory.isExhausted && !this.#hasPriority(next)) {
+    if (this.#memory.isExhausted && !this.#hasPriority(next.bytes)) {
       this.#memory.whenFree(this.#resume)
       return false
     }
@@ -423,6 +437,6 @@ export class Connection implements ClientSignal, FrameHolder {
   }
 }
 
-function waitingBytes(frame: Buffer | undefined): number {
-  return frame === undefined ? 0 : frame.length + WAITING_FRAME_OVERHEAD_BYTES
+function waitingBytes(frame: Frame | undefined): number {
+  return frame === undefined ? 0 : frame.bytes.length + WAITING_FRAME_OVERHEAD_BYTES
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { SeededRandom, randomInt } from '../../common/random.ts'
-import { FrameDecoder, FrameError } from './frame-decoder.ts'
+import { type Frame, FrameDecoder, FrameError } from './frame-decoder.ts'
 
 function frame(payload: Buffer): Buffer {
   const size = Buffer.alloc(4)
@@ -15,22 +15,25 @@ describe('FrameDecoder', () => {
       const payloads = Array.from({ length: randomInt(random, 1, 8) }, () => random.bytes(randomInt(random, 0, 40)))
       const stream = Buffer.concat(payloads.map(frame))
       const decoder = new FrameDecoder(1000)
-      const frames: Buffer[] = []
+      const frames: Frame[] = []
       for (let position = 0; position < stream.length;) {
         const length = randomInt(random, 1, 20)
         decoder.push(stream.subarray(position, position + length), frames)
         position += length
       }
-      assert.deepEqual(frames, payloads)
+      assert.deepEqual(
+        frames.map(({ bytes }) => bytes),
+        payloads,
+      )
       assert.equal(decoder.pendingBytes, 0)
     }
   })
 
   it('does not copy a frame that lies within one chunk', () => {
     const chunk = frame(Buffer.from('hello'))
-    const frames: Buffer[] = []
+    const frames: Frame[] = []
     new FrameDecoder(100).push(chunk, frames)
-    assert.equal(frames[0]?.buffer, chunk.buffer)
+    assert.equal(frames[0]?.bytes.buffer, chunk.buffer)
   })
 
   it('keeps nothing of a chunk whose memory is used again', () => {
@@ -43,13 +46,36 @@ describe('FrameDecoder', () => {
     for (let position = 0; position < stream.length;) {
       const bytes = Math.min(randomInt(random, 1, 1000), stream.length - position)
       stream.copy(reused, 0, position, position + bytes)
-      const frames: Buffer[] = []
+      const frames: Frame[] = []
       decoder.push(reused.subarray(0, bytes), frames)
-      found.push(...frames.map((one) => Buffer.from(one)))
+      found.push(...frames.map((one) => Buffer.from(one.bytes)))
       reused.fill(0xee)
       position += bytes
     }
     assert.deepEqual(found, payloads)
+  })
+
+  it('assembles large frames that are read in place, in reused blocks', () => {
+    const random = new SeededRandom(5)
+    const payloads = Array.from({ length: 12 }, () => Buffer.alloc(randomInt(random, 0, 3_000_000), random.bytes(251)))
+    const stream = Buffer.concat(payloads.map(frame))
+    const decoder = new FrameDecoder(3_000_000)
+    const shared = Buffer.alloc(100_000)
+    let directBytes = 0
+    for (let position = 0; position < stream.length;) {
+      const target = decoder.readTarget ?? shared
+      const bytes = stream.copy(target, 0, position, position + randomInt(random, 1, 300_000))
+      position += bytes
+      if (target !== shared) directBytes += bytes
+      const frames: Frame[] = []
+      decoder.push(target.subarray(0, bytes), frames)
+      for (const found of frames) {
+        assert.ok(payloads.shift()?.equals(found.bytes))
+        found.block?.release()
+      }
+    }
+    assert.equal(payloads.length, 0)
+    assert.ok(directBytes > stream.length / 2)
   })
 
   it('holds only what arrived of a huge frame', () => {

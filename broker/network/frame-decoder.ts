@@ -1,11 +1,36 @@
+import { Block, BlockPool } from '../../common/block-pool.ts'
+
 const EMPTY = Buffer.alloc(0)
-/** What is taken at first for a frame that did not come in one piece; it doubles from there. */
+/** What is taken at first for a frame that did not come in one piece; it grows fourfold from there. */
 const FIRST_BYTES = 256 * 1024
+const GROWTH = 4
+/** A shorter rest of a frame is cheaper to copy than to read apart from the frames behind it. */
+const MIN_DIRECT_READ_BYTES = 32 * 1024
+
+/** Shared by all connections of the process. A standard block holds clients' default request limit. */
+export const framePool = new BlockPool({ blockBytes: 1024 * 1024 + 32 * 1024, maxFreeBlocks: 4 })
+
+export interface Frame {
+  /** Without the size prefix. */
+  readonly bytes: Buffer
+  /** The memory of `bytes`, to be released after use. Undefined for a view of a chunk. */
+  readonly block: Block | undefined
+}
+
+/** Returns the frame in memory that outlives its chunk. */
+export function ownedFrame(frame: Frame): Frame {
+  if (frame.block !== undefined) return frame
+  const { bytes } = frame
+  // Node packs small buffers into slabs, where each block would take a kilobyte.
+  const block =
+    bytes.length < 1024 ? new Block(undefined, Buffer.allocUnsafe(bytes.length)) : framePool.take(bytes.length)
+  return { bytes: block.bytes.subarray(0, bytes.copy(block.bytes)), block }
+}
 
 /**
  * Cuts a TCP byte stream into Kafka frames (int32 size, then that many bytes).
  *
- * A frame that lies within one chunk is a view of it; one that is spread over chunks is assembled with one copy. Nothing
+ * A frame that lies within one chunk is a view of it; one that is spread over chunks is assembled in a pooled block. Nothing
  * of a chunk is kept: its memory may be used again once `push` returned and the frames were handled or copied. Memory
  * grows only with bytes that have arrived, whatever size a client announces.
  */
@@ -16,7 +41,8 @@ export class FrameDecoder {
   /** Size of the unfinished frame without its prefix; -1 while the prefix is incomplete. */
   #frameBytes = -1
   /** What came of the unfinished frame, at its start. */
-  #frame = EMPTY
+  #frame: Buffer = EMPTY
+  #block: Block | undefined
   #filledBytes = 0
 
   constructor(maxFrameBytes: number) {
@@ -33,8 +59,14 @@ export class FrameDecoder {
     return this.#frameBytes < 0 ? 0 : this.#frameBytes - this.#filledBytes
   }
 
+  /** Where the next bytes can be read to, so that `push` need not copy them. Valid until the next `push`. */
+  get readTarget(): Buffer | undefined {
+    const isWorthIt = this.#frame.length - this.#filledBytes >= MIN_DIRECT_READ_BYTES
+    return isWorthIt ? this.#frame.subarray(this.#filledBytes) : undefined
+  }
+
   /** Appends the frames that `chunk` completes, without their size prefix, to `frames`. Errors: {@link FrameError}; the stream can't go on after it. */
-  push(chunk: Buffer, frames: Buffer[]): void {
+  push(chunk: Buffer, frames: Frame[]): void {
     let position = 0
     while (position < chunk.length) {
       if (this.#frameBytes < 0) {
@@ -43,7 +75,7 @@ export class FrameDecoder {
       }
       const missingBytes = this.#frameBytes - this.#filledBytes
       if (this.#filledBytes === 0 && chunk.length - position >= missingBytes) {
-        frames.push(chunk.subarray(position, position + missingBytes))
+        frames.push({ bytes: chunk.subarray(position, position + missingBytes), block: undefined })
         this.#frameBytes = -1
         position += missingBytes
         continue
@@ -75,18 +107,24 @@ export class FrameDecoder {
 
   #fill(chunk: Buffer, position: number, bytes: number): void {
     const neededBytes = this.#filledBytes + bytes
-    if (neededBytes > this.#frame.length) {
-      const grownBytes = Math.max(neededBytes, FIRST_BYTES, this.#frame.length * 2)
-      const grown = Buffer.allocUnsafeSlow(Math.min(this.#frameBytes, grownBytes))
-      this.#frame.copy(grown, 0, 0, this.#filledBytes)
-      this.#frame = grown
-    }
-    chunk.copy(this.#frame, this.#filledBytes, position, position + bytes)
+    const isInPlace = chunk.buffer === this.#frame.buffer
+    if (neededBytes > this.#frame.length) this.#grow(neededBytes)
+    if (!isInPlace) chunk.copy(this.#frame, this.#filledBytes, position, position + bytes)
     this.#filledBytes = neededBytes
   }
 
-  #finish(frames: Buffer[]): void {
-    frames.push(this.#frame.subarray(0, this.#filledBytes))
+  #grow(neededBytes: number): void {
+    const bytes = Math.min(this.#frameBytes, Math.max(FIRST_BYTES, neededBytes * GROWTH))
+    const grown = framePool.take(bytes)
+    this.#frame.copy(grown.bytes, 0, 0, this.#filledBytes)
+    this.#block?.release()
+    this.#block = grown
+    this.#frame = grown.bytes.subarray(0, bytes)
+  }
+
+  #finish(frames: Frame[]): void {
+    frames.push({ bytes: this.#frame, block: this.#block })
+    this.#block = undefined
     this.#frameBytes = -1
     this.#frame = EMPTY
     this.#filledBytes = 0

@@ -5,7 +5,7 @@ import type { Endpoint } from '../../crds/broker.ts'
 import { decodeResponse, encodeRequest, responseCorrelationId } from '../protocol/frame.ts'
 import type { Input, Message } from '../protocol/schema.ts'
 import type { PeerApi, PeerConnection, PeerNetwork, PeerOutcome } from '../replication/peer-network.ts'
-import { FrameDecoder } from './frame-decoder.ts'
+import { type Frame, FrameDecoder } from './frame-decoder.ts'
 
 export interface PeerClientOptions {
   /** Who connects, for the peer's logs. */
@@ -92,7 +92,7 @@ class SocketPeerConnection implements PeerConnection {
     const { host, port } = this.#endpoint
     const decoder = new FrameDecoder(this.#options.maxFrameBytes)
     const onread = {
-      buffer: this.#readBuffer,
+      buffer: () => decoder.readTarget ?? this.#readBuffer,
       callback: (bytesRead: number, buffer: Uint8Array) => {
         this.#onBytes(socket, decoder, (buffer as Buffer).subarray(0, bytesRead))
         return true
@@ -110,14 +110,14 @@ class SocketPeerConnection implements PeerConnection {
 
   #onBytes(socket: Socket, decoder: FrameDecoder, bytes: Buffer): void {
     if (this.#socket !== socket) return
-    const frames: Buffer[] = []
+    const frames: Frame[] = []
     try {
       decoder.push(bytes, frames)
     } catch (error) {
       this.#break(error instanceof Error ? error : new Error(String(error)))
       return
     }
-    for (const frame of frames) {
+    for (const { bytes: frame, block } of frames) {
       const correlationId = responseCorrelationId(frame)
       const pending = this.#pending.get(correlationId)
       if (pending === undefined) {
@@ -127,6 +127,7 @@ class SocketPeerConnection implements PeerConnection {
       this.#pending.delete(correlationId)
       pending.timer.cancel()
       pending.take(frame)
+      block?.release()
     }
   }
 

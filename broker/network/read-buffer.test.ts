@@ -26,7 +26,7 @@ describe('reading sockets into a shared buffer', () => {
     return new Promise((resolve) => {
       socket = readIntoBuffer(socket, buffer, (bytes) => {
         resolve({ text: bytes.toString(), isShared: bytes.buffer === buffer.buffer })
-        return Infinity
+        return buffer
       })
       socket.resume()
       client.write('hello')

@@ -8,8 +8,8 @@
  */
 import { Socket, type SocketConstructorOpts } from 'node:net'
 
-/** Called with bytes that are valid only during the call. Returns the most bytes that the next read should take, at least 1. */
-export type BytesListener = (bytes: Buffer) => number
+/** Called with bytes that are valid only during the call. Returns the memory for the next read, which is not empty. */
+export type BytesListener = (bytes: Buffer) => Buffer
 
 type WithHandle = { _handle?: { readonly writeQueueSize?: number; readonly useUserBuffer?: unknown } | null }
 
@@ -21,16 +21,16 @@ export function readIntoBuffer(accepted: Socket, buffer: Buffer, onBytes: BytesL
   const { _handle: handle } = accepted as unknown as WithHandle
   const fallBack = (): Socket => accepted.on('data', onBytes).pause()
   if (typeof handle?.useUserBuffer !== 'function') return fallBack()
-  let maxBytes = Infinity
+  let target = buffer
   const options = {
     handle,
     allowHalfOpen: true,
     readable: true,
     writable: true,
     onread: {
-      buffer: () => (maxBytes < buffer.length ? buffer.subarray(0, maxBytes) : buffer),
+      buffer: () => target,
       callback: (bytesRead: number) => {
-        maxBytes = onBytes(buffer.subarray(0, bytesRead))
+        target = onBytes(target.subarray(0, bytesRead))
         return true
       },
     },

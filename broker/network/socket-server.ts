@@ -199,7 +199,7 @@ export class SocketServer {
   #open(accepted: Socket, address: string, listener: OpenListener): void {
     const socket = readIntoBuffer(accepted, this.#readBuffer, (bytes) => {
       connection.receive(bytes)
-      return connection.nextReadBytes
+      return connection.nextReadTarget(this.#readBuffer)
     })
     const { maxFrameBytes, maxInFlightRequests } = this.#options
     const connection = new Connection(socket, this.#processor, this.#memory, this.#clock, this.#timers, this.#logger, {

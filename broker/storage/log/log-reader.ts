@@ -170,7 +170,7 @@ export class LogReader {
   }
 
   #take(bytes: number): { block: Block; target: Buffer } {
-    const block = this.#blocks.takeFitting(bytes)
+    const block = this.#blocks.take(bytes)
     return { block, target: block.bytes.subarray(0, bytes) }
   }
 

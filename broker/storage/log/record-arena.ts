@@ -30,7 +30,7 @@ export class RecordArena {
     let block = this.#block
     if (block === undefined || block.bytes.length - this.#usedBytes < records.length) {
       block?.release()
-      block = this.#pool.take(records.length)
+      block = this.#pool.take(this.#pool.blockBytes)
       this.#block = block
       this.#usedBytes = 0
     }
