@@ -16,7 +16,7 @@ import { ErrorCode } from './protocol/error-codes.ts'
 import { offsetFetchRequest, offsetFetchResponse } from './protocol/messages/09-offset-fetch.ts'
 import { findCoordinatorRequest, findCoordinatorResponse } from './protocol/messages/10-find-coordinator.ts'
 import { joinGroupRequest, joinGroupResponse } from './protocol/messages/11-join-group.ts'
-import { BrokerServer } from './broker-server.ts'
+import { BrokerServer, defaultListener } from './broker-server.ts'
 import type { BrokerDependencies } from './broker.ts'
 
 const HOST = '127.0.0.1'
@@ -28,7 +28,7 @@ describe('a broker with its ports', () => {
   const makeServer = (config: BrokerConfig, probe: HealthProbe = mainLoopProbe): BrokerServer => {
     const options = { brokerId: 0, clusterId: 'c', folder: '/data/broker-0', version: '0', config }
     return new BrokerServer(
-      { ...options, host: HOST, advertisedHost: HOST, port: 0, httpPort: 0 },
+      { ...options, host: HOST, advertisedHost: HOST, listeners: [defaultListener(0, HOST)], httpPort: 0 },
       { ...dependencies, probe },
     )
   }

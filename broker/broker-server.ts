@@ -7,6 +7,7 @@
  */
 import type { RequestListener } from 'node:http'
 import type { TimerHandle } from '../common/timers.ts'
+import type { Endpoint } from '../crds/broker.ts'
 import { Broker, type BrokerDependencies, type BrokerOptions } from './broker.ts'
 import { budgetSizesOf } from './network/budget-sizes.ts'
 import { MemoryBudget } from './network/memory-budget.ts'
@@ -18,21 +19,20 @@ import { WEB_ENDPOINT } from './web/web-endpoint.ts'
 import { WebServer } from './web/web-server.ts'
 import type { WebSources } from './web/web-sources.ts'
 
+export interface ServerListener extends Listener {
+  /** Port 0 stands for the bound port. Absent: the operator writes the address to `Broker.spec`. */
+  readonly advertised?: Endpoint
+}
+
 export interface BrokerServerOptions extends Omit<BrokerOptions, 'interBrokerListener'> {
+  /** The bind address of the web port, and of listeners that have none. */
   readonly host: string
-  /** What clients are told to connect to. */
+  /** The advertised host of the web port. */
   readonly advertisedHost: string
-  /**
-   * Where all other brokers listen, if they share this process: what clients are told may lead there from elsewhere alone. Absent: each
-   * is where it says.
-   */
-  readonly peerHost?: string
-  /** 0: any free port. */
-  readonly port: number
-  /** Where clients are told to connect, if that is another port. */
-  readonly advertisedPort?: number
-  /** For clients that come by another way. Their addresses are in `Broker.spec`: only the operator knows them. */
-  readonly externalListeners?: readonly Listener[]
+  /** The first is the inter-broker listener. */
+  readonly listeners: readonly ServerListener[]
+  /** Maps another broker's advertised address to the one to connect to. */
+  readonly resolvePeer?: (advertised: Endpoint) => Endpoint
   readonly httpPort: number
 }
 
@@ -44,8 +44,13 @@ export interface SharedProcess {
   readonly control?: BrokerControl
 }
 
-/** The listener that every broker has; other brokers come by it, too. */
+/** The name of the default listener. */
 export const INTERNAL_LISTENER = 'PLAINTEXT'
+
+export function defaultListener(port: number, advertisedHost: string, advertisedPort = 0): ServerListener {
+  return { name: INTERNAL_LISTENER, port, advertised: { host: advertisedHost, port: advertisedPort } }
+}
+
 /** How long connections have to take their last responses when the broker stops. */
 const CLOSE_GRACE_MS = 5000
 /** Then what waits for others, such as members of a group that wait for the rest of it, is told to ask elsewhere. */
@@ -66,7 +71,7 @@ export class BrokerServer {
   readonly #stalls: StallDetector
   #quantileTimer: TimerHandle | undefined
   #state: 'starting' | 'ready' | 'stopping' = 'starting'
-  #port = 0
+  #listenerPorts: readonly number[] = []
   #httpPort = 0
 
   constructor(options: BrokerServerOptions, dependencies: Omit<BrokerDependencies, 'peers'>, shared?: SharedProcess) {
@@ -79,10 +84,10 @@ export class BrokerServer {
       clientId: `broker-${options.brokerId}`,
       maxFrameBytes: MAX_PEER_FRAME_BYTES,
       timers,
-      host: options.peerHost,
+      resolve: options.resolvePeer,
     })
     const broker = new Broker(
-      { ...options, interBrokerListener: INTERNAL_LISTENER },
+      { ...options, interBrokerListener: options.listeners[0]?.name ?? INTERNAL_LISTENER },
       { ...dependencies, peers, logger },
     )
     this.#broker = broker
@@ -90,7 +95,7 @@ export class BrokerServer {
     const memory = new MemoryBudget(requestBytes, receiveBytes, config.get('ottla.unreplicated.bytes.max'))
     this.#server = new SocketServer(broker.processor, memory, clock, timers, broker.clientLogger, {
       host: options.host,
-      listeners: [{ name: INTERNAL_LISTENER, port: options.port }, ...(options.externalListeners ?? [])],
+      listeners: options.listeners,
       maxFrameBytes: config.get('socket.request.max.bytes'),
       maxInFlightRequests: config.get('ottla.connection.max.requests'),
       throttleConnectionMs: (address) => broker.quotas.chargeConnection(address),
@@ -133,7 +138,12 @@ export class BrokerServer {
   }
 
   get port(): number {
-    return this.#port
+    return this.#listenerPorts[0] ?? 0
+  }
+
+  /** The bound port of each listener. */
+  get listenerPorts(): readonly number[] {
+    return this.#listenerPorts
   }
 
   get httpPort(): number {
@@ -142,15 +152,19 @@ export class BrokerServer {
 
   /** Takes the ports. Errors: Node's (`EADDRINUSE`, `EACCES`, ...). */
   async listen(): Promise<void> {
-    this.#port = (await this.#server.listen())[0] ?? 0
+    this.#listenerPorts = await this.#server.listen()
     this.#httpPort = await this.#web.listen(this.#options.host, this.#options.httpPort)
   }
 
   /** Loads the data dir and becomes part of the cluster. After {@link listen}. Errors: DataDirError, StoreError. */
   async join(): Promise<void> {
     const host = this.#options.advertisedHost
+    const endpoints: Record<string, Endpoint> = {}
+    for (const [index, { name, advertised }] of this.#options.listeners.entries()) {
+      if (advertised) endpoints[name] = { ...advertised, port: advertised.port || (this.#listenerPorts[index] ?? 0) }
+    }
     await this.#broker.join({
-      [INTERNAL_LISTENER]: { host, port: this.#options.advertisedPort ?? this.#port },
+      ...endpoints,
       [WEB_ENDPOINT]: { host, port: this.#httpPort },
     })
   }

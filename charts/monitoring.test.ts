@@ -11,7 +11,7 @@ import { clusterStateRef } from '../crds/cluster-state.ts'
 import { BrokerConfig } from '../crds/config/resolve.ts'
 import { openLocalStore } from '../store/local/local-store.ts'
 import { LOCAL_NAMESPACE } from '../crds/resource.ts'
-import { BrokerServer } from '../broker/broker-server.ts'
+import { BrokerServer, defaultListener } from '../broker/broker-server.ts'
 import { freePort } from '../e2e/lib/net.ts'
 import { startControllers } from '../operator/controllers/controller-manager.ts'
 import { OperatorMetrics } from '../operator/kubernetes/metrics.ts'
@@ -71,7 +71,7 @@ async function brokerMetrics(): Promise<ReadonlySet<string>> {
   const server = new BrokerServer(
     {
       ...{ brokerId: 0, clusterId: 'Cluster-0', folder: '/data/broker-0', version: '0', config },
-      ...{ host: HOST, advertisedHost: HOST, port, httpPort: port + 1 },
+      ...{ host: HOST, advertisedHost: HOST, listeners: [defaultListener(port, HOST)], httpPort: port + 1 },
     },
     { ...dependencies, store },
   )

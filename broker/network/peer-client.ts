@@ -12,8 +12,8 @@ export interface PeerClientOptions {
   readonly clientId: string
   readonly maxFrameBytes: number
   readonly timers: Timers
-  /** Where all peers are, whatever host they tell to others. */
-  readonly host?: string | undefined
+  /** Maps a peer's advertised address to the one to connect to. */
+  readonly resolve?: ((advertised: Endpoint) => Endpoint) | undefined
 }
 
 const READ_BUFFER_BYTES = 1024 * 1024
@@ -27,8 +27,8 @@ export class PeerClient implements PeerNetwork {
     this.#options = options
   }
 
-  connect({ host, port }: Endpoint): PeerConnection {
-    const endpoint = { host: this.#options.host ?? host, port }
+  connect(advertised: Endpoint): PeerConnection {
+    const endpoint = this.#options.resolve?.(advertised) ?? advertised
     return new SocketPeerConnection(endpoint, this.#options, this.#readBuffer)
   }
 }

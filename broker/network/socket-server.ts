@@ -11,6 +11,8 @@ import type { RequestProcessor } from './request-processor.ts'
 /** A port, and the name by which brokers tell clients who came by it where to go next. */
 export interface Listener {
   readonly name: string
+  /** The bind address; the server's by default. */
+  readonly host?: string
   /** 0: any free port. */
   readonly port: number
 }
@@ -117,10 +119,10 @@ export class SocketServer {
     return ports
   }
 
-  async #listen({ server, options: { name, port } }: OpenListener): Promise<number> {
+  async #listen({ server, options: { name, host = this.#options.host, port } }: OpenListener): Promise<number> {
     const { promise, resolve, reject } = Promise.withResolvers<undefined>()
     server.once('error', reject)
-    server.listen({ host: this.#options.host, port, backlog: 1024 }, () => resolve(undefined))
+    server.listen({ host, port, backlog: 1024 }, () => resolve(undefined))
     await promise
     server.off('error', reject)
     server.on('error', (error) => this.#logger.error({ listener: name, err: error }, 'the listener failed'))

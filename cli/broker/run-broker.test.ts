@@ -18,7 +18,7 @@ import { openLocalStore } from '../../store/local/local-store.ts'
 import { LOCAL_NAMESPACE } from '../../crds/resource.ts'
 import type { ResourceStore } from '../../store/resource-store.ts'
 import { metadataRequest, metadataResponse } from '../../broker/protocol/messages/03-metadata.ts'
-import { BrokerServer } from '../../broker/broker-server.ts'
+import { BrokerServer, defaultListener } from '../../broker/broker-server.ts'
 import { PeerClient } from '../../broker/network/peer-client.ts'
 import { startControllers, type Controllers } from '../../operator/controllers/controller-manager.ts'
 import { runBroker } from './run-broker.ts'
@@ -187,6 +187,7 @@ describe('a broker in its pod', () => {
         version: '0',
         config: new BrokerConfig(),
         ...elsewhere,
+        listeners: [defaultListener(elsewhere.port, elsewhere.advertisedHost)],
       },
       { disk: new MemoryDisk(), clock: systemClock, random: systemRandom, timers, logger: silentLogger, store },
     )

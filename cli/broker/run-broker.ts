@@ -17,7 +17,7 @@ import type { LiveConfig } from '../../crds/config/live-config.ts'
 import { BrokerConfig } from '../../crds/config/resolve.ts'
 import type { ResourceStore } from '../../store/resource-store.ts'
 import { awaitMetadata } from '../../broker/recovery/await-metadata.ts'
-import { BrokerServer } from '../../broker/broker-server.ts'
+import { BrokerServer, defaultListener } from '../../broker/broker-server.ts'
 import { DiskCanary } from '../../broker/lifecycle/disk-canary.ts'
 import { WebServer } from '../../broker/web/web-server.ts'
 import { parseBrokerFile, type BrokerCommandOptions, type BrokerFile } from './broker-options.ts'
@@ -79,8 +79,8 @@ export async function runBroker(
   const config = new BrokerConfig({ staticBroker: file.config, memoryLimitBytes: memoryLimitBytes() })
   const server = new BrokerServer(
     {
-      ...{ brokerId, clusterId, folder, host, advertisedHost, port, httpPort, version: VERSION, config },
-      externalListeners: file.listeners,
+      ...{ brokerId, clusterId, folder, host, advertisedHost, httpPort, version: VERSION, config },
+      listeners: [defaultListener(port, advertisedHost), ...file.listeners],
       pod: { podUid: pod.uid, startedAt },
     },
     { disk, clock: systemClock, timers, random: systemRandom, logger, store, probe: new DiskCanary(folder) },

@@ -13,7 +13,7 @@ import { metadataRequest, metadataResponse } from '../../broker/protocol/message
 import { createTopicsRequest, createTopicsResponse } from '../../broker/protocol/messages/19-create-topics.ts'
 import { electLeadersRequest, electLeadersResponse } from '../../broker/protocol/messages/43-elect-leaders.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
-import { BrokerServer } from '../../broker/broker-server.ts'
+import { BrokerServer, defaultListener } from '../../broker/broker-server.ts'
 import type { BrokersView, BrokerSummary } from '../../broker/web/api/brokers.ts'
 import type { RecordsView } from '../../broker/web/api/records.ts'
 import type { TopicView } from '../../broker/web/api/topics.ts'
@@ -58,11 +58,18 @@ describe('a failover in one process', function () {
       host: HOST,
       advertisedHost: ADVERTISED_HOST,
       webHosts: [],
-      portsOf: (brokerId) => ({ port: firstPort + brokerId, httpPort: firstPort + 3 + brokerId }),
-      makeServer: (brokerId, ports, shared) => {
+      portsOf: (brokerId) => ({ listenerPorts: [firstPort + brokerId], httpPort: firstPort + 3 + brokerId }),
+      makeServer: (brokerId, { listenerPorts: [port = 0], httpPort }, shared) => {
         const options = { brokerId, clusterId: 'Cluster-0', folder: `/data/broker-${brokerId}`, version: '0', config }
         return new BrokerServer(
-          { ...options, ...ports, host: HOST, peerHost: HOST, advertisedHost: ADVERTISED_HOST },
+          {
+            ...options,
+            httpPort,
+            listeners: [defaultListener(port, ADVERTISED_HOST)],
+            host: HOST,
+            resolvePeer: (peer) => ({ ...peer, host: HOST }),
+            advertisedHost: ADVERTISED_HOST,
+          },
           { ...dependencies, store },
           shared,
         )
@@ -101,7 +108,7 @@ describe('a failover in one process', function () {
   }
 
   const withClient = async (use: (client: RawClient) => Promise<void>): Promise<void> => {
-    const client = await RawClient.connect(brokers.ports[0]?.port ?? 0)
+    const client = await RawClient.connect(brokers.ports[0]?.listenerPorts[0] ?? 0)
     try {
       await use(client)
     } finally {
@@ -117,7 +124,7 @@ describe('a failover in one process', function () {
       })
       assert.equal(topics[0]?.errorCode, 0)
     })
-    const producer = new Producer(() => brokers.ports.map(({ port }) => port))
+    const producer = new Producer(() => brokers.ports.flatMap(({ listenerPorts }) => listenerPorts))
     const producing = producer.run()
     try {
       await until('records in all partitions', () => producer.hasGrownBy(1))

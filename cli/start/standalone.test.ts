@@ -14,7 +14,7 @@ class FakeServer implements StandaloneServer {
   readonly asked: Ports
   readonly broker = Object.create(null) as Broker
   readonly #web: WebServer | undefined
-  port = 0
+  listenerPorts: readonly number[] = []
   httpPort = 0
   isClosed = false
   failToJoin: Error | undefined
@@ -29,7 +29,7 @@ class FakeServer implements StandaloneServer {
   }
 
   async listen(): Promise<void> {
-    this.port = this.asked.port === 0 ? 10_000 + this.brokerId : this.asked.port
+    this.listenerPorts = this.asked.listenerPorts.map((port) => port || 10_000 + this.brokerId)
     this.httpPort = (await this.#web?.listen(HOST, this.asked.httpPort)) ?? 0
   }
 
@@ -61,7 +61,7 @@ describe('brokers that share a process', () => {
       host: HOST,
       advertisedHost: HOST,
       webHosts: ['ottla.example'],
-      portsOf: () => ({ port: 0, httpPort: 0 }),
+      portsOf: () => ({ listenerPorts: [0], httpPort: 0 }),
       makeServer: (brokerId, ports, shared) => {
         const server = new FakeServer(brokerId, ports, shared?.web)
         prepare(server)

@@ -17,7 +17,7 @@ import { WebServer } from '../../broker/web/web-server.ts'
 
 export interface Ports {
   /** 0: any free one. */
-  readonly port: number
+  readonly listenerPorts: readonly number[]
   readonly httpPort: number
 }
 
@@ -196,7 +196,7 @@ export class Standalone implements BrokerControl {
     const server = makeServer(slot.brokerId, slot.ports, shared)
     slot.server = server
     await server.listen()
-    slot.ports = { port: server.port, httpPort: server.httpPort }
+    slot.ports = { listenerPorts: server.listenerPorts, httpPort: server.httpPort }
   }
 
   async #closeServer(slot: Slot): Promise<void> {

@@ -24,7 +24,7 @@ describe('parseStartOptions', () => {
     assert.deepEqual(await parseStartOptions([]), {
       host: '127.0.0.1',
       advertisedHost: '127.0.0.1',
-      port: 9092,
+      listeners: [{ name: 'PLAINTEXT', host: '127.0.0.1', port: 9092, advertised: { host: '127.0.0.1', port: 0 } }],
       httpPort: 8080,
       dataDir: './data',
       brokers: 1,
@@ -47,7 +47,7 @@ describe('parseStartOptions', () => {
       '--brokers',
       '3',
     ])
-    assert.equal(options?.port, 9001)
+    assert.equal(options?.listeners[0]?.port, 9001)
     assert.equal(options.host, '127.0.0.2')
     assert.equal(options.brokers, 3)
     assert.deepEqual(options.config, {

@@ -3,6 +3,7 @@ import { parseArgs } from 'node:util'
 import { validateBrokerConfig } from '../../crds/config/broker-configs.ts'
 import { ConfigError } from '../../crds/config/config-def.ts'
 import type { LogLevel } from '../../common/logger.ts'
+import type { StartListener } from './listeners.ts'
 import { UsageError } from '../errors.ts'
 import { readYamlFile, scalar, scalarMap } from '../yaml-file.ts'
 
@@ -10,7 +11,7 @@ export interface StartOptions {
   readonly host: string
   /** What clients are told to connect to. */
   readonly advertisedHost: string
-  readonly port: number
+  readonly listeners: readonly StartListener[]
   readonly httpPort: number
   readonly dataDir: string
   readonly brokers: number
@@ -70,7 +71,14 @@ export async function parseStartOptions(args: readonly string[]): Promise<StartO
   return {
     host,
     advertisedHost: advertisedHostOf(settings.advertisedHost, host),
-    port: integer('port', settings.port ?? '9092', 0, MAX_PORT - brokers + 1),
+    listeners: [
+      {
+        name: 'PLAINTEXT',
+        host,
+        port: integer('port', settings.port ?? '9092', 0, MAX_PORT - brokers + 1),
+        advertised: { host: advertisedHostOf(settings.advertisedHost, host), port: 0 },
+      },
+    ],
     httpPort: integer('http-port', settings.httpPort ?? '8080', 0, MAX_PORT - brokers + 1),
     dataDir: settings.dataDir ?? './data',
     brokers,

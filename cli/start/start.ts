@@ -23,7 +23,8 @@ import { UsageError } from '../errors.ts'
 import { takeDataDir } from '../data-dir.ts'
 import { runService, type Closer } from '../service.ts'
 import { asUsageError } from '../start-errors.ts'
-import { Standalone } from './standalone.ts'
+import { listenersOfBroker, localPeerAddress, portOfBroker, type StartListener } from './listeners.ts'
+import { Standalone, type Ports } from './standalone.ts'
 import { parseStartOptions, START_USAGE, type StartOptions } from './start-options.ts'
 import { memoryLimitBytes } from '../memory-limit.ts'
 import { VERSION } from '../version.ts'
@@ -71,18 +72,24 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
   // Read again: a recovery takes the cluster id from the brokers' directories.
   const cluster = await ensureCluster(store, brokerCount, storedBrokers)
 
-  const portOf = (first: number, brokerId: number): number => (first === 0 ? 0 : first + brokerId)
   const brokers = new Standalone({
     brokerCount,
     host,
     advertisedHost,
     webHosts: config.get('ottla.web.hosts'),
-    portsOf: (brokerId) => ({ port: portOf(options.port, brokerId), httpPort: portOf(options.httpPort, brokerId) }),
-    makeServer: (brokerId, ports, shared) => {
+    portsOf: (brokerId) => ({
+      listenerPorts: options.listeners.map(({ port }) => portOfBroker(port, brokerId)),
+      httpPort: portOfBroker(options.httpPort, brokerId),
+    }),
+    makeServer: (brokerId, { listenerPorts, httpPort }, shared) => {
       const folder = folderOf(brokerId)
       const { clusterId } = cluster
       return new BrokerServer(
-        { brokerId, clusterId, folder, host, peerHost: host, advertisedHost, ...ports, version: VERSION, config },
+        {
+          ...{ brokerId, clusterId, folder, host, advertisedHost, httpPort, version: VERSION, config },
+          listeners: listenersOfBroker(options.listeners, brokerId, listenerPorts),
+          resolvePeer: (peer) => localPeerAddress(options.listeners, peer),
+        },
         { ...dependencies, store, probe: new DiskCanary(folder) },
         shared,
       )
@@ -100,10 +107,18 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
   brokers.serve()
   const { ports } = brokers
   const addressOf = (port: number): string => authority({ host: advertisedHost, port })
-  const addresses = ports.map(({ port }) => addressOf(port)).join(',')
+  const addresses = bootstrapAddresses(options.listeners, ports)
   process.stdout.write(
     `Ottla ${VERSION} is ready: Kafka clients at ${addresses}, data in ${dataDir}, web at http://${addressOf(ports[0]?.httpPort ?? 0)}\n`,
   )
+}
+
+/** One comma-separated list for each listener. */
+function bootstrapAddresses(listeners: readonly StartListener[], ports: readonly Ports[]): string {
+  const bound = ports.flatMap(({ listenerPorts }, brokerId) => listenersOfBroker(listeners, brokerId, listenerPorts))
+  return [...Map.groupBy(bound, ({ name }) => name).values()]
+    .map((group) => group.map(({ advertised }) => authority(advertised)).join(','))
+    .join(' and ')
 }
 
 /** The highest broker id that has a directory, plus one. */

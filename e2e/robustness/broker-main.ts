@@ -11,7 +11,7 @@ import { TimingWheel } from '../../common/timing-wheel.ts'
 import { clusterStateRef } from '../../crds/cluster-state.ts'
 import { BrokerConfig } from '../../crds/config/resolve.ts'
 import { LOCAL_NAMESPACE } from '../../crds/resource.ts'
-import { BrokerServer } from '../../broker/broker-server.ts'
+import { BrokerServer, defaultListener } from '../../broker/broker-server.ts'
 import { DiskCanary } from '../../broker/lifecycle/disk-canary.ts'
 import { fillable } from './fillable-disk.ts'
 import { RemoteStore } from './remote-store.ts'
@@ -44,8 +44,7 @@ const server = new BrokerServer(
     folder,
     host: '127.0.0.1',
     advertisedHost: '127.0.0.1',
-    advertisedPort: Number(advertisedPort),
-    port: Number(port),
+    listeners: [defaultListener(Number(port), '127.0.0.1', Number(advertisedPort))],
     httpPort: Number(httpPort),
     version: '0',
     config: new BrokerConfig({ staticBroker: JSON.parse(configText) as Record<string, string> }),
