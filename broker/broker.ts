@@ -17,6 +17,7 @@ import { clusterStateRef, configLayersOf } from '../crds/cluster-state.ts'
 import { INTERNAL_TOPICS } from '../crds/topic.ts'
 import type { ResourceStore } from '../store/resource-store.ts'
 import { GroupCoordinator } from './coordinator/group/group-coordinator.ts'
+import { ValidationPool } from './storage/validation/validation-pool.ts'
 import { budgetSizesOf } from './network/budget-sizes.ts'
 import { mainLoopProbe, type HealthProbe } from './metadata/health-probe.ts'
 import { LeaseKeeper } from './metadata/lease-keeper.ts'
@@ -114,6 +115,7 @@ export class Broker {
   readonly #options: BrokerOptions
   readonly #dependencies: BrokerDependencies
   readonly #producerIds: ProducerIdAllocator
+  readonly #validation: ValidationPool
   readonly #snapshots: SnapshotWriter
   #lease: LeaseKeeper | undefined
   #offlineReporter: OfflineReporter | undefined
@@ -127,7 +129,9 @@ export class Broker {
     this.#dependencies = dependencies
     const clientLogger = rateLimitedLogger(logger, timers)
     this.clientLogger = clientLogger
-    const { readBytes, tailCacheBytes, indexCacheBytes, maxDecompressedBytes } = budgetSizesOf(config)
+    const { readBytes, tailCacheBytes, indexCacheBytes, maxDecompressedBytes, validationThreads } =
+      budgetSizesOf(config)
+    this.#validation = new ValidationPool(validationThreads, timers)
     const metadata = new MetadataCache(logger)
     this.metadata = metadata
     const configs = new LiveConfig(config, logger)
@@ -249,6 +253,7 @@ export class Broker {
         isOffline: () => logs.isOffline,
         space: () => disk.space(options.folder),
       },
+      validation: this.#validation,
       hasSpaceForProducers: () => !logs.isBelowFloor,
       clock,
       timers,
@@ -335,6 +340,7 @@ export class Broker {
     this.ends.close()
     this.replication.close()
     this.replicas.close()
+    this.#validation.close()
     this.metadata.close()
     await this.features.close()
     await this.#snapshots.close()

@@ -1,6 +1,7 @@
 /**
  * Produce, versions 0 to 12. Phase one, when called: all records are validated, given offsets and queued for writing, in
  * the order of the connection's requests. Phase two, later: the response, once they are acknowledged.
+ * Large compressed batches wait for a thread first (see `validated-produce.ts`).
  * A batch that opens a transaction waits for its coordinator first (see `transactional-produce.ts`).
  * Versions 0 to 2 are advertised, and refused before they get here (see `legacy-produce.ts`).
  */
@@ -20,6 +21,7 @@ import { defineApi, type ApiHandler, type RequestContext } from '../network/api-
 import type { BrokerContext } from './support/broker-context.ts'
 import { currentLeader, nodeEndpoints } from './support/leader-hints.ts'
 import { isTransactionalBatch, produceInTransaction } from './support/transactional-produce.ts'
+import { validateThen } from './support/validated-produce.ts'
 
 const EMPTY = Buffer.alloc(0)
 
@@ -34,7 +36,19 @@ export function produceHandler(broker: BrokerContext): ApiHandler {
       for (const { index, records } of partitionData)
         wanted.push({ topicName: name, partition: index, records: records ?? EMPTY })
     }
-    if (request.transactionalId !== null) return handleTransactional(request, request.transactionalId, wanted, context)
+    const { transactionalId } = request
+    return validateThen(broker, wanted, context, () =>
+      transactionalId === null
+        ? handlePlain(request, wanted, context)
+        : handleTransactional(request, transactionalId, wanted, context),
+    )
+  }
+
+  const handlePlain = (
+    request: ProduceRequest,
+    wanted: readonly PartitionRecords[],
+    context: RequestContext,
+  ): Promise<ProduceResponseInput | null> => {
     const { promise, resolve } = Promise.withResolvers<ProduceResponseInput | null>()
     broker.replicas.append(wanted, request.acks, Math.max(0, request.timeoutMs), context.apiVersion, (results) => {
       resolve(answer(request, context, results))

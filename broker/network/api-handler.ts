@@ -24,6 +24,8 @@ export interface RequestContext extends Identity {
    * returns, and keeps no view of the request's frame.
    */
   readonly trackAppend: (recordBytes: number) => AppendProgress | undefined
+  /** For a pipelined handler whose ordered part, `trackAppend` included, is asynchronous: the next request waits for `work`. */
+  readonly holdConnectionFor: <T>(work: Promise<T>) => Promise<T>
   /** Keeps what the response refers to until it was sent, or can't be any more. */
   readonly releaseWhenSent: (held: readonly Releasable[]) => void
 }

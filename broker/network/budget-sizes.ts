@@ -1,4 +1,5 @@
 /** How a broker divides the memory outside the JavaScript heap. The log cleaner's part is `log.cleaner.dedupe.buffer.size`. */
+import { availableParallelism } from 'node:os'
 import type { BrokerConfig } from '../../crds/config/resolve.ts'
 import { DEFAULT_MAX_DECOMPRESSED_BYTES } from '../protocol/compression/compression.ts'
 import { DEFAULT_SETTINGS } from '../storage/log-manager-options.ts'
@@ -13,8 +14,10 @@ export interface BudgetSizes {
   readonly readBytes: number
   readonly tailCacheBytes: number
   readonly indexCacheBytes: number
-  /** Of the one batch that is being validated. */
+  /** Of each batch that is being validated. */
   readonly maxDecompressedBytes: number
+  /** Two, so that a slow batch leaves one free; up to four if memory allows. Each starts only when the others are busy. */
+  readonly validationThreads: number
   /** Transactional ids. Unlike the rest, they are on the heap. */
   readonly transactionStateBytes: number
 }
@@ -32,6 +35,7 @@ export function budgetSizesOf(config: BrokerConfig): BudgetSizes {
     tailCacheBytes: share(1 / 32, DEFAULT_SETTINGS.tailCacheBytes),
     indexCacheBytes: share(1 / 32, DEFAULT_SETTINGS.indexCacheBytes),
     transactionStateBytes: config.get('ottla.transaction.state.bytes.max') || share(1 / 8, 256 * 1024 * 1024),
+    validationThreads: Math.max(2, share(1 / 8 / DEFAULT_MAX_DECOMPRESSED_BYTES, Math.min(4, availableParallelism()))),
     maxDecompressedBytes: share(1 / 8, DEFAULT_MAX_DECOMPRESSED_BYTES),
   }
 }

@@ -38,6 +38,8 @@ export interface ConnectionInfo extends ClientSignal {
   throttle(timeMs: number): void
   /** See {@link RequestContext.trackAppend}. */
   trackAppend?(recordBytes: number): AppendProgress
+  /** See {@link RequestContext.holdConnectionFor}. */
+  holdFor?<T>(work: Promise<T>): Promise<T>
 }
 
 /** What is known of a request when it comes, and once its handler has first let go of it. */
@@ -131,6 +133,7 @@ export class RequestProcessor {
       signal: connection,
       closeConnection: (reason) => connection.fail(reason),
       trackAppend: (recordBytes) => connection.trackAppend?.(recordBytes),
+      holdConnectionFor: (work) => connection.holdFor?.(work) ?? work,
       releaseWhenSent: (more) => held.push(...more),
     }
     const arrival = { startMs, bytes: frame.length, busyMs: 0 }

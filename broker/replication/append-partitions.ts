@@ -2,13 +2,13 @@
 import type { Timers } from '../../common/timers.ts'
 import { isInternalTopic } from '../../crds/topic.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
+import type { ProducedBatch } from '../storage/validation/validation-thread.ts'
 import { DelayedProduce, failedAppend, type PartitionAppendResult } from './delayed-produce.ts'
 import type { Partition } from './partition.ts'
 
-export interface PartitionRecords {
+export interface PartitionRecords extends ProducedBatch {
   readonly topicName: string
   readonly partition: number
-  readonly records: Buffer
 }
 
 /**
@@ -26,7 +26,7 @@ export function appendToPartitions(
 ): void {
   const results: PartitionAppendResult[] = []
   const waits: { result: PartitionAppendResult; partition: Partition; endOffset: number; success: number }[] = []
-  for (const { topicName, partition, records } of wanted) {
+  for (const { topicName, partition, records, validation } of wanted) {
     if (isInternalTopic(topicName)) {
       const message = `Cannot append to internal topic ${topicName}`
       results.push(failedAppend(topicName, partition, ErrorCode.INVALID_TOPIC_EXCEPTION, message))
@@ -37,7 +37,7 @@ export function appendToPartitions(
       results.push(failedAppend(topicName, partition, found, null))
       continue
     }
-    const outcome = found.appendAsLeader(records, acks, { origin: 'client', produceVersion })
+    const outcome = found.appendAsLeader(records, acks, { origin: 'client', produceVersion, validation })
     found.stats.produceRequests++
     if (!outcome.ok) {
       found.stats.failedProduceRequests++

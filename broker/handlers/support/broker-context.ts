@@ -11,6 +11,7 @@ import type { ProducerIdAllocator } from '../../metadata/producer-id-allocator.t
 import type { ReplicaManager } from '../../replication/replica-manager.ts'
 import type { ReplicationThrottle } from '../../replication/replication-throttle.ts'
 import type { ConfigAdmin } from '../../admin/config-admin.ts'
+import type { ValidationPool } from '../../storage/validation/validation-pool.ts'
 import type { FetchSessionCache } from './fetch-session.ts'
 import type { ClientQuotas } from '../../quota/client-quotas.ts'
 import type { QuotaAdmin } from '../../admin/quota-admin.ts'
@@ -52,6 +53,7 @@ export interface BrokerContext {
   readonly logDir: LogDirView
   /** False while the data dir's free space is below the floor: producers are refused, everything else goes on. */
   readonly hasSpaceForProducers: () => boolean
+  readonly validation: ValidationPool
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger

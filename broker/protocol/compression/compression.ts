@@ -12,6 +12,7 @@ import type { Lz4Codec } from './lz4-frame.ts'
 import type { SnappyCodec } from './xerial-snappy.ts'
 import { lz4Compress, lz4Decompress } from './lz4-frame.ts'
 import { snappyCompress, snappyDecompress } from './xerial-snappy.ts'
+import { ZstdContext } from './zstd-context.ts'
 
 /** Kafka's names, in the order of their ids (attributes bits 0 to 2). `none` is called `uncompressed` in configs. */
 export const compressionTypes = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
@@ -98,6 +99,27 @@ export function decompress(type: CompressionType, compressed: Buffer, maxBytes: 
   }
 }
 
+/** As {@link decompress}, for a caller that keeps no view of the result: it leaves no work for the garbage collector. */
+export function withDecompressed<T>(
+  type: CompressionType,
+  compressed: Buffer,
+  maxBytes: number,
+  use: (plain: Buffer) => T,
+): T {
+  if (type === 'none') return use(compressed)
+  const reused =
+    type === 'zstd' ? (zstdContext ??= new ZstdContext(zlib())).tryDecompress(compressed, maxBytes) : undefined
+  if (reused !== undefined) return use(reused)
+  const plain = decompress(type, compressed, maxBytes)
+  try {
+    return use(plain)
+  } finally {
+    // Frees the memory now, unless it is a slab that other buffers share.
+    const { buffer } = plain
+    if (buffer instanceof ArrayBuffer && buffer.byteLength === plain.length) buffer.transfer(0)
+  }
+}
+
 function isTooLarge(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'ERR_BUFFER_TOO_LARGE'
 }
@@ -105,6 +127,7 @@ function isTooLarge(error: unknown): boolean {
 const require = createRequire(import.meta.url)
 let zlibModule: typeof Zlib | undefined
 let snappyModule: SnappyCodec | undefined
+let zstdContext: ZstdContext | undefined
 let lz4Module: Lz4Codec | undefined
 
 function zlib(): typeof Zlib {

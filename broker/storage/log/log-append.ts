@@ -24,7 +24,8 @@ export function appendAsLeader(log: LogCore, records: Buffer, options: AppendOpt
       leaderEpoch: options.leaderEpoch,
       nowMs: log.dependencies.clock.wallMs(),
       origin,
-      ...(options.produceVersion === undefined ? {} : { produceVersion: options.produceVersion }),
+      produceVersion: options.produceVersion,
+      validation: options.validation,
     })
     prepared = log.parts.producers.prepareAppend(info.records, origin)
   } catch (error) {

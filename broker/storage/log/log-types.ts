@@ -1,6 +1,6 @@
 /** The values that go into and come out of a log. */
 import type { Block } from '../../../common/block-pool.ts'
-import type { AppendOrigin, RecordError } from './log-validator.ts'
+import type { AppendOrigin, RecordError, Validation } from './log-validator.ts'
 
 export type { AppendOrigin } from './log-validator.ts'
 
@@ -10,6 +10,7 @@ export interface AppendOptions {
   readonly origin?: AppendOrigin
   /** Version of the Produce request, where there is one. */
   readonly produceVersion?: number
+  readonly validation?: Validation | undefined
 }
 
 export interface AppendInfo {

@@ -90,7 +90,6 @@ describe('validateAndAssignOffsets', () => {
       shallowOffsetOfMaxTimestamp: 1002,
       logAppendTimeMs: -1,
       recordsCount: 3,
-      sourceCompression: 'none',
       producerId: 5,
       producerEpoch: 2,
       baseSequence: 40,
@@ -230,7 +229,7 @@ describe('validateAndAssignOffsets', () => {
   it('needs Produce 7 for zstd', () => {
     const zstd = batchOf({ compression: 'zstd' })
     refused('UNSUPPORTED_COMPRESSION_TYPE', zstd, {}, { produceVersion: 6 })
-    assert.equal(validate(zstd, {}, { produceVersion: 7 }).sourceCompression, 'zstd')
+    assert.equal(validate(zstd, {}, { produceVersion: 7 }).records, zstd)
     refused(
       'UNSUPPORTED_COMPRESSION_TYPE',
       changed(batchOf(), (bytes) => bytes.writeInt16BE(5, 21)),

@@ -14,8 +14,8 @@ import {
   compress,
   compressionIdOf,
   compressionTypeOf,
-  decompress,
   DEFAULT_MAX_DECOMPRESSED_BYTES,
+  withDecompressed,
 } from '../../protocol/compression/compression.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import type { RecordError } from '../../protocol/records/records-error.ts'
@@ -48,18 +48,25 @@ export interface ValidatorConfig {
 /** Who appends as a client of the leader: coordinators may write control batches and batches without a sequence. */
 export type AppendOrigin = 'client' | 'coordinator'
 
+/** The outcome of {@link tryValidateBatch}, for a batch that was validated ahead of its append. */
+export type Validation = 'valid' | RecordsError
+
 /** One append to a leader. */
-export interface LeaderAppend {
-  /** `topic-partition`, for messages. */
-  readonly topicPartition: string
+export interface LeaderAppend extends BatchContext {
   /** The offset of the first record: the log end offset. */
   readonly baseOffset: number
   readonly leaderEpoch: number
+  readonly validation?: Validation | undefined
+}
+
+export interface BatchContext {
+  /** `topic-partition`, for messages. */
+  readonly topicPartition: string
   /** Wall clock. */
   readonly nowMs: number
   readonly origin: AppendOrigin
   /** Version of the Produce request, where there is one. */
-  readonly produceVersion?: number
+  readonly produceVersion?: number | undefined
 }
 
 /** What is to be written, and what the log must know about it. */
@@ -76,7 +83,6 @@ export interface LogAppendInfo {
   /** The broker's time where the topic has LogAppendTime, else -1: for the Produce response. */
   readonly logAppendTimeMs: number
   readonly recordsCount: number
-  readonly sourceCompression: CompressionType
   readonly producerId: number
   readonly producerEpoch: number
   readonly baseSequence: number
@@ -104,33 +110,13 @@ export function validateAndAssignOffsets(
   config: ValidatorConfig,
   append: LeaderAppend,
 ): LogAppendInfo {
-  const batch = onlyBatch(records)
-  checkHeader(batch, config, append)
-  const source = compressionTypeOf(recordBatch.compressionId(batch, 0))
-  const isControl = recordBatch.isControlBatch(batch, 0)
-  const target = targetCompression(config.compression, source, isControl)
-  const count = recordBatch.recordsCount(batch, 0)
-  const plain =
-    source === 'none'
-      ? batch.subarray(recordBatch.RECORD_BATCH_OVERHEAD)
-      : decompress(
-          source,
-          recordBatch.recordsSection(batch, 0),
-          config.maxDecompressedBytes ?? DEFAULT_MAX_DECOMPRESSED_BYTES,
-        )
-  scanRecords(plain, 0, plain.length, count, recordBatch.baseTimestamp(batch, 0), summary)
-  // No topic config may refuse a marker: its transaction would never end.
-  if (!isControl) checkRecords(batch, plain, config, append)
-
-  const { offsetsConsecutive } = summary
-  const logAppendTime = config.messageTimestampType === 'LogAppendTime'
-  const timestamp = logAppendTime ? append.nowMs : Math.max(summary.maxTimestamp, recordBatch.NO_TIMESTAMP)
-  const result =
-    source === target && offsetsConsecutive
-      ? batch
-      : rebuild(batch, offsetsConsecutive ? plain : renumberRecords(plain, 0, plain.length, count), target, config)
-  if (result !== batch) checkSize(result, config, append)
-  recordBatch.setMaxTimestamp(result, 0, logAppendTime, timestamp)
+  const { validation } = append
+  if (validation instanceof RecordsError) throw validation
+  const result = validation === 'valid' ? records : validateBatch(records, config, append, Infinity)
+  const count = recordBatch.recordsCount(result, 0)
+  const logAppendTime = recordBatch.isLogAppendTime(result, 0)
+  // Other batches may have been appended since this one was validated.
+  if (logAppendTime) recordBatch.setMaxTimestamp(result, 0, true, append.nowMs)
   recordBatch.setBaseOffset(result, 0, append.baseOffset)
   recordBatch.setPartitionLeaderEpoch(result, 0, append.leaderEpoch)
   const lastOffset = append.baseOffset + count - 1
@@ -139,18 +125,61 @@ export function validateAndAssignOffsets(
     sizeInBytes: result.length,
     firstOffset: append.baseOffset,
     lastOffset,
-    maxTimestamp: timestamp,
+    maxTimestamp: recordBatch.maxTimestamp(result, 0),
     shallowOffsetOfMaxTimestamp: lastOffset,
     logAppendTimeMs: logAppendTime ? append.nowMs : recordBatch.NO_TIMESTAMP,
     recordsCount: count,
-    sourceCompression: source,
     producerId: Math.max(recordBatch.producerId(result, 0), recordBatch.NO_PRODUCER_ID),
     producerEpoch: recordBatch.producerEpoch(result, 0),
     baseSequence: recordBatch.baseSequence(result, 0),
     lastSequence: recordBatch.lastSequence(result, 0),
     isTransactional: recordBatch.isTransactional(result, 0),
-    isControl,
+    isControl: recordBatch.isControlBatch(result, 0),
   }
+}
+
+/** Whether validating `records` takes decompression or compression. */
+export function needsCodec(records: Buffer, config: ValidatorConfig): boolean {
+  if (records.length < recordBatch.RECORD_BATCH_OVERHEAD) return false
+  return recordBatch.compressionId(records, 0) !== 0 || targetCompression(config.compression, 'none', false) !== 'none'
+}
+
+/** The part of {@link validateAndAssignOffsets} that needs no log. Returns the batch to append, or why it is refused. */
+export function tryValidateBatch(
+  records: Buffer,
+  config: ValidatorConfig,
+  context: BatchContext,
+  maxPlainBytes = Infinity,
+): Buffer | RecordsError {
+  try {
+    return validateBatch(records, config, context, maxPlainBytes)
+  } catch (error) {
+    if (error instanceof RecordsError) return error
+    throw error
+  }
+}
+
+function validateBatch(records: Buffer, config: ValidatorConfig, append: BatchContext, maxPlainBytes: number): Buffer {
+  const batch = onlyBatch(records)
+  checkHeader(batch, config, append)
+  const source = compressionTypeOf(recordBatch.compressionId(batch, 0))
+  const isControl = recordBatch.isControlBatch(batch, 0)
+  const target = targetCompression(config.compression, source, isControl)
+  const count = recordBatch.recordsCount(batch, 0)
+  const maxBytes = Math.min(maxPlainBytes, config.maxDecompressedBytes ?? DEFAULT_MAX_DECOMPRESSED_BYTES)
+  const result = withDecompressed(source, recordBatch.recordsSection(batch, 0), maxBytes, (plain) => {
+    scanRecords(plain, 0, plain.length, count, recordBatch.baseTimestamp(batch, 0), summary)
+    // No topic config may refuse a marker: its transaction would never end.
+    if (!isControl) checkRecords(batch, plain, config, append)
+    if (!summary.offsetsConsecutive)
+      return rebuild(batch, renumberRecords(plain, 0, plain.length, count), target, config)
+    return source === target ? batch : rebuild(batch, plain, target, config)
+  })
+  if (result !== batch) checkSize(result, config, append)
+  const logAppendTime = config.messageTimestampType === 'LogAppendTime'
+  const timestamp = logAppendTime ? append.nowMs : Math.max(summary.maxTimestamp, recordBatch.NO_TIMESTAMP)
+  recordBatch.setMaxTimestamp(result, 0, logAppendTime, timestamp)
+  return result
 }
 
 /** The one batch of an append, without what comes after it. */
@@ -168,7 +197,7 @@ function onlyBatch(records: Buffer): Buffer {
 }
 
 /** Everything that the header alone shows. */
-function checkHeader(batch: Buffer, config: ValidatorConfig, append: LeaderAppend): void {
+function checkHeader(batch: Buffer, config: ValidatorConfig, append: BatchContext): void {
   const { topicPartition } = append
   if (batch.length < recordBatch.RECORD_BATCH_OVERHEAD) {
     throw new RecordsError('CORRUPT_MESSAGE', `a record batch of ${batch.length} bytes in ${topicPartition}`)
@@ -202,7 +231,7 @@ function checkHeader(batch: Buffer, config: ValidatorConfig, append: LeaderAppen
   checkProducer(batch, append)
 }
 
-function checkSize(batch: Buffer, config: ValidatorConfig, append: LeaderAppend): void {
+function checkSize(batch: Buffer, config: ValidatorConfig, append: BatchContext): void {
   if (batch.length <= config.maxMessageBytes) return
   throw new RecordsError(
     'MESSAGE_TOO_LARGE',
@@ -221,7 +250,7 @@ function checkCounts(batch: Buffer, topicPartition: string): void {
   )
 }
 
-function checkProducer(batch: Buffer, append: LeaderAppend): void {
+function checkProducer(batch: Buffer, append: BatchContext): void {
   if (!recordBatch.hasProducerId(batch, 0)) {
     if (!recordBatch.isTransactional(batch, 0)) return
     throw new RecordsError(
@@ -248,7 +277,7 @@ function targetCompression(config: CompressionConfig, source: CompressionType, i
 }
 
 /** Judges the records by what the scan gathered; only where that is not enough are they looked at one by one. */
-function checkRecords(batch: Buffer, plain: Buffer, config: ValidatorConfig, append: LeaderAppend): void {
+function checkRecords(batch: Buffer, plain: Buffer, config: ValidatorConfig, append: BatchContext): void {
   const { minTimestamp, maxTimestamp, allKeyed } = summary
   const { earliest, latest } = timestampBounds(config, append)
   const timestampsMatter = config.messageTimestampType === 'CreateTime'
@@ -263,7 +292,7 @@ function checkRecords(batch: Buffer, plain: Buffer, config: ValidatorConfig, app
 /** The CreateTime timestamps that a topic takes. */
 function timestampBounds(
   config: ValidatorConfig,
-  { nowMs, origin }: LeaderAppend,
+  { nowMs, origin }: BatchContext,
 ): { earliest: number; latest: number } {
   // A coordinator's records wait for their batch, and the clock may step meanwhile.
   if (origin === 'coordinator') return { earliest: -MAX_ABSOLUTE_TIMESTAMP, latest: MAX_ABSOLUTE_TIMESTAMP }
@@ -274,7 +303,7 @@ function timestampBounds(
 }
 
 /** Throws with the records that are to blame (KIP-467), if any is: a record without a timestamp is never out of bounds. */
-function refuseSingleRecords(batch: Buffer, plain: Buffer, config: ValidatorConfig, append: LeaderAppend): void {
+function refuseSingleRecords(batch: Buffer, plain: Buffer, config: ValidatorConfig, append: BatchContext): void {
   const { topicPartition } = append
   const { earliest, latest } = timestampBounds(config, append)
   const createTime = config.messageTimestampType === 'CreateTime'

@@ -1,0 +1,37 @@
+/** The step of Produce before the append: batches that need a codec go through the validation pool. */
+import type { RequestContext } from '../../network/api-handler.ts'
+import { framePool } from '../../network/frame-decoder.ts'
+import type { PartitionRecords } from '../../replication/append-partitions.ts'
+import { needsCodec } from '../../storage/log/log-validator.ts'
+import type { ValidationTask } from '../../storage/validation/validation-thread.ts'
+import type { BrokerContext } from './broker-context.ts'
+
+/**
+ * Calls `append` before it returns, unless a thread has to validate first. Either way that is before the connection's next
+ * request starts, and the records of `batches` are valid only during that call.
+ */
+export function validateThen<T>(
+  { replicas, validation, clock }: BrokerContext,
+  batches: readonly PartitionRecords[],
+  { apiVersion: produceVersion, holdConnectionFor }: RequestContext,
+  append: () => Promise<T>,
+): Promise<T> {
+  const tasks: ValidationTask[] = []
+  const nowMs = clock.wallMs()
+  for (const batch of batches) {
+    const leader = replicas.findLeader(batch.topicName, batch.partition, -1)
+    if (typeof leader === 'number' || !needsCodec(batch.records, leader.log.config)) continue
+    const { config, topicPartition } = leader.log
+    tasks.push({ batch, config, context: { topicPartition, nowMs, origin: 'client', produceVersion } })
+  }
+  const remaining = validation.validateInline(tasks)
+  if (remaining.length === 0) return append()
+  const block = framePool.take(batches.reduce((sum, { records }) => sum + records.length, 0))
+  let position = 0
+  for (const batch of batches) {
+    batch.records = block.bytes.subarray(position, (position += batch.records.copy(block.bytes, position)))
+  }
+  // Wrapped, so that the connection waits for the append and not for its acknowledgement.
+  const appended = validation.validate(remaining).then(() => ({ acknowledged: append() }))
+  return holdConnectionFor(appended.finally(() => block.release())).then(({ acknowledged }) => acknowledged)
+}
