@@ -53,7 +53,8 @@ import { topicToCreate } from './handlers/support/internal-topics.ts'
 import { DataReclaimer } from './lifecycle/data-reclaimer.ts'
 import { FinalizedFeatures } from './lifecycle/finalized-features.ts'
 import { Transactions } from './coordinator/transaction/transactions.ts'
-import { SUPPORTED_FEATURES, TRANSACTION_VERSION } from '../crds/features.ts'
+import { KNOWN_FEATURES, TRANSACTION_VERSION } from '../crds/features.ts'
+import { supportsFullInt64 } from './metadata/int64-support.ts'
 
 export interface BrokerOptions {
   readonly brokerId: number
@@ -140,10 +141,11 @@ export class Broker {
       samples: config.get('quota.window.num'),
       windowMs: config.get('quota.window.size.seconds') * 1000,
     })
+    let limitsTimestamps = true
     const logConfigOf = (topicName: string): ReturnType<typeof logConfigFrom> => {
       const own = metadata.topicConfig(topicName)
       const topic = configs.current.topic(metadata.isOwnerKnown(topicName) ? own : { ...own, ...KEEP_ALL })
-      return { ...logConfigFrom((key) => topic.text(key)), maxDecompressedBytes }
+      return { ...logConfigFrom((key) => topic.text(key)), limitsTimestamps, maxDecompressedBytes }
     }
     const logs = new LogManager(
       { disk, clock, timers, random, logger },
@@ -261,6 +263,10 @@ export class Broker {
     }
     metadata.subscribe(({ clusterChanged, brokersChanged }) => {
       if (clusterChanged || brokersChanged) this.#takeDynamicConfigs()
+      if (brokersChanged && limitsTimestamps === supportsFullInt64(metadata)) {
+        limitsTimestamps = !limitsTimestamps
+        this.replicas.updateConfigs()
+      }
     })
     configs.subscribe(() => this.replicas.updateConfigs())
     this.reclaimer = new DataReclaimer({
@@ -299,7 +305,7 @@ export class Broker {
         pod,
         highestProducerId: this.logs.highestProducerId,
         lost: this.logs.losses,
-        features: { supported: SUPPORTED_FEATURES, onVolume: this.features.levels },
+        features: { supported: KNOWN_FEATURES, onVolume: this.features.levels },
       },
       timers,
       logger,

@@ -17,7 +17,10 @@ export const SECURITY_VERSION = 'security.version'
  */
 export const VOLUME_FEATURES: FeatureLevels = { [SECURITY_VERSION]: 2 }
 
-export const KNOWN_FEATURES: FeatureLevels = { ...SUPPORTED_FEATURES, ...VOLUME_FEATURES }
+/** Timestamps and committed offsets of the whole int64 range. In effect while all brokers support it; never finalized. */
+export const INT64_VERSION = 'int64.version'
+
+export const KNOWN_FEATURES: FeatureLevels = { [INT64_VERSION]: 1, ...SUPPORTED_FEATURES, ...VOLUME_FEATURES }
 
 export function withoutVolumeFeatures(levels: FeatureLevels = {}): FeatureLevels {
   return Object.fromEntries(Object.entries(levels).filter(([name]) => !(name in VOLUME_FEATURES)))

@@ -250,7 +250,7 @@ export class Workload {
     client.trace.add(group, `is told ${told} by broker ${coordinator}`)
     const isReplaced = !this.#outside.isCoordinator(coordinator, group)
     const nowMs = client.process.monotonicMs()
-    this.#ledger.groupFetched({ group, topic: name, offset: told, atLeast, coordinator, isReplaced, nowMs })
+    this.#ledger.groupFetched({ group, topic: name, offset: Number(told), atLeast, coordinator, isReplaced, nowMs })
     return false
   }
 

@@ -12,6 +12,7 @@ import { refreshRecordEnd } from '../replication/record-ends.ts'
 import type { Partition } from '../replication/partition.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
+import type { Int64 } from '../protocol/wire/int64.ts'
 
 const FIRST_VERSION_WITH_EPOCHS = 4
 
@@ -31,7 +32,7 @@ type Wanted = ListOffsetsRequest['topics'][number]['partitions'][number]
 
 interface Found {
   readonly errorCode: number
-  readonly timestamp: number
+  readonly timestamp: Int64
   readonly offset: number
   readonly leaderEpoch: number
   readonly recordEndOffset?: number
@@ -157,7 +158,7 @@ function notYetKnown(apiVersion: number): number {
 
 /** What lies at or above the reader's bound is not there for it yet. */
 function visible(
-  found: { readonly timestamp: number; readonly offset: number; readonly leaderEpoch: number } | undefined,
+  found: { readonly timestamp: Int64; readonly offset: number; readonly leaderEpoch: number } | undefined,
   upperBoundOffset: number,
 ): Found | undefined {
   if (found === undefined || found.offset >= upperBoundOffset) return undefined

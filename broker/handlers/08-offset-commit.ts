@@ -4,6 +4,7 @@ import { offsetCommitRequest, offsetCommitResponse } from '../protocol/messages/
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { groupClient } from './support/group-client.ts'
+import { checkOffsetRange } from './support/committed-offsets.ts'
 
 export function offsetCommitHandler(broker: BrokerContext): ApiHandler {
   return defineApi({
@@ -13,7 +14,10 @@ export function offsetCommitHandler(broker: BrokerContext): ApiHandler {
     request: offsetCommitRequest,
     response: offsetCommitResponse,
     isPipelined: true,
-    handle: (request, context) => broker.groups.commitOffsets(request, groupClient(context)),
+    handle: (request, context) => {
+      checkOffsetRange(broker, request.topics)
+      return broker.groups.commitOffsets(request, groupClient(context))
+    },
     errorResponse: (request, errorCode) => ({
       topics: request.topics.map(({ name, partitions }) => ({
         name,

@@ -46,7 +46,8 @@ function check(broker: BrokerContext, marker: RequestedMarker, listener: string)
   const isManualAbort = marker.prepareOffset < 0 && !marker.transactionResult
   if (!isManualAbort && listener !== broker.interBrokerListener)
     throw new KafkaError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
-  if (marker.producerId < 0 || marker.producerEpoch < 0) throw new KafkaError(ErrorCode.INVALID_REQUEST)
+  if (!Number.isSafeInteger(marker.producerId) || marker.producerId < 0 || marker.producerEpoch < 0)
+    throw new KafkaError(ErrorCode.INVALID_REQUEST)
   if (marker.prepareOffset < 0) broker.transactions.coordinator.checkEnabled()
 }
 
@@ -54,7 +55,7 @@ async function write(
   { transactions }: BrokerContext,
   { topics, transactionResult, ...fields }: RequestedMarker,
 ): Promise<Result> {
-  const marker = { ...fields, isCommit: transactionResult }
+  const marker = { ...fields, producerId: Number(fields.producerId), isCommit: transactionResult }
   const results = await mapInTurns(topics, async ({ name, partitionIndexes, leaderEpochs }) => ({
     name,
     partitions: await mapInTurns([...partitionIndexes.entries()], async ([i, partition]) => {
@@ -62,5 +63,5 @@ async function write(
       return { partitionIndex: partition, errorCode: await transactions.markerWriter.write(marker, target) }
     }),
   }))
-  return { producerId: marker.producerId, topics: results }
+  return { producerId: fields.producerId, topics: results }
 }

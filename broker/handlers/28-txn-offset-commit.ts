@@ -12,6 +12,7 @@ import {
 } from '../protocol/messages/28-txn-offset-commit.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { errorForVersion } from './support/transaction-errors.ts'
+import { checkOffsetRange } from './support/committed-offsets.ts'
 
 export function txnOffsetCommitHandler(broker: BrokerContext): ApiHandler {
   return defineApi({
@@ -23,6 +24,7 @@ export function txnOffsetCommitHandler(broker: BrokerContext): ApiHandler {
     handle: (request, { apiVersion, signal }) => {
       const { transactionalId, producerId, producerEpoch } = request
       checkTransactionalId(transactionalId)
+      checkOffsetRange(broker, request.topics)
       const index = broker.groups.partitionFor(request.groupId)
       if (index === undefined) return refuse(request, ErrorCode.COORDINATOR_NOT_AVAILABLE)
       const partition = broker.replicas.findLeader(GROUP_METADATA_TOPIC, index, -1)

@@ -126,7 +126,7 @@ describe('the bytes of', () => {
       '00000000 00000000 7fffffff 00 00000000 ffffffff 02 00000000000000000000000000000000 02' +
       '00000000 ffffffff 0000000000000000 ffffffff ffffffffffffffff 00000000'
     assertGolden(fetchRequest, 18, partition(5), `${upToTags} 01 01 08 0000000000000005 00 01 01 00`)
-    assertGolden(fetchRequest, 18, partition(Infinity), `${upToTags} 00 00 01 01 00`)
+    assertGolden(fetchRequest, 18, partition(2 ** 63), `${upToTags} 00 00 01 01 00`)
   })
 
   it('nullable structs', () => {
@@ -273,7 +273,7 @@ describe('encoding', () => {
       encode(fetchResponse, 4, { responses: [{ partitions: [{ partitionIndex, highWatermark }] }] })
     assert.throws(() => partition(2 ** 31, 0), EncodeError)
     assert.throws(() => partition(0.5, 0), EncodeError)
-    assert.throws(() => partition(0, 2 ** 53), EncodeError)
+    assert.throws(() => partition(0, 2 ** 64), EncodeError)
     assert.throws(() => partition(0, NaN), EncodeError)
     assert.throws(() => encode(metadataRequest, 10, { topics: [{ topicId: 'short' }] }), EncodeError)
     assert.throws(() => encode(metadataRequest, 1, { topics: [{ name: 'x'.repeat(0x8000) }] }), EncodeError)

@@ -118,7 +118,7 @@ class DecoderGenerator {
     const unit = this.#unit
     let body = ''
     for (const { name, field, isNullable } of unit.untagged(fields)) {
-      body += `const ${name}_ = ${this.#read(field.type, isNullable, field.saturating)}\n`
+      body += `const ${name}_ = ${this.#read(field.type, isNullable, field.isExact)}\n`
     }
     if (unit.isFlexible) body += this.#taggedSection(fields)
     // One literal with all fields in one order: the objects of all versions have the same hidden class.
@@ -136,18 +136,18 @@ class DecoderGenerator {
     let cases = ''
     for (const { name, field, isNullable } of tagged) {
       code += `let ${name}_ = ${this.#unit.constant(defaultOf(field))}\n`
-      cases += `case ${field.tag ?? -1}: ${name}_ = ${this.#read(field.type, isNullable, field.saturating)}; r.expectPosition(end); break\n`
+      cases += `case ${field.tag ?? -1}: ${name}_ = ${this.#read(field.type, isNullable, field.isExact)}; r.expectPosition(end); break\n`
     }
     code += 'for (let n = r.uvarint(); n > 0; n--) {\nconst tag = r.uvarint(), end = r.taggedFieldEnd()\n'
     return `${code}switch (tag) {\n${cases}default: r.skip(end - r.position)\n}\n}\n`
   }
 
   /** An expression that reads one value. */
-  #read(type: FieldType, isNullable: boolean, isSaturating: boolean): string {
+  #read(type: FieldType, isNullable: boolean, isExact: boolean): string {
     const unit = this.#unit
     switch (type.kind) {
       case 'int64':
-        return isSaturating ? 'r.saturatingInt64()' : 'r.int64()'
+        return isExact ? 'r.exactInt64()' : 'r.int64()'
       case 'string':
         return `r.${unit.method('string', isNullable)}()`
       case 'bytes':
@@ -236,8 +236,6 @@ class EncoderGenerator {
 
   #writePrimitive(field: Field, isNullable: boolean, value: string): string {
     switch (field.type.kind) {
-      case 'int64':
-        return `w.${field.saturating ? 'saturatingInt64' : 'int64'}(${value})`
       case 'string':
         return `w.${this.#unit.method('string', isNullable)}(${value})`
       case 'bytes':
@@ -343,7 +341,7 @@ function elementField(type: FieldType): Field {
     nullableVersions: undefined,
     tag: undefined,
     ignorable: false,
-    saturating: false,
+    isExact: false,
     default: undefined,
     about: '',
   }

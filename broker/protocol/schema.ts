@@ -9,6 +9,7 @@
 import { invariant } from '../../common/invariant.ts'
 import type { ByteInput } from './wire/writer.ts'
 import { ZERO_UUID } from './wire/uuid.ts'
+import type { Int64 } from './wire/int64.ts'
 
 /** The primitive types, with what they decode to. Bytes and records are views of the frame. */
 interface PrimitiveTypes {
@@ -48,8 +49,8 @@ export interface Field<Decoded = unknown, Input = unknown> {
   readonly tag: number | undefined
   /** True if encoding a value in a version that lacks the field drops it silently. */
   readonly ignorable: boolean
-  /** An int64 in which 2^53 and beyond stands for "no limit" and is `Infinity` here. */
-  readonly saturating: boolean
+  /** An int64 that decodes to a bigint beyond 2^53, instead of the nearest number. */
+  readonly isExact: boolean
   /** The value where the field is absent; undefined for a struct, whose default is that of its fields. */
   readonly default: unknown
   readonly about: string
@@ -104,9 +105,9 @@ export const uuid: FieldMaker<string> = primitive('uuid', ZERO_UUID)
 export const bytes: FieldMaker<Buffer, ByteInput> = primitive<Buffer, ByteInput>('bytes', Buffer.alloc(0))
 /** Record batches: a view of the frame, or null. They may be given as several buffers, and are null by default. */
 export const records: FieldMaker<Buffer, ByteInput> = primitive<Buffer, ByteInput>('records', null)
-/** An int64 that is `Infinity` for values that a number can't hold: for limits, and timestamps to search for. */
-export function saturatingInt64(versions: string, options: FieldOptions<number> = {}): Field<number, number> {
-  return { ...field<number, number>({ kind: 'int64' }, versions, options, 0), saturating: true }
+/** An int64 that loses no digit: for values that clients choose and read back. */
+export function exactInt64(versions: string, options: FieldOptions<Int64> = {}): Field<Int64, Int64> {
+  return { ...field<Int64, Int64>({ kind: 'int64' }, versions, options, 0), isExact: true }
 }
 
 type Element = PrimitiveName | Fields
@@ -251,7 +252,7 @@ function field<Decoded, Input>(
     nullableVersions: nullable === true ? range : nullable === undefined ? undefined : versionRange(nullable),
     tag: options.tag,
     ignorable: options.ignorable ?? false,
-    saturating: false,
+    isExact: false,
     default: options.default === undefined ? typeDefault : options.default,
     about: options.about ?? '',
   }

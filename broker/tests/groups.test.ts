@@ -115,7 +115,7 @@ describe('groups', () => {
     return topics[0]?.partitions[0]?.errorCode
   }
 
-  const committed = async (): Promise<number | undefined> => {
+  const committed = async (): Promise<number | bigint | undefined> => {
     const { groups } = await cluster.call(FETCH, 9, {
       groups: [{ groupId: 'g', topics: [{ name: 't', partitionIndexes: [0] }] }],
     })

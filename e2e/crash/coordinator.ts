@@ -49,7 +49,7 @@ async function tryToFetchPositions(
     for (const each of topics.flatMap(({ partitions }) => partitions)) {
       const { partitionIndex, committedOffset, metadata } = each
       if (each.errorCode !== 0) throw new Error(`OffsetFetch of ${groupId}: ${errorInfo(each.errorCode).name}`)
-      if (committedOffset >= 0) positions.set(partitionIndex, { offset: committedOffset, metadata })
+      if (committedOffset >= 0) positions.set(partitionIndex, { offset: Number(committedOffset), metadata })
     }
     found.set(groupId, positions)
   }

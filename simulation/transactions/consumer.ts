@@ -82,7 +82,7 @@ export class SimConsumer {
     const found = await this.client.call(brokerId, apis.offsetFetch, request, ({ errorCode, topics }) =>
       errorCode === ErrorCode.NONE ? topics[0]?.partitions[0] : undefined,
     )
-    return found?.errorCode === ErrorCode.NONE ? Math.max(0, found.committedOffset) : undefined
+    return found?.errorCode === ErrorCode.NONE ? Math.max(0, Number(found.committedOffset)) : undefined
   }
 }
 

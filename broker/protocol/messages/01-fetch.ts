@@ -14,13 +14,13 @@ import {
   records,
   request,
   response,
-  saturatingInt64,
   string,
   struct,
   uuid,
   type Decoded,
   type Input,
 } from '../schema.ts'
+import { INT64_MAX } from '../wire/int64.ts'
 
 export const fetchRequest = request(1, {
   name: 'FetchRequest',
@@ -72,8 +72,8 @@ export const fetchRequest = request(1, {
         logStartOffset: int64('5+', { default: -1, ignorable: true, about: 'Of the follower; -1 from consumers.' }),
         partitionMaxBytes: int32('0+', { about: 'A soft limit, as maxBytes.' }),
         replicaDirectoryId: uuid('17+', { tag: 0, ignorable: true }),
-        highWatermark: saturatingInt64('18+', {
-          default: Infinity,
+        highWatermark: int64('18+', {
+          default: INT64_MAX,
           tag: 1,
           ignorable: true,
           about: 'What the replica knows: -1 if nothing, no limit if it does not tell.',

@@ -14,7 +14,7 @@ import {
   int8,
   request,
   response,
-  saturatingInt64,
+  exactInt64,
   string,
   type Decoded,
   type Input,
@@ -36,7 +36,7 @@ export const listOffsetsRequest = request(2, {
           ignorable: true,
           about: 'The leader epoch that the client knows, or -1.',
         }),
-        timestamp: saturatingInt64('0+', { about: 'In ms, or one of the special values.' }),
+        timestamp: exactInt64('0+', { about: 'In ms, or one of the special values.' }),
       }),
     }),
     timeoutMs: int32('10+', { ignorable: true, about: 'How long a search in tiered storage may take.' }),
@@ -57,7 +57,7 @@ export const listOffsetsResponse = response(2, {
       partitions: array('0+', {
         partitionIndex: int32('0+'),
         errorCode: int16('0+'),
-        timestamp: int64('1+', { default: -1, about: 'Of the record found, or -1.' }),
+        timestamp: exactInt64('1+', { default: -1, about: 'Of the record found, or -1.' }),
         offset: int64('1+', { default: -1, about: '-1 if there is no such record.' }),
         leaderEpoch: int32('4+', { default: -1 }),
         recordEndOffset: int64('6+', {

@@ -3,7 +3,19 @@
  *
  * Members of groups of the consumer protocol (KIP-848) use version 9 or newer; topic ids came with 10.
  */
-import { array, int16, int32, int64, request, response, string, uuid, type Decoded, type Input } from '../schema.ts'
+import {
+  array,
+  int16,
+  int32,
+  int64,
+  request,
+  response,
+  string,
+  uuid,
+  type Decoded,
+  type Input,
+  exactInt64,
+} from '../schema.ts'
 
 export const offsetCommitRequest = request(8, {
   name: 'OffsetCommitRequest',
@@ -24,7 +36,7 @@ export const offsetCommitRequest = request(8, {
       topicId: uuid('10+', { ignorable: true }),
       partitions: array('0+', {
         partitionIndex: int32('0+'),
-        committedOffset: int64('0+'),
+        committedOffset: exactInt64('0+'),
         committedLeaderEpoch: int32('6+', { default: -1, ignorable: true }),
         committedMetadata: string('0+', { nullable: true }),
       }),

@@ -9,13 +9,13 @@ import {
   bool,
   int16,
   int32,
-  int64,
   request,
   response,
   string,
   uuid,
   type Decoded,
   type Input,
+  exactInt64,
 } from '../schema.ts'
 
 export const offsetFetchRequest = request(9, {
@@ -69,7 +69,7 @@ export const offsetFetchResponse = response(9, {
       name: string('0-7'),
       partitions: array('0-7', {
         partitionIndex: int32('0-7'),
-        committedOffset: int64('0-7', { about: '-1 if there is none.' }),
+        committedOffset: exactInt64('0-7', { about: '-1 if there is none.' }),
         committedLeaderEpoch: int32('5-7', { default: -1, ignorable: true }),
         metadata: string('0-7', { nullable: true }),
         errorCode: int16('0-7'),
@@ -83,7 +83,7 @@ export const offsetFetchResponse = response(9, {
         topicId: uuid('10+', { ignorable: true }),
         partitions: array('8+', {
           partitionIndex: int32('8+'),
-          committedOffset: int64('8+', { about: '-1 if there is none.' }),
+          committedOffset: exactInt64('8+', { about: '-1 if there is none.' }),
           committedLeaderEpoch: int32('8+', { default: -1, ignorable: true }),
           metadata: string('8+', { nullable: true }),
           errorCode: int16('8+'),

@@ -14,6 +14,7 @@ import {
   string,
   type Decoded,
   type Input,
+  exactInt64,
 } from '../schema.ts'
 
 export const writeTxnMarkersRequest = request(27, {
@@ -22,7 +23,7 @@ export const writeTxnMarkersRequest = request(27, {
   flexible: '1+',
   fields: {
     markers: array('0+', {
-      producerId: int64('0+'),
+      producerId: exactInt64('0+'),
       producerEpoch: int16('0+'),
       transactionResult: bool('0+'),
       topics: array('0+', {
@@ -52,7 +53,7 @@ export const writeTxnMarkersResponse = response(27, {
   flexible: '1+',
   fields: {
     markers: array('0+', {
-      producerId: int64('0+'),
+      producerId: exactInt64('0+'),
       topics: array('0+', {
         name: string('0+'),
         partitions: array('0+', {

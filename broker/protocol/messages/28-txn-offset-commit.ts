@@ -3,7 +3,18 @@
  *
  * Version 3 names the member (KIP-447); version 5 needs no AddOffsetsToTxn (KIP-890).
  */
-import { array, int16, int32, int64, request, response, string, type Decoded, type Input } from '../schema.ts'
+import {
+  array,
+  int16,
+  int32,
+  int64,
+  request,
+  response,
+  string,
+  type Decoded,
+  type Input,
+  exactInt64,
+} from '../schema.ts'
 
 export const txnOffsetCommitRequest = request(28, {
   name: 'TxnOffsetCommitRequest',
@@ -21,7 +32,7 @@ export const txnOffsetCommitRequest = request(28, {
       name: string('0+'),
       partitions: array('0+', {
         partitionIndex: int32('0+'),
-        committedOffset: int64('0+'),
+        committedOffset: exactInt64('0+'),
         committedLeaderEpoch: int32('2+', { default: -1, ignorable: true }),
         committedMetadata: string('0+', { nullable: true }),
       }),

@@ -137,7 +137,7 @@ describe('record batch', () => {
       assert.equal(buffer.readBigInt64BE(0), BigInt(value))
       assert.equal(recordBatch.readInt64(buffer, 0), value)
     }
-    assert.throws(() => recordBatch.writeInt64(buffer, 2 ** 53, 0), /exact integer/)
+    assert.throws(() => recordBatch.writeInt64(buffer, 2 ** 64, 0), /not an int64/)
   })
 })
 

@@ -13,7 +13,7 @@
  * ```
  *
  * The CRC-32C covers everything from `attributes` to the end, so `baseOffset` and `partitionLeaderEpoch` may be written
- * in place. int64 is `number` here: exact up to 2^53, and the validator refuses what is larger.
+ * in place. int64 is `number` here: exact up to 2^53, which only timestamps may exceed (see `int64.ts`).
  *
  * Only {@link batchEnd} and {@link isValid} look at bytes that nobody checked yet. The other accessors expect a batch
  * that lies in the buffer whole and is at least 61 bytes long.
@@ -21,6 +21,7 @@
 import { crc32c } from '@node-rs/crc32'
 import { invariant } from '../../../common/invariant.ts'
 import { RecordsError } from './records-error.ts'
+import { toBigInt64, type Int64 } from '../wire/int64.ts'
 
 /** Bytes before `batchLength` starts to count: baseOffset and batchLength themselves. */
 export const LOG_OVERHEAD = 12
@@ -66,10 +67,18 @@ export function readInt64(buffer: Buffer, position: number): number {
   return buffer.readInt32BE(position) * TWO_POW_32 + buffer.readUInt32BE(position + 4)
 }
 
-/** Writes an integer in the safe range as int64. */
-export function writeInt64(buffer: Buffer, value: number, position: number): void {
-  // The message is made only when it is needed: this runs for each batch.
-  if (!Number.isSafeInteger(value)) invariant(false, `not an exact integer: ${value}`)
+function readExactInt64(buffer: Buffer, position: number): Int64 {
+  const value = readInt64(buffer, position)
+  return Number.isSafeInteger(value) ? value : buffer.readBigInt64BE(position)
+}
+
+export function writeInt64(buffer: Buffer, value: Int64, position: number): void {
+  if (typeof value === 'bigint' || !Number.isSafeInteger(value)) {
+    const exact = toBigInt64(value)
+    invariant(exact !== undefined, `not an int64: ${String(value)}`)
+    buffer.writeBigInt64BE(exact, position)
+    return
+  }
   const high = Math.floor(value / TWO_POW_32)
   buffer.writeInt32BE(high, position)
   buffer.writeUInt32BE(value - high * TWO_POW_32, position + 4)
@@ -187,6 +196,14 @@ export function maxTimestamp(buffer: Buffer, position: number): number {
   return readInt64(buffer, position + MAX_TIMESTAMP)
 }
 
+export function exactBaseTimestamp(buffer: Buffer, position: number): Int64 {
+  return readExactInt64(buffer, position + BASE_TIMESTAMP)
+}
+
+export function exactMaxTimestamp(buffer: Buffer, position: number): Int64 {
+  return readExactInt64(buffer, position + MAX_TIMESTAMP)
+}
+
 export function producerId(buffer: Buffer, position: number): number {
   return readInt64(buffer, position + PRODUCER_ID)
 }
@@ -240,10 +257,10 @@ export function setPartitionLeaderEpoch(buffer: Buffer, position: number, value:
 }
 
 /** Writes timestamp type and max timestamp, and the CRC if that changed anything. Returns whether it did. */
-export function setMaxTimestamp(buffer: Buffer, position: number, logAppendTime: boolean, value: number): boolean {
+export function setMaxTimestamp(buffer: Buffer, position: number, logAppendTime: boolean, value: Int64): boolean {
   const before = attributes(buffer, position)
   const after = logAppendTime ? before | TIMESTAMP_TYPE_MASK : before & ~TIMESTAMP_TYPE_MASK
-  if (before === after && maxTimestamp(buffer, position) === value) return false
+  if (before === after && exactMaxTimestamp(buffer, position) === value) return false
   buffer.writeInt16BE(after, position + ATTRIBUTES)
   writeInt64(buffer, value, position + MAX_TIMESTAMP)
   updateCrc(buffer, position)
@@ -268,8 +285,8 @@ export interface BatchHeader {
   readonly partitionLeaderEpoch?: number
   readonly attributes?: number
   readonly lastOffsetDelta: number
-  readonly baseTimestamp: number
-  readonly maxTimestamp: number
+  readonly baseTimestamp: Int64
+  readonly maxTimestamp: Int64
   readonly producerId?: number
   readonly producerEpoch?: number
   readonly baseSequence?: number

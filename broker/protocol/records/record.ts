@@ -7,7 +7,8 @@ import type { CompressionType } from '../compression/compression.ts'
 import { compressionTypeOf, decompress, DEFAULT_MAX_DECOMPRESSED_BYTES } from '../compression/compression.ts'
 import * as recordBatch from './record-batch.ts'
 import { RecordsError } from './records-error.ts'
-import { readVarint, readVarlong, varintEnd } from './varint.ts'
+import { readVarint, readExactVarlong, varintEnd } from './varint.ts'
+import { addInt64, type Int64 } from '../wire/int64.ts'
 
 const noHeaders: readonly RecordHeader[] = []
 const noBytes = Buffer.alloc(0)
@@ -46,7 +47,7 @@ export interface RecordsSection {
   readonly end?: number
   readonly count: number
   readonly baseOffset: number
-  readonly baseTimestamp: number
+  readonly baseTimestamp: Int64
   /** The time that all records share where the batch has LogAppendTime; else their own timestamps count. */
   readonly logAppendTime?: number | undefined
 }
@@ -67,7 +68,7 @@ export class RecordCursor {
   readonly records: Buffer
   readonly #end: number
   readonly #baseOffset: number
-  readonly #baseTimestamp: number
+  readonly #baseTimestamp: Int64
   readonly #logAppendTime: number | undefined
   readonly #count: number
   #read = 0
@@ -79,7 +80,7 @@ export class RecordCursor {
   /** The record's offset. */
   offset = -1
   /** The record's timestamp in ms; -1 for none. */
-  timestamp: number = recordBatch.NO_TIMESTAMP
+  exactTimestamp: Int64 = recordBatch.NO_TIMESTAMP
   /** Bytes of the key; -1 for null. */
   keyLength = -1
   /** Bytes of the value; -1 for null. */
@@ -115,7 +116,7 @@ export class RecordCursor {
       end: isPlain ? position + recordBatch.sizeInBytes(buffer, position) : records.length,
       count,
       baseOffset: recordBatch.baseOffset(buffer, position),
-      baseTimestamp: recordBatch.baseTimestamp(buffer, position),
+      baseTimestamp: recordBatch.exactBaseTimestamp(buffer, position),
       logAppendTime: recordBatch.isLogAppendTime(buffer, position)
         ? recordBatch.maxTimestamp(buffer, position)
         : undefined,
@@ -131,8 +132,8 @@ export class RecordCursor {
     const bodyStart = varintEnd
     const end = bodyStart + length
     if (length < 0 || end > this.#end) throw this.#malformed(`a size of ${length} bytes doesn't fit the batch`)
-    const timestampDelta = readVarlong(records, bodyStart + 1)
-    this.timestamp = this.#logAppendTime ?? this.#baseTimestamp + timestampDelta
+    const timestampDelta = readExactVarlong(records, bodyStart + 1)
+    this.exactTimestamp = this.#logAppendTime ?? addInt64(this.#baseTimestamp, timestampDelta)
     this.offset = this.#baseOffset + readVarint(records, varintEnd)
     this.keyLength = Math.max(readVarint(records, varintEnd), -1)
     this.keyStart = varintEnd
@@ -148,6 +149,11 @@ export class RecordCursor {
       throw this.#malformed('bytes remain in the batch after it, and it is the last one')
     }
     return true
+  }
+
+  /** The nearest number to {@link exactTimestamp}. */
+  get timestamp(): number {
+    return Number(this.exactTimestamp)
   }
 
   /** Index of the current record in its batch. */

@@ -6,6 +6,10 @@
  * A read past the end of the buffer finds zeros instead of failing; whoever reads checks the position afterwards.
  */
 import { RecordsError } from './records-error.ts'
+import { toInt64, type Int64 } from '../wire/int64.ts'
+
+/** Below this, the zigzag form of a value is a safe integer. */
+const EXACT_ZIGZAG_LIMIT = 2 ** 52
 
 /** Where the varint read last ended. */
 export let varintEnd = 0
@@ -67,14 +71,24 @@ function readLongVarlong(buffer: Uint8Array, position: number, lowBits: number):
   return (lowBits & 1) === 0 ? value / 2 : -(value + 1) / 2
 }
 
+/** Like {@link readVarlong}, without rounding. */
+export function readExactVarlong(buffer: Uint8Array, position: number): Int64 {
+  const value = readVarlong(buffer, position)
+  if (Math.abs(value) < EXACT_ZIGZAG_LIMIT) return value
+  let zigzag = 0n
+  for (let i = varintEnd - 1; i >= position; i--) zigzag = (zigzag << 7n) | BigInt((buffer[i] ?? 0) & 0x7f)
+  return toInt64((BigInt.asUintN(64, zigzag) >> 1n) ^ -(zigzag & 1n))
+}
+
 /** The size of a zigzag int32. */
 export function sizeOfVarint(value: number): number {
   const zigzag = ((value << 1) ^ (value >> 31)) >>> 0
   return zigzag < 0x80 ? 1 : zigzag < 0x4000 ? 2 : zigzag < 0x20_0000 ? 3 : zigzag < 0x1000_0000 ? 4 : 5
 }
 
-/** The size of a zigzag int64 within ±2^52. */
-export function sizeOfVarlong(value: number): number {
+/** The size of a zigzag int64. */
+export function sizeOfVarlong(value: Int64): number {
+  if (typeof value === 'bigint' || Math.abs(value) >= EXACT_ZIGZAG_LIMIT) return bigVarlongBytes(value).length
   let zigzag = value < 0 ? -2 * value - 1 : 2 * value
   let size = 1
   for (; zigzag >= 0x80; zigzag = Math.floor(zigzag / 128)) size++
@@ -89,12 +103,23 @@ export function writeVarint(buffer: Uint8Array, value: number, position: number)
   return position
 }
 
-/** Writes a zigzag int64 within ±2^52; returns the position after it. */
-export function writeVarlong(buffer: Uint8Array, value: number, position: number): number {
+/** Writes a zigzag int64; returns the position after it. */
+export function writeVarlong(buffer: Uint8Array, value: Int64, position: number): number {
+  if (typeof value === 'bigint' || Math.abs(value) >= EXACT_ZIGZAG_LIMIT) {
+    for (const byte of bigVarlongBytes(value)) buffer[position++] = byte
+    return position
+  }
   let zigzag = value < 0 ? -2 * value - 1 : 2 * value
   for (; zigzag >= 0x80; zigzag = Math.floor(zigzag / 128)) buffer[position++] = (zigzag % 128) | 0x80
   buffer[position++] = zigzag
   return position
+}
+
+function bigVarlongBytes(value: Int64): number[] {
+  const bytes: number[] = []
+  let zigzag = (BigInt(value) << 1n) ^ (BigInt(value) >> 63n)
+  for (; zigzag >= 0x80n; zigzag >>= 7n) bytes.push(Number(zigzag & 0x7fn) | 0x80)
+  return [...bytes, Number(zigzag)]
 }
 
 function tooLong(): RecordsError {

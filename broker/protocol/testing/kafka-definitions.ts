@@ -148,8 +148,7 @@ function kafkaDefault(field: KafkaField): unknown {
     case 'uint32':
     case 'int64':
     case 'float64':
-      // No limit is the largest int64 there, and Infinity here.
-      return text === '9223372036854775807' ? Infinity : Number(text ?? 0)
+      return Number(text ?? 0)
     default:
       return undefined
   }

@@ -40,7 +40,7 @@ function randomField(field: Field, version: number, random: Random): RandomValue
     return { input: undefined, decoded: defaultOf(field) }
   }
   if (isNullable && random.next() < 0.25) return { input: null, decoded: null }
-  if (field.saturating && random.next() < 0.3) return same(random.next() < 0.5 ? Infinity : -Infinity)
+  if (field.isExact && random.next() < 0.3) return same(random.next() < 0.5 ? 2n ** 63n - 2n : -(2n ** 53n) - 1n)
   return randomValue(field.type, version, random)
 }
 

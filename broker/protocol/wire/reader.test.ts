@@ -16,13 +16,13 @@ describe('Reader', () => {
     assert.equal(r.remaining, 0)
   })
 
-  it('refuses an int64 that a number cannot hold, or reads it as no limit', () => {
+  it('reads any int64, as the nearest number or exactly', () => {
     assert.equal(reader('001fffffffffffff').int64(), Number.MAX_SAFE_INTEGER)
-    assert.throws(() => reader('0020000000000000').int64(), ProtocolError)
-    assert.throws(() => reader('ffe0000000000000').int64(), ProtocolError)
-    assert.equal(reader('7fffffffffffffff').saturatingInt64(), Infinity)
-    assert.equal(reader('8000000000000000').saturatingInt64(), -Infinity)
-    assert.equal(reader('ffffffffffffffff').saturatingInt64(), -1)
+    assert.equal(reader('7fffffffffffffff').int64(), 2 ** 63)
+    assert.equal(reader('0020000000000001').exactInt64(), 2n ** 53n + 1n)
+    assert.equal(reader('7fffffffffffffff').exactInt64(), 2n ** 63n - 1n)
+    assert.equal(reader('8000000000000000').exactInt64(), -(2n ** 63n))
+    assert.equal(reader('ffffffffffffffff').exactInt64(), -1)
   })
 
   it('reads varints of up to 32 bits, also if they are longer than they need to be', () => {

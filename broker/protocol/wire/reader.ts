@@ -1,6 +1,7 @@
 import { ProtocolError } from './errors.ts'
 import { TextCache } from './text-cache.ts'
 import { ZERO_UUID } from './uuid.ts'
+import type { Int64 } from './int64.ts'
 
 const TWO_POW_32 = 0x1_0000_0000
 /** The longest string that Kafka takes, in bytes, in the compact encoding too. */
@@ -93,20 +94,15 @@ export class Reader {
     return this.int32() >>> 0
   }
 
-  /** An int64 that a number holds exactly. Offsets, ids and timestamps are far below 2^53; anything else is refused. */
+  /** Exact up to 2^53; the nearest number beyond. */
   int64(): number {
     const high = this.int32()
-    const value = high * TWO_POW_32 + this.uint32()
-    if (!Number.isSafeInteger(value)) throw new ProtocolError(`an int64 is beyond what is supported: about ${value}`)
-    return value
+    return high * TWO_POW_32 + this.uint32()
   }
 
-  /** An int64 where 2^53 and beyond means "no limit": such a value reads as `Infinity` or `-Infinity`. */
-  saturatingInt64(): number {
-    const high = this.int32()
-    const value = high * TWO_POW_32 + this.uint32()
-    if (Number.isSafeInteger(value)) return value
-    return value > 0 ? Infinity : -Infinity
+  exactInt64(): Int64 {
+    const value = this.int64()
+    return Number.isSafeInteger(value) ? value : this.#buffer.readBigInt64BE(this.#position - 8)
   }
 
   float64(): number {

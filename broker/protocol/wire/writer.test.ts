@@ -84,18 +84,18 @@ describe('Writer', () => {
     }
   })
 
-  it('writes an int64 without limit as the extremes of the type', () => {
+  it('writes an int64 beyond 2^53', () => {
     assert.equal(
-      written((w) => w.saturatingInt64(Infinity)),
+      written((w) => w.int64(2 ** 63)),
       '7fffffffffffffff',
     )
     assert.equal(
-      written((w) => w.saturatingInt64(-Infinity)),
+      written((w) => w.int64(-(2 ** 63))),
       '8000000000000000',
     )
     assert.equal(
-      written((w) => w.saturatingInt64(5)),
-      '0000000000000005',
+      written((w) => w.int64(2n ** 62n + 5n)),
+      '4000000000000005',
     )
   })
 
@@ -107,7 +107,7 @@ describe('Writer', () => {
     assert.throws(() => writer.int32(2 ** 31), EncodeError)
     assert.throws(() => writer.uint32(-1), EncodeError)
     assert.throws(() => writer.uvarint(2 ** 32), EncodeError)
-    assert.throws(() => writer.int64(2 ** 53), EncodeError)
+    assert.throws(() => writer.int64(2n ** 63n), EncodeError)
   })
 
   it('writes strings of any length and alphabet as the runtime does', () => {

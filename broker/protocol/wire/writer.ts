@@ -1,5 +1,6 @@
 import { EncodeError } from './errors.ts'
 import { ZERO_UUID } from './uuid.ts'
+import { toBigInt64, type Int64 } from './int64.ts'
 
 /** Byte fields of this size and more are passed on by reference; smaller ones are cheaper to copy than to write apart. */
 export const REFERENCE_MIN_BYTES = 1024
@@ -77,23 +78,16 @@ export class Writer {
     this.#word(value)
   }
 
-  /** An int64 given as a number, which has to be a safe integer. */
-  int64(value: number): void {
-    if (!Number.isSafeInteger(value)) this.#outOfRange(value, 'int64')
-    // The quotient is exact (a power of two), so its floor is the high word also of negative numbers.
-    this.#word(Math.floor(value / TWO_POW_32))
-    this.#word(value)
-  }
-
-  /** As {@link int64}; `Infinity` and `-Infinity` become the largest and smallest int64. */
-  saturatingInt64(value: number): void {
-    if (value === Infinity) {
-      this.#word(0x7fffffff)
-      this.#word(-1)
-    } else if (value === -Infinity) {
-      this.#word(0x80000000)
-      this.#word(0)
-    } else this.int64(value)
+  int64(value: Int64): void {
+    if (typeof value === 'number' && Number.isSafeInteger(value)) {
+      // The quotient is exact (a power of two), so its floor is the high word also of negative numbers.
+      this.#word(Math.floor(value / TWO_POW_32))
+      this.#word(value)
+      return
+    }
+    const exact = toBigInt64(value) ?? this.#outOfRange(Number(value), 'int64')
+    const position = this.#reserve(8)
+    this.#position = this.#slab.writeBigInt64BE(exact, position)
   }
 
   float64(value: number): void {

@@ -21,6 +21,7 @@ import type { CleanedTransactions } from './cleaned-transactions.ts'
 import type { KeyHash } from './key-hash.ts'
 import type { OffsetMap } from './offset-map.ts'
 import { RecordWalker } from './record-walker.ts'
+import { addInt64, type Int64 } from '../../protocol/wire/int64.ts'
 
 /** What the producer state says of a producer: which of its batches must stay. */
 export interface LastRecord {
@@ -62,7 +63,7 @@ export class BatchFilter {
   #runs: number[] = []
   #retainedCount = 0
   #retainsTombstone = false
-  #maxTimestamp = 0
+  #maxTimestamp: Int64 = 0
   recordsRead = 0
   recordsRetained = 0
   lastRemovedMarkerOffset = -1
@@ -121,19 +122,19 @@ export class BatchFilter {
     this.#runs.length = 0
     this.#retainedCount = 0
     this.#retainsTombstone = false
-    let maxDelta = -Infinity
+    const baseTimestamp = recordBatch.exactBaseTimestamp(batch, 0)
+    let maxTimestamp: Int64 = -Infinity
     walker.begin(records, recordBatch.recordsCount(batch, 0))
     while (walker.next()) {
       if (!isControl && !this.#retains(records, baseOffset + walker.offsetDelta, isHorizonOver)) continue
       this.#retainedCount++
       if (!walker.hasValue) this.#retainsTombstone = true
-      if (walker.timestampDelta > maxDelta) maxDelta = walker.timestampDelta
+      const timestamp = addInt64(baseTimestamp, walker.timestampDelta)
+      if (timestamp > maxTimestamp) maxTimestamp = timestamp
       if (this.#runs.at(-1) === walker.start) this.#runs[this.#runs.length - 1] = walker.end
       else this.#runs.push(walker.start, walker.end)
     }
-    this.#maxTimestamp = recordBatch.isLogAppendTime(batch, 0)
-      ? recordBatch.maxTimestamp(batch, 0)
-      : recordBatch.baseTimestamp(batch, 0) + maxDelta
+    this.#maxTimestamp = recordBatch.isLogAppendTime(batch, 0) ? recordBatch.maxTimestamp(batch, 0) : maxTimestamp
   }
 
   #retains(records: Buffer, offset: number, isHorizonOver: boolean): boolean {
@@ -149,10 +150,9 @@ export class BatchFilter {
   /** The batch with the runs of records only; with its delete horizon, if that is due. */
   #rebuilt(batch: Buffer, records: Buffer, setsHorizon: boolean): Buffer {
     const { nowMs, deleteRetentionMs, compressionLevels } = this.#rules
-    const baseTimestamp = setsHorizon
-      ? Math.min(nowMs + deleteRetentionMs, MAX_HORIZON_MS)
-      : recordBatch.baseTimestamp(batch, 0)
-    const section = setsHorizon ? this.#withBaseTimestamp(batch, records, baseTimestamp) : this.#copyRuns(records)
+    const horizonMs = Math.min(nowMs + deleteRetentionMs, MAX_HORIZON_MS)
+    const baseTimestamp = setsHorizon ? horizonMs : recordBatch.exactBaseTimestamp(batch, 0)
+    const section = setsHorizon ? this.#withBaseTimestamp(batch, records, horizonMs) : this.#copyRuns(records)
     const type = compressionTypeOf(recordBatch.compressionId(batch, 0))
     const stored = compress(type, section, compressionLevels)
     const rebuilt = Buffer.allocUnsafe(recordBatch.RECORD_BATCH_OVERHEAD + stored.length)
@@ -183,7 +183,7 @@ export class BatchFilter {
     const section = Buffer.allocUnsafe(records.length + this.#retainedCount * 15)
     const shift = recordBatch.isLogAppendTime(batch, 0)
       ? undefined
-      : recordBatch.baseTimestamp(batch, 0) - baseTimestamp
+      : addInt64(recordBatch.exactBaseTimestamp(batch, 0), -baseTimestamp)
     const sharedDelta = recordBatch.maxTimestamp(batch, 0) - baseTimestamp
     const walker = this.#walker
     let run = 0
@@ -192,7 +192,7 @@ export class BatchFilter {
     while (walker.next()) {
       while ((this.#runs[run + 1] ?? Infinity) <= walker.start) run += 2
       if ((this.#runs[run] ?? Infinity) > walker.start) continue
-      const timestampDelta = shift === undefined ? sharedDelta : walker.timestampDelta + shift
+      const timestampDelta = shift === undefined ? sharedDelta : addInt64(walker.timestampDelta, shift)
       const rest = walker.end - walker.offsetDeltaStart
       const bodyBytes = 1 + sizeOfVarlong(timestampDelta) + rest
       position = writeVarint(section, bodyBytes, position)
@@ -211,7 +211,7 @@ function emptied(batch: Buffer): Buffer {
   writeHeaderLike(header, batch, {
     attributes: recordBatch.attributes(batch, 0) & kept,
     baseTimestamp: recordBatch.NO_TIMESTAMP,
-    maxTimestamp: recordBatch.maxTimestamp(batch, 0),
+    maxTimestamp: recordBatch.exactMaxTimestamp(batch, 0),
     recordsCount: 0,
   })
   return header

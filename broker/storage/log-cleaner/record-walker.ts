@@ -3,7 +3,8 @@
  * allocated per record. The records were checked when they were appended; here only what keeps the walk within them is.
  */
 import { RecordsError } from '../../protocol/records/records-error.ts'
-import { readVarint, readVarlong, varintEnd } from '../../protocol/records/varint.ts'
+import { readVarint, readExactVarlong, varintEnd } from '../../protocol/records/varint.ts'
+import type { Int64 } from '../../protocol/wire/int64.ts'
 
 export class RecordWalker {
   #records: Buffer = Buffer.alloc(0)
@@ -13,7 +14,7 @@ export class RecordWalker {
   end = 0
   /** After the length: the attributes byte. */
   bodyStart = 0
-  timestampDelta = 0
+  timestampDelta: Int64 = 0
   offsetDelta = 0
   /** Where the offset delta begins: what follows is the same whatever base timestamp the batch has. */
   offsetDeltaStart = 0
@@ -38,7 +39,7 @@ export class RecordWalker {
     this.bodyStart = varintEnd
     this.end = varintEnd + length
     if (length < 0 || this.end > records.length) throw malformed()
-    this.timestampDelta = readVarlong(records, this.bodyStart + 1)
+    this.timestampDelta = readExactVarlong(records, this.bodyStart + 1)
     this.offsetDeltaStart = varintEnd
     this.offsetDelta = readVarint(records, varintEnd)
     this.keyLength = readVarint(records, varintEnd)

@@ -16,6 +16,7 @@ import type { LogSegments } from '../segment/log-segments.ts'
 import type { ReadOptions, ReadResult, TimestampAndOffset } from './log-types.ts'
 import { LogTail } from './tail-cache.ts'
 import { findByTimestamp, findMaxTimestamp, type TimeSearchRange } from './time-search.ts'
+import type { Int64 } from '../../protocol/wire/int64.ts'
 
 /** What a read must know of its log. */
 export interface ReadableLog {
@@ -128,7 +129,7 @@ export class LogReadPath {
   }
 
   /** The first record whose timestamp is `timestamp` or later. */
-  async offsetForTimestamp(timestamp: number): Promise<TimestampAndOffset | undefined> {
+  async offsetForTimestamp(timestamp: Int64): Promise<TimestampAndOffset | undefined> {
     return await this.#search((range) => findByTimestamp(range, timestamp))
   }
 

@@ -3,6 +3,7 @@ import type { Block } from '../../../common/block-pool.ts'
 import type { AppendOrigin, RecordError, Validation } from './log-validator.ts'
 
 export type { AppendOrigin } from './log-validator.ts'
+import type { Int64 } from '../../protocol/wire/int64.ts'
 
 export interface AppendOptions {
   readonly leaderEpoch: number
@@ -63,7 +64,7 @@ export type ReadResult =
     }
 
 export interface TimestampAndOffset {
-  readonly timestamp: number
+  readonly timestamp: Int64
   readonly offset: number
   /** Of the batch that holds the record; -1 when it has none. */
   readonly leaderEpoch: number

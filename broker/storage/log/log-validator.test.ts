@@ -268,12 +268,12 @@ describe('validateAndAssignOffsets', () => {
     }
   })
 
-  it('refuses timestamps that are no times, whatever the bounds', () => {
+  it('refuses timestamps that a broker of an earlier release cannot store', () => {
     const base = (value: bigint): Buffer => changed(batchOf(), (bytes) => bytes.writeBigInt64BE(value, 27))
-    const unbounded = { messageTimestampAfterMaxMs: 2 ** 63 }
+    const unbounded = { limitsTimestamps: true, messageTimestampAfterMaxMs: 2 ** 63 }
     for (const value of [2n ** 62n, -(2n ** 62n), 2n ** 52n, 2n ** 63n - 1n]) {
       refused('INVALID_TIMESTAMP', base(value), unbounded)
-      refused('INVALID_TIMESTAMP', base(value), { messageTimestampType: 'LogAppendTime' })
+      refused('INVALID_TIMESTAMP', base(value), { ...unbounded, messageTimestampType: 'LogAppendTime' })
     }
     const header = changed(batchOf(), (bytes) => bytes.writeBigInt64BE(2n ** 62n, 35))
     assert.equal(validate(header, { compression: { type: 'gzip' } }).maxTimestamp, NOW)

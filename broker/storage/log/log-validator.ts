@@ -25,6 +25,7 @@ import type { RecordsSummary } from '../../protocol/records/scan-records.ts'
 import { emptySummary, renumberRecords, scanRecords } from '../../protocol/records/scan-records.ts'
 
 export type { RecordError } from '../../protocol/records/records-error.ts'
+import { INT64_MAX, type Int64 } from '../../protocol/wire/int64.ts'
 
 /** `compression.type` and the levels beside it. */
 export interface CompressionConfig {
@@ -43,6 +44,8 @@ export interface ValidatorConfig {
   readonly cleanupPolicy: { readonly compact: boolean }
   /** Bound of a decompressed batch; default {@link DEFAULT_MAX_DECOMPRESSED_BYTES}. */
   readonly maxDecompressedBytes?: number
+  /** Refuses timestamps beyond ±2^51, while a broker of a release that cannot store them is registered. */
+  readonly limitsTimestamps?: boolean
 }
 
 /** Who appends as a client of the leader: coordinators may write control batches and batches without a sequence. */
@@ -93,7 +96,7 @@ export interface LogAppendInfo {
 
 /** Single refusals that one answer lists at most. */
 const MAX_RECORD_ERRORS = 1000
-/** Timestamps beyond are no times, and their arithmetic would not be exact. */
+/** Up to here, the scan's arithmetic on timestamps is exact. */
 const MAX_ABSOLUTE_TIMESTAMP = 2 ** 51
 
 /** Used again for each batch; nothing here is asynchronous. */
@@ -167,17 +170,19 @@ function validateBatch(records: Buffer, config: ValidatorConfig, append: BatchCo
   const target = targetCompression(config.compression, source, isControl)
   const count = recordBatch.recordsCount(batch, 0)
   const maxBytes = Math.min(maxPlainBytes, config.maxDecompressedBytes ?? DEFAULT_MAX_DECOMPRESSED_BYTES)
+  let maxTimestamp: Int64 = recordBatch.NO_TIMESTAMP
   const result = withDecompressed(source, recordBatch.recordsSection(batch, 0), maxBytes, (plain) => {
     scanRecords(plain, 0, plain.length, count, recordBatch.baseTimestamp(batch, 0), summary)
     // No topic config may refuse a marker: its transaction would never end.
     if (!isControl) checkRecords(batch, plain, config, append)
+    maxTimestamp = maxTimestampOf(batch, plain)
     if (!summary.offsetsConsecutive)
       return rebuild(batch, renumberRecords(plain, 0, plain.length, count), target, config)
     return source === target ? batch : rebuild(batch, plain, target, config)
   })
   if (result !== batch) checkSize(result, config, append)
   const logAppendTime = config.messageTimestampType === 'LogAppendTime'
-  const timestamp = logAppendTime ? append.nowMs : Math.max(summary.maxTimestamp, recordBatch.NO_TIMESTAMP)
+  const timestamp = logAppendTime ? append.nowMs : maxTimestamp
   recordBatch.setMaxTimestamp(result, 0, logAppendTime, timestamp)
   return result
 }
@@ -285,8 +290,26 @@ function checkRecords(batch: Buffer, plain: Buffer, config: ValidatorConfig, app
     (timestampsMatter && (minTimestamp < earliest || maxTimestamp > latest)) ||
     (!timestampsMatter && recordBatch.isLogAppendTime(batch, 0)) ||
     (config.cleanupPolicy.compact && !allKeyed) ||
-    Math.abs(recordBatch.baseTimestamp(batch, 0)) > MAX_ABSOLUTE_TIMESTAMP
+    !isSummaryExact(batch)
   if (doubtful) refuseSingleRecords(batch, plain, config, append)
+}
+
+function isSummaryExact(batch: Buffer): boolean {
+  const base = Math.abs(recordBatch.baseTimestamp(batch, 0))
+  return Math.max(base, -summary.minTimestamp, summary.maxTimestamp) <= MAX_ABSOLUTE_TIMESTAMP
+}
+
+function maxTimestampOf(batch: Buffer, plain: Buffer): Int64 {
+  if (isSummaryExact(batch)) return Math.max(summary.maxTimestamp, recordBatch.NO_TIMESTAMP)
+  const cursor = cursorOf(batch, plain)
+  let max: Int64 = recordBatch.NO_TIMESTAMP
+  while (cursor.next()) if (cursor.exactTimestamp > max) max = cursor.exactTimestamp
+  return max
+}
+
+function cursorOf(batch: Buffer, records: Buffer): RecordCursor {
+  const count = recordBatch.recordsCount(batch, 0)
+  return new RecordCursor({ records, count, baseOffset: 0, baseTimestamp: recordBatch.exactBaseTimestamp(batch, 0) })
 }
 
 /** The CreateTime timestamps that a topic takes. */
@@ -297,8 +320,8 @@ function timestampBounds(
   // A coordinator's records wait for their batch, and the clock may step meanwhile.
   if (origin === 'coordinator') return { earliest: -MAX_ABSOLUTE_TIMESTAMP, latest: MAX_ABSOLUTE_TIMESTAMP }
   return {
-    earliest: Math.max(nowMs - config.messageTimestampBeforeMaxMs, -MAX_ABSOLUTE_TIMESTAMP),
-    latest: Math.min(nowMs + config.messageTimestampAfterMaxMs, MAX_ABSOLUTE_TIMESTAMP),
+    earliest: config.messageTimestampBeforeMaxMs >= INT64_MAX ? -INT64_MAX : nowMs - config.messageTimestampBeforeMaxMs,
+    latest: nowMs + config.messageTimestampAfterMaxMs,
   }
 }
 
@@ -307,16 +330,13 @@ function refuseSingleRecords(batch: Buffer, plain: Buffer, config: ValidatorConf
   const { topicPartition } = append
   const { earliest, latest } = timestampBounds(config, append)
   const createTime = config.messageTimestampType === 'CreateTime'
-  const baseTimestamp = recordBatch.baseTimestamp(batch, 0)
-  if (Math.abs(baseTimestamp) > MAX_ABSOLUTE_TIMESTAMP) {
-    throw new RecordsError('INVALID_TIMESTAMP', `the base timestamp ${baseTimestamp} for ${topicPartition} is no time`)
+  if (config.limitsTimestamps === true && !isSummaryExact(batch)) {
+    throw new RecordsError(
+      'INVALID_TIMESTAMP',
+      `timestamps beyond ±2^51 in ${topicPartition} need all brokers to be upgraded`,
+    )
   }
-  const cursor = new RecordCursor({
-    records: plain,
-    count: recordBatch.recordsCount(batch, 0),
-    baseOffset: 0,
-    baseTimestamp,
-  })
+  const cursor = cursorOf(batch, plain)
   const recordErrors: RecordError[] = []
   let badTimestamp = false
   while (recordErrors.length < MAX_RECORD_ERRORS && cursor.next()) {

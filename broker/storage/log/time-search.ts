@@ -4,6 +4,7 @@ import { RecordCursor } from '../../protocol/records/record.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type { TimestampAndOffset } from './log-types.ts'
 import { scanSegment } from '../segment/segment-scan.ts'
+import type { Int64 } from '../../protocol/wire/int64.ts'
 
 export interface TimeSearchRange {
   readonly segments: readonly LogSegment[]
@@ -17,14 +18,16 @@ export interface TimeSearchRange {
 /** The first record in the range whose timestamp is `timestamp` or later. */
 export async function findByTimestamp(
   range: TimeSearchRange,
-  timestamp: number,
+  timestamp: Int64,
 ): Promise<TimestampAndOffset | undefined> {
+  // Indexes hold the nearest numbers. Rounding keeps the order, so no match is skipped.
+  const rounded = Number(timestamp)
   for (const segment of range.segments) {
-    if ((segment.maxTimestamp ?? Infinity) < timestamp) continue
+    if ((segment.maxTimestamp ?? Infinity) < rounded) continue
     const { offsetIndex, timeIndex } = await segment.loadIndexes(range.indexIntervalBytes)
     range.onIndexUse(segment)
-    if ((segment.maxTimestamp ?? Infinity) < timestamp) continue
-    const from = Math.max(timeIndex.lookup(timestamp), range.logStartOffset)
+    if ((segment.maxTimestamp ?? Infinity) < rounded) continue
+    const from = Math.max(timeIndex.lookup(rounded), range.logStartOffset)
     const found = await findInSegment(segment, offsetIndex.lookup(from), range, timestamp)
     if (found !== undefined) return found
   }
@@ -42,14 +45,21 @@ export async function findMaxTimestamp(range: TimeSearchRange): Promise<Timestam
     if ((segment.maxTimestamp ?? -1) > (best?.maxTimestamp ?? -1)) best = segment
   }
   const largest = best?.maxTimestamp
-  return largest === undefined ? undefined : await findByTimestamp(range, largest)
+  if (largest === undefined) return undefined
+  if (Number.isSafeInteger(largest)) return await findByTimestamp(range, largest)
+  // Rounding moved it by at most 512: bisect for the exact value.
+  let found = await findByTimestamp(range, BigInt(largest) - 512n)
+  for (let step = 1024n; step > 0 && found !== undefined; step /= 2n) {
+    found = (await findByTimestamp(range, BigInt(found.timestamp) + step)) ?? found
+  }
+  return found
 }
 
 async function findInSegment(
   segment: LogSegment,
   fromPosition: number,
   range: TimeSearchRange,
-  timestamp: number,
+  timestamp: Int64,
 ): Promise<TimestampAndOffset | undefined> {
   let found: TimestampAndOffset | undefined
   await segment.withFile((file) =>
@@ -60,7 +70,7 @@ async function findInSegment(
       visit: (buffer, position) => {
         if (recordBatch.baseOffset(buffer, position) >= range.logEndOffset) return false
         const isCandidate =
-          recordBatch.maxTimestamp(buffer, position) >= timestamp &&
+          recordBatch.maxTimestamp(buffer, position) >= Number(timestamp) &&
           recordBatch.lastOffset(buffer, position) >= range.logStartOffset
         if (isCandidate) found = findInBatch(buffer, position, range.logStartOffset, timestamp)
         return found === undefined
@@ -74,13 +84,13 @@ function findInBatch(
   buffer: Buffer,
   position: number,
   logStartOffset: number,
-  timestamp: number,
+  timestamp: Int64,
 ): TimestampAndOffset | undefined {
   const cursor = RecordCursor.of(buffer, position)
   while (cursor.next()) {
-    if (cursor.timestamp < timestamp || cursor.offset < logStartOffset) continue
+    if (cursor.exactTimestamp < timestamp || cursor.offset < logStartOffset) continue
     const leaderEpoch = recordBatch.partitionLeaderEpoch(buffer, position)
-    return { timestamp: cursor.timestamp, offset: cursor.offset, leaderEpoch }
+    return { timestamp: cursor.exactTimestamp, offset: cursor.offset, leaderEpoch }
   }
   return undefined
 }

@@ -50,6 +50,7 @@ import { LogWriter, type QueuedAppend } from './log-writer.ts'
 import type { ProducerStateEntry } from '../producer/producer-state.ts'
 import { RollPolicy } from './roll-policy.ts'
 import { replaceSegments } from './segment-replacement.ts'
+import type { Int64 } from '../../protocol/wire/int64.ts'
 
 /** Told by a log; never from within a call of `append`. */
 export interface LogListener {
@@ -306,7 +307,7 @@ export class UnifiedLog {
   }
 
   /** The first record whose timestamp is `timestamp` or later. */
-  async offsetForTimestamp(timestamp: number): Promise<TimestampAndOffset | undefined> {
+  async offsetForTimestamp(timestamp: Int64): Promise<TimestampAndOffset | undefined> {
     return await this.#core.reads.offsetForTimestamp(timestamp)
   }
 

@@ -132,7 +132,7 @@ class OlderBatches {
     for (let i = 0; i < count; i++) {
       const position = this.#position
       const lastOffset = exactInt64(buffer, position + 4)
-      const timestamp = exactInt64(buffer, position + 16)
+      const timestamp = readInt64(buffer, position + 16)
       entry.addBatch(
         producerEpoch,
         buffer.readInt32BE(position),
@@ -153,7 +153,7 @@ function decodeEntry(buffer: Buffer, position: number, older: OlderBatches): Pro
   const entry = new ProducerStateEntry(exactInt64(buffer, position))
   const producerEpoch = buffer.readInt16BE(position + 8)
   const lastOffset = exactInt64(buffer, position + 14)
-  const timestamp = exactInt64(buffer, position + 26)
+  const timestamp = readInt64(buffer, position + 26)
   entry.producerEpoch = producerEpoch
   older.addTo(entry, producerEpoch)
   if (lastOffset >= 0) {

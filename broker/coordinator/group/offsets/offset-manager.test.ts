@@ -111,7 +111,7 @@ describe('offset manager', () => {
 
   const offsets = (): (readonly [string, number, number])[] =>
     (fetch(null).topics ?? []).flatMap(({ name = '', partitions = [] }) =>
-      partitions.map((one) => [name, one.partitionIndex ?? -1, one.committedOffset ?? -1] as const),
+      partitions.map((one) => [name, one.partitionIndex ?? -1, Number(one.committedOffset ?? -1)] as const),
     )
 
   describe('in transactions', () => {

@@ -68,7 +68,7 @@ export class OffsetManager {
   #commit(request: CommitRequest, retentionTimeMs: number) {
     const { clock, topics } = this.#context
     const nowMs = clock.wallMs()
-    const expireTimestamp = retentionTimeMs < 0 ? -1 : nowMs + retentionTimeMs
+    const expireTimestamp = retentionTimeMs < 0 ? -1 : Math.min(nowMs + retentionTimeMs, Number.MAX_SAFE_INTEGER)
     const maxMetadataBytes = this.#context.config().offsetMetadataMaxBytes
     const records: GroupRecord[] = []
     const responses = request.topics.map(({ name, partitions }) => {
@@ -171,7 +171,8 @@ export class OffsetManager {
   *views(groupId: string): Generator<CommittedOffsetView, void> {
     for (const [topicName, partitions] of this.offsets.of(groupId)) {
       for (const [partition, { offset, commitTimestamp, metadata }] of partitions)
-        if (offset >= 0) yield { topicName, partition, offset, commitTimestampMs: commitTimestamp, metadata }
+        if (offset >= 0)
+          yield { topicName, partition, offset: Number(offset), commitTimestampMs: commitTimestamp, metadata }
     }
   }
 

@@ -215,7 +215,11 @@ const alsoRead: readonly Golden[] = [
     name: 'a hash that no number holds',
     key: '0003000567726f7570',
     value: '0000000000090100087fedcba987654321',
-    record: { type: 'ConsumerGroupMetadata', key: { groupId: 'group' }, value: { epoch: 9, metadataHash: Infinity } },
+    record: {
+      type: 'ConsumerGroupMetadata',
+      key: { groupId: 'group' },
+      value: { epoch: 9, metadataHash: Number(0x7fedcba987654321n) },
+    },
   },
 ]
 

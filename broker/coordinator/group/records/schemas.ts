@@ -9,7 +9,7 @@ import {
   int32,
   int64,
   int8,
-  saturatingInt64,
+  exactInt64,
   string,
   struct,
   uuid,
@@ -27,7 +27,7 @@ export const offsetCommitValue = data({
   versions: '0-4',
   flexible: '4+',
   fields: {
-    offset: int64('0+'),
+    offset: exactInt64('0+'),
     leaderEpoch: int32('3+', { default: -1, ignorable: true }),
     metadata: string('0+'),
     commitTimestamp: int64('0+', { about: 'Milliseconds since 1970 when the commit was accepted.' }),
@@ -79,10 +79,9 @@ export const consumerGroupMetadataValue = data({
   flexible: '0+',
   fields: {
     epoch: int32('0+'),
-    metadataHash: saturatingInt64('0+', {
+    metadataHash: int64('0+', {
       tag: 0,
-      about:
-        'Of the subscribed topics; another one means a rebalance (KIP-1101). One beyond 2^53, of another program, reads as Infinity: as another one.',
+      about: 'Of the subscribed topics; another one means a rebalance (KIP-1101).',
     }),
   },
 })
