@@ -1,0 +1,123 @@
+/**
+ * An immutable set of ACLs, evaluated as Kafka's StandardAuthorizer does: Deny wins, and no match denies.
+ * A lookup costs one map access per distinct prefix length of the principal, however many ACLs there are. Results for topics,
+ * which the data path asks for, are cached.
+ */
+import { isIPv6, SocketAddress } from 'node:net'
+import { withoutIpv4Mapping } from '../../../common/ip-address.ts'
+import { MAX_TOPIC_NAME_LENGTH } from '../../../crds/topic.ts'
+import { WILDCARD, type AclOperation, type AclResourceType } from '../../../crds/user.ts'
+import { EVERY_OPERATION, OPERATION_BITS, type Acl } from './acl.ts'
+
+const MAX_CACHED_RESULTS = 50_000
+
+/** What allowing an operation also allows. Denying implies nothing. */
+const IMPLIED: Partial<Record<AclOperation, AclOperation>> = {
+  Read: 'Describe',
+  Write: 'Describe',
+  Delete: 'Describe',
+  Alter: 'Describe',
+  AlterConfigs: 'DescribeConfigs',
+}
+
+/** Operation bits by permission. */
+type Permissions = Record<Acl['permission'], number>
+
+/** The ACLs of one principal, host and resource type. */
+interface Patterns extends Record<Acl['patternType'], Map<string, Permissions>> {
+  readonly prefixLengths: Set<number>
+}
+
+export class AclIndex {
+  readonly #patterns = new Map<string, Patterns>()
+  /** By principal, address and topic. */
+  readonly #topicCache = new Map<string, Map<string, Map<string, number>>>()
+  #cachedCount = 0
+
+  constructor(acls: Iterable<Acl>) {
+    for (const { principal, host, resourceType, patternType, name, permission, operation } of acls) {
+      const patterns = entryOf(this.#patterns, keyOf(resourceType, canonicalHost(host), principal), newPatterns)
+      if (patternType === 'Prefixed') patterns.prefixLengths.add(name.length)
+      const permissions = entryOf(patterns[patternType], name, () => ({ Allow: 0, Deny: 0 }))
+      permissions[permission] |= operation === 'All' ? EVERY_OPERATION : OPERATION_BITS[operation]
+      if (permission === 'Allow') permissions.Allow |= OPERATION_BITS[IMPLIED[operation] ?? operation]
+    }
+  }
+
+  /** The bits of the operations that a principal may perform on a resource. */
+  operations(principal: string, address: string, type: AclResourceType, name: string): number {
+    const isCacheable = type === 'Topic' && name.length <= MAX_TOPIC_NAME_LENGTH
+    const cached = isCacheable ? this.#topicCache.get(principal)?.get(address)?.get(name) : undefined
+    if (cached !== undefined) return cached
+    const operations = evaluate(this.#applicable(principal, address, type), name, 'Literal')
+    if (isCacheable) this.#cache(principal, address, name, operations)
+    return operations
+  }
+
+  /** Whether the operation is allowed on at least one possible name. */
+  allowsAny(principal: string, address: string, type: AclResourceType, operation: AclOperation): boolean {
+    const applicable = this.#applicable(principal, address, type)
+    const bit = OPERATION_BITS[operation]
+    for (const patterns of applicable) {
+      for (const patternType of ['Literal', 'Prefixed'] as const) {
+        for (const [name, { Allow }] of patterns[patternType]) {
+          if ((Allow & bit) !== 0 && (evaluate(applicable, name, patternType) & bit) !== 0) return true
+        }
+      }
+    }
+    return false
+  }
+
+  #applicable(principal: string, address: string, type: AclResourceType): Patterns[] {
+    return [canonicalHost(address), WILDCARD].flatMap((host) =>
+      [principal, WILDCARD].flatMap((name) => this.#patterns.get(keyOf(type, host, name)) ?? []),
+    )
+  }
+
+  #cache(principal: string, address: string, name: string, operations: number): void {
+    if (++this.#cachedCount > MAX_CACHED_RESULTS) {
+      this.#topicCache.clear()
+      this.#cachedCount = 1
+    }
+    const byAddress = entryOf(this.#topicCache, principal, () => new Map<string, Map<string, number>>())
+    entryOf(byAddress, address, () => new Map<string, number>()).set(name, operations)
+  }
+}
+
+/** With `Prefixed`, `name` stands for the names that start with it, which no literal ACL covers. */
+function evaluate(applicable: readonly Patterns[], name: string, patternType: Acl['patternType']): number {
+  let allowed = 0
+  let denied = 0
+  const add = (permissions: Permissions | undefined): void => {
+    allowed |= permissions?.Allow ?? 0
+    denied |= permissions?.Deny ?? 0
+  }
+  for (const { Literal, Prefixed, prefixLengths } of applicable) {
+    add(Literal.get(WILDCARD))
+    if (patternType === 'Literal') add(Literal.get(name))
+    for (const length of prefixLengths) if (length <= name.length) add(Prefixed.get(name.slice(0, length)))
+  }
+  return allowed & ~denied
+}
+
+function newPatterns(): Patterns {
+  return { Literal: new Map(), Prefixed: new Map(), prefixLengths: new Set() }
+}
+
+function keyOf(type: AclResourceType, host: string, principal: string): string {
+  return `${type} ${host.length} ${host}${principal}`
+}
+
+/** Java writes IPv6 addresses in full, and Node compresses them. */
+function canonicalHost(host: string): string {
+  const address = withoutIpv4Mapping(host)
+  return isIPv6(address)
+    ? withoutIpv4Mapping(new SocketAddress({ address: address.replace(/%.*/, ''), family: 'ipv6' }).address)
+    : address
+}
+
+function entryOf<Value>(map: Map<string, Value>, key: string, create: () => Value): Value {
+  let value = map.get(key)
+  if (value === undefined) map.set(key, (value = create()))
+  return value
+}
