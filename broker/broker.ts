@@ -43,6 +43,9 @@ import { createHandlers } from './handlers/handlers.ts'
 import { OfflineReporter } from './lifecycle/offline-reporter.ts'
 import { PartitionEnds } from './replication/partition-ends.ts'
 import { ClientQuotas } from './quota/client-quotas.ts'
+import { AclAdmin } from './admin/users/acl-admin.ts'
+import { ScramAdmin } from './admin/users/scram-admin.ts'
+import { AccessControl, type AccessControlOptions } from './security/access-control.ts'
 import { QuotaAdmin } from './admin/quota-admin.ts'
 import { RequestMetrics } from './network/request-metrics.ts'
 import { RequestProcessor } from './network/request-processor.ts'
@@ -67,6 +70,8 @@ export interface BrokerOptions {
   readonly interBrokerListener: string
   /** What is set at the start; the metadata store may hold more. */
   readonly config: BrokerConfig
+  /** Absent: there are no Users, and every client may do everything. */
+  readonly security?: AccessControlOptions | undefined
 }
 
 export interface Pod {
@@ -98,6 +103,9 @@ export class Broker {
   readonly configs: LiveConfig
   readonly metadata: MetadataCache
   readonly quotas: ClientQuotas
+  /** Both are undefined without `security`. */
+  readonly access: AccessControl | undefined
+  readonly scramAdmin: ScramAdmin | undefined
   readonly logs: LogManager
   readonly replicas: ReplicaManager
   readonly replication: Replication
@@ -228,6 +236,10 @@ export class Broker {
       logger: clientLogger,
     })
     const topics = new TopicAdmin({ store, metadata, replicas: this.replicas, configs, timers, logger: clientLogger })
+    const access =
+      options.security && new AccessControl(options.security, { store, clock, timers, logger: clientLogger })
+    this.access = access
+    this.scramAdmin = access && new ScramAdmin(store, access, logger)
     const context: BrokerContext = {
       brokerId,
       clusterId,
@@ -248,6 +260,9 @@ export class Broker {
       configAdmin: new ConfigAdmin({ brokerId, store, cluster, metadata, configs, topics, timers }),
       quotaAdmin: new QuotaAdmin({ store, metadata, timers }),
       quotas: this.quotas,
+      access,
+      aclAdmin: access && new AclAdmin(store, access.credentials),
+      scramAdmin: this.scramAdmin,
       producerIds: this.#producerIds,
       fetchSessions: this.fetchSessions,
       logDir: {
@@ -288,6 +303,7 @@ export class Broker {
     await this.metadata.start(store)
     watchTimeline(this.metadata, this.#dependencies.onLeaseLost ?? throwUncaught)
     await this.features.start()
+    await this.access?.credentials.start()
     const incarnation = randomUuid(random)
     this.#lease = this.#leaseKeeper(incarnation)
     this.#brokerEpoch = await registerBroker(
@@ -348,6 +364,7 @@ export class Broker {
     this.replicas.close()
     this.#validation.close()
     this.metadata.close()
+    this.access?.close()
     await this.features.close()
     await this.#snapshots.close()
     try {

@@ -14,6 +14,9 @@ import type { ConfigAdmin } from '../../admin/config-admin.ts'
 import type { ValidationPool } from '../../storage/validation/validation-pool.ts'
 import type { FetchSessionCache } from './fetch-session.ts'
 import type { ClientQuotas } from '../../quota/client-quotas.ts'
+import type { AclAdmin } from '../../admin/users/acl-admin.ts'
+import type { ScramAdmin } from '../../admin/users/scram-admin.ts'
+import type { AccessControl } from '../../security/access-control.ts'
 import type { QuotaAdmin } from '../../admin/quota-admin.ts'
 import type { TopicAdmin } from '../../admin/topic-admin.ts'
 import type { TopicCommander } from '../../admin/topic-commander.ts'
@@ -48,6 +51,10 @@ export interface BrokerContext {
   readonly configAdmin: ConfigAdmin
   readonly quotaAdmin: QuotaAdmin
   readonly quotas: ClientQuotas
+  /** These three are undefined without `security`. */
+  readonly access: AccessControl | undefined
+  readonly aclAdmin: AclAdmin | undefined
+  readonly scramAdmin: ScramAdmin | undefined
   readonly producerIds: ProducerIdAllocator
   readonly fetchSessions: FetchSessionCache
   readonly logDir: LogDirView
