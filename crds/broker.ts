@@ -42,6 +42,8 @@ export interface BrokerStatus {
   readonly endpoints?: Readonly<Record<string, Endpoint>>
   readonly rack?: string
   readonly version?: string
+  /** From the broker: its `TOPIC_SPEC_VERSION`; absent means 1. */
+  readonly topicSpecVersion?: number
   /** From the broker: the levels that it supports, and those that its volume recorded as finalized when it started. */
   readonly features?: { readonly supported: FeatureLevels; readonly onVolume: FeatureLevels }
   /** From the broker: the incarnation that wants to stop, once others lead what it leads (controlled shutdown). */

@@ -5,7 +5,7 @@ metadata:
   name: brokers.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 0a4a7095cee393bc
+    ottla.dev/definition: 107614f5ebc9df65
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -145,6 +145,10 @@ spec:
                 version:
                   description: The Ottla version.
                   type: string
+                topicSpecVersion:
+                  description: 'The revision of the Topic spec that the broker can read. Default: 1.'
+                  type: integer
+                  format: int64
                 features:
                   description: Feature levels, such as transaction.version.
                   type: object

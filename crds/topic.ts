@@ -10,6 +10,8 @@ export interface TopicSpec {
   /** Only grows. */
   readonly partitions: number
   readonly replicas: number
+  /** An alias for manifests. Read `replicas`, which always has the same value. */
+  readonly replicationFactor?: number
   /** Kafka topic configs, verbatim: dotted key to value as text. Only what the user set; defaults are never written here. */
   readonly config: Readonly<Record<string, string>>
   readonly deletionPolicy?: 'Delete' | 'Retain'
@@ -28,6 +30,8 @@ export interface TopicStatus {
   readonly slices?: Readonly<Record<string, readonly number[]>>
   /** The `spec.replicas` that the entries were last made for, 0 while that changes; only where it differs, partitions get other replicas. */
   readonly replicationFactor?: number
+  /** The last `spec.config` that passed validation; it applies while the current one is invalid. */
+  readonly lastValidConfig?: Readonly<Record<string, string>>
   /** How many partitions have had an entry on this timeline of the metadata; these are never placed again. */
   readonly placed?: { readonly timeline: string; readonly partitions: number }
   readonly summary?: { readonly partitions: number; readonly offline: number; readonly underReplicated: number }
@@ -43,11 +47,23 @@ export interface PartitionStatus {
   readonly isr: readonly number[]
 }
 
-export type Topic = Resource<'Topic', TopicSpec, TopicStatus>
+/** How the spec in the API server differs from the decoded one. Never stored. */
+export interface StoredForm {
+  readonly hasUnquotedConfig: boolean
+  readonly lacksReplicas: boolean
+}
+
+export type Topic = Resource<'Topic', TopicSpec, TopicStatus> & { readonly storedForm?: StoredForm }
+
+/** The Topics that a broker can read. Version 2 adds unquoted config values, `replicationFactor` and any resource name. */
+export const TOPIC_SPEC_VERSION = 2
+export const DEFAULT_REPLICAS = 3
 
 /** Holds a deleted Topic until the operator has removed its entries and recorded the deletion. */
 export const TOPIC_FINALIZER = 'ottla.dev/topic-data'
 export const INTERNAL_LABEL = 'ottla.dev/internal'
+/** On a Topic created through `auto.create.topics.enable`, which a declared Topic may take over. */
+export const AUTO_CREATED_LABEL = 'ottla.dev/auto-created'
 
 /** Where the group coordinators keep their state, in Kafka's format. */
 export const GROUP_METADATA_TOPIC = '__consumer_offsets'
@@ -89,7 +105,7 @@ const OBJECT_NAME = /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/
 
 /**
  * The object name for a Kafka topic: the name itself where it is a valid object name, else a sanitised one with a hash
- * of the real name. A pure function, so that a topic name can't belong to two objects of one namespace.
+ * of the real name. A pure function, so that two brokers can't create two objects for one topic.
  */
 export function topicObjectName(topicName: string): string {
   if (
@@ -100,6 +116,10 @@ export function topicObjectName(topicName: string): string {
   ) {
     return topicName
   }
+  return hashedObjectName(topicName)
+}
+
+export function hashedObjectName(topicName: string): string {
   const hash = createHash('sha256').update(topicName).digest('hex').slice(0, 12)
   const readable = topicName
     .toLowerCase()
@@ -109,8 +129,17 @@ export function topicObjectName(topicName: string): string {
   return readable === '' ? `topic-${hash}` : `${readable}-${hash}`
 }
 
+export function hasDerivedName(topic: Topic): boolean {
+  return topic.metadata.name === topicObjectName(topicNameOf(topic))
+}
+
+/** Internal topics are looked up by their derived resource name, so no other Topic may claim one. */
+export function isValidClaim(topic: Topic): boolean {
+  return !isInternalTopic(topicNameOf(topic)) || hasDerivedName(topic)
+}
+
 /**
- * By topic name, the Topic that has the topic. Several can name one, from several namespaces or under wrong names: then it is the
+ * By topic name, the Topic that has the topic. Several can name one, from several namespaces or under other names: then it is the
  * one whose entries there are, else one that isn't being deleted, else the oldest. Nothing that the others say counts.
  *
  * `hasEntries`: by default, whoever has a topic id. That may be an old one, as of a Topic that was in another cluster before.
@@ -119,7 +148,7 @@ export function topicsByName(topics: Iterable<Topic>, hasEntries = hasTopicId): 
   const owners = new Map<string, Topic>()
   for (const topic of topics) {
     const topicName = topicNameOf(topic)
-    if (topic.metadata.name !== topicObjectName(topicName)) continue
+    if (!isValidClaim(topic)) continue
     const other = owners.get(topicName)
     if (other === undefined || precedes(topic, other, hasEntries)) owners.set(topicName, topic)
   }
@@ -134,8 +163,12 @@ function precedes(a: Topic, b: Topic, hasEntries: (topic: Topic) => boolean): bo
   const ranks = (topic: Topic): (number | string)[] => [
     hasEntries(topic) ? 0 : 1,
     topic.metadata.deletionTimestamp === undefined ? 0 : 1,
+    // A restore loses status and age, but keeps the finalizer, which a rejected claim never gets.
+    topic.metadata.finalizers?.includes(TOPIC_FINALIZER) === true ? 0 : 1,
     topic.metadata.creationTimestamp,
     topic.metadata.namespace,
+    hasDerivedName(topic) ? 0 : 1,
+    topic.metadata.name,
   ]
   const others = ranks(b)
   for (const [i, rank] of ranks(a).entries()) {

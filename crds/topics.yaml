@@ -5,7 +5,7 @@ metadata:
   name: topics.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 97ab0f3846dae3d3
+    ottla.dev/definition: 090f2f785a78e5b8
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -40,7 +40,7 @@ spec:
               type: object
               properties:
                 topicName:
-                  description: 'The Kafka topic name, if it is not a valid Kubernetes name. metadata.name must then be derived from it; the Ready condition reports the expected name. Default: metadata.name. Immutable.'
+                  description: 'The Kafka topic name. If several Topics claim a name, the first keeps it. Default: metadata.name. Immutable.'
                   type: string
                   pattern: ^[a-zA-Z0-9._-]+$
                   minLength: 1
@@ -61,30 +61,25 @@ spec:
                   minimum: 1
                   maximum: 10000
                 replicas:
-                  description: The replication factor.
+                  description: 'The replication factor. Default: replicationFactor, or 3.'
                   type: integer
                   format: int64
-                  default: 3
+                  minimum: 1
+                  maximum: 32
+                replicationFactor:
+                  description: An alias of `replicas`. If both are set, they must be equal.
+                  type: integer
+                  format: int64
                   minimum: 1
                   maximum: 32
                 config:
-                  description: "Kafka topic configs. Values are strings: `retention.ms: '604800000'`. Unset configs use the cluster's defaults."
+                  description: "Kafka topic configs, such as `retention.ms: 604800000`. Unset configs use the cluster's defaults."
                   type: object
                   default: {}
                   maxProperties: 200
                   additionalProperties:
-                    type: string
+                    x-kubernetes-preserve-unknown-fields: true
                     maxLength: 10000
-                  x-kubernetes-validations:
-                    - rule: self.all(name, name in ['cleanup.policy', 'compression.gzip.level', 'compression.lz4.level', 'compression.type', 'compression.zstd.level', 'delete.retention.ms', 'file.delete.delay.ms', 'flush.messages', 'flush.ms', 'follower.replication.throttled.replicas', 'index.interval.bytes', 'leader.replication.throttled.replicas', 'local.retention.bytes', 'local.retention.ms', 'max.compaction.lag.ms', 'max.message.bytes', 'message.timestamp.after.max.ms', 'message.timestamp.before.max.ms', 'message.timestamp.type', 'min.cleanable.dirty.ratio', 'min.compaction.lag.ms', 'min.insync.replicas', 'preallocate', 'remote.log.copy.disable', 'remote.log.delete.on.disable', 'remote.storage.enable', 'retention.bytes', 'retention.ms', 'segment.bytes', 'segment.index.bytes', 'segment.jitter.ms', 'segment.ms', 'unclean.leader.election.enable'])
-                      message: no such config
-                      messageExpression: "self.filter(name, !(name in ['cleanup.policy', 'compression.gzip.level', 'compression.lz4.level', 'compression.type', 'compression.zstd.level', 'delete.retention.ms', 'file.delete.delay.ms', 'flush.messages', 'flush.ms', 'follower.replication.throttled.replicas', 'index.interval.bytes', 'leader.replication.throttled.replicas', 'local.retention.bytes', 'local.retention.ms', 'max.compaction.lag.ms', 'max.message.bytes', 'message.timestamp.after.max.ms', 'message.timestamp.before.max.ms', 'message.timestamp.type', 'min.cleanable.dirty.ratio', 'min.compaction.lag.ms', 'min.insync.replicas', 'preallocate', 'remote.log.copy.disable', 'remote.log.delete.on.disable', 'remote.storage.enable', 'retention.bytes', 'retention.ms', 'segment.bytes', 'segment.index.bytes', 'segment.jitter.ms', 'segment.ms', 'unclean.leader.election.enable']))[0] + ': no such config'"
-                    - rule: self.all(name, !(name in ['compression.gzip.level', 'compression.lz4.level', 'compression.zstd.level', 'delete.retention.ms', 'file.delete.delay.ms', 'flush.messages', 'flush.ms', 'index.interval.bytes', 'local.retention.bytes', 'local.retention.ms', 'max.compaction.lag.ms', 'max.message.bytes', 'message.timestamp.after.max.ms', 'message.timestamp.before.max.ms', 'min.cleanable.dirty.ratio', 'min.compaction.lag.ms', 'min.insync.replicas', 'retention.bytes', 'retention.ms', 'segment.bytes', 'segment.index.bytes', 'segment.jitter.ms', 'segment.ms']) || self[name].matches('^\\s*[+-]?[0-9.]+([eE][+-]?[0-9]+)?\\s*$'))
-                      message: must be a number
-                      messageExpression: "self.filter(name, !(!(name in ['compression.gzip.level', 'compression.lz4.level', 'compression.zstd.level', 'delete.retention.ms', 'file.delete.delay.ms', 'flush.messages', 'flush.ms', 'index.interval.bytes', 'local.retention.bytes', 'local.retention.ms', 'max.compaction.lag.ms', 'max.message.bytes', 'message.timestamp.after.max.ms', 'message.timestamp.before.max.ms', 'min.cleanable.dirty.ratio', 'min.compaction.lag.ms', 'min.insync.replicas', 'retention.bytes', 'retention.ms', 'segment.bytes', 'segment.index.bytes', 'segment.jitter.ms', 'segment.ms']) || self[name].matches('^\\\\s*[+-]?[0-9.]+([eE][+-]?[0-9]+)?\\\\s*$')))[0] + ': must be a number'"
-                    - rule: self.all(name, !(name in ['preallocate', 'remote.log.copy.disable', 'remote.log.delete.on.disable', 'remote.storage.enable', 'unclean.leader.election.enable']) || self[name].matches('^\\s*([tT][rR][uU][eE]|[fF][aA][lL][sS][eE])\\s*$'))
-                      message: must be true or false
-                      messageExpression: "self.filter(name, !(!(name in ['preallocate', 'remote.log.copy.disable', 'remote.log.delete.on.disable', 'remote.storage.enable', 'unclean.leader.election.enable']) || self[name].matches('^\\\\s*([tT][rR][uU][eE]|[fF][aA][lL][sS][eE])\\\\s*$')))[0] + ': must be true or false'"
                 deletionPolicy:
                   description: 'Whether the records are kept when the Topic is deleted. Default: Delete.'
                   type: string
@@ -117,6 +112,8 @@ spec:
                   message: topicName is immutable
                 - rule: self.partitions >= oldSelf.partitions
                   message: partitions can only grow
+                - rule: '!has(self.replicas) || !has(self.replicationFactor) || self.replicas == self.replicationFactor'
+                  message: 'replicas and replicationFactor differ: give both the same value, or set one to null'
                 - rule: "!has(self.topicName) || !(self.topicName in ['__consumer_offsets', '__transaction_state']) || self.partitions == oldSelf.partitions"
                   message: 'the partitions of an internal topic never change: its keys would go to others'
             status:
@@ -182,6 +179,12 @@ spec:
                   description: The last applied replication factor, or 0 while it is changing.
                   type: integer
                   format: int64
+                lastValidConfig:
+                  description: The configs that apply while spec.config is invalid.
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  additionalProperties:
+                    type: string
                 placed:
                   description: Lets the operator tell a partition whose entry was lost from a new one.
                   type: object

@@ -36,7 +36,8 @@ export function valuesSchema(clusterSpec: JsonSchema): JsonSchema {
       global: open,
       image: fields({
         repository: { type: 'string', minLength: 1 },
-        tag: text,
+        // No fractions: the tag 1.10 would become 1.1.
+        tag: { type: ['string', 'integer'] },
         digest: { type: 'string', pattern: '^(sha256:[0-9a-f]{64})?$' },
         pullPolicy: { enum: ['Always', 'IfNotPresent', 'Never'] },
       }),
@@ -96,6 +97,7 @@ function jsonSchema(schema: JsonSchema): JsonSchema {
   return {
     ...Object.fromEntries(own),
     ...(schema['x-kubernetes-int-or-string'] === true && { type: ['integer', 'string'] }),
+    ...(isOpen && schema['type'] === undefined && { type: ['string', 'number', 'boolean'] }),
     ...(properties !== undefined && {
       additionalProperties: isOpen,
       properties: Object.fromEntries(Object.entries(properties).map(([field, each]) => [field, jsonSchema(each)])),

@@ -10,11 +10,9 @@ import type { LiveConfig } from '../../crds/config/live-config.ts'
 import { partitionKey } from '../../crds/partition-slice.ts'
 import { refOf } from '../../crds/resource.ts'
 import type { PatchOperation, ResourceStore } from '../../store/resource-store.ts'
+import { setConfig, testSpec } from '../../store/topic-patches.ts'
 import {
-  INTERNAL_LABEL,
-  isInternalTopic,
   MAX_PARTITIONS_PER_TOPIC,
-  TOPIC_FINALIZER,
   topicNameOf,
   topicNameProblem,
   topicObjectName,
@@ -25,6 +23,7 @@ import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 import { failureOutcome, outcomeOf, SUCCESS, VISIBLE_TIMEOUT_MS, type AdminOutcome } from './admin-outcome.ts'
+import { createTopicResource } from './create-topic-resource.ts'
 import { duplicatesOf } from './duplicates.ts'
 import { checkIsDeletable, checkIsOwn, checkIsWritable, isGrantedAway } from './own-topic.ts'
 import { replicasProblem } from './replica-assignment.ts'
@@ -39,6 +38,7 @@ export interface TopicToCreate {
   /** Broker ids by partition index, as a client sent them; then `partitions` and `replicationFactor` have to be -1. */
   readonly assignments: readonly (readonly [partition: number, brokerIds: readonly number[]])[] | undefined
   readonly configs: Readonly<Record<string, string>>
+  readonly isAutoCreation?: boolean
 }
 
 export interface CreationOutcome extends AdminOutcome {
@@ -158,10 +158,7 @@ export class TopicAdmin {
       const changed = await this.#change(name, isValidateOnly, (topic) => {
         const config = next(topic.spec.config)
         configs.current.validateTopic(config)
-        return [
-          { op: 'test', path: '/spec/config', value: topic.spec.config },
-          { op: 'replace', path: '/spec/config', value: config },
-        ]
+        return [...testSpec(topic), ...setConfig(topic, config)]
       })
       if (changed === undefined) return
       // So that a client that describes the topic next, on this broker, sees what it changed.
@@ -184,16 +181,7 @@ export class TopicAdmin {
     if (isValidateOnly) return { ...SUCCESS, ...outcome, topicId: undefined }
     charge?.(spec.partitions)
     const created = await this.#limits.reserve(topic.name, spec.partitions, () =>
-      store.create({
-        kind: 'Topic',
-        metadata: {
-          namespace: store.namespace,
-          name: topicObjectName(topic.name),
-          finalizers: [TOPIC_FINALIZER],
-          ...(isInternalTopic(topic.name) && { labels: { [INTERNAL_LABEL]: 'true' } }),
-        },
-        spec,
-      }),
+      createTopicResource(store, topic.name, spec, topic.isAutoCreation ?? false),
     )
     const isThere = await metadata.waitFor(
       () => {

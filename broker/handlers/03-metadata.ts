@@ -142,7 +142,7 @@ async function autoCreate(broker: BrokerContext, names: readonly string[], clien
   const quota = broker.quotas.mutationQuota(client, true)
   try {
     await broker.topics.createTopics(
-      missing.map((name) => topicToCreate(broker, name)),
+      missing.map((name) => ({ ...topicToCreate(broker, name), isAutoCreation: true })),
       { timeoutMs: AUTO_CREATION_WAIT_MS, isValidateOnly: false, charge: (count) => quota.charge(count) },
     )
   } catch (error) {

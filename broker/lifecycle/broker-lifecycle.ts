@@ -7,6 +7,7 @@
 import type { Logger } from '../../common/logger.ts'
 import type { Timers } from '../../common/timers.ts'
 import { brokerObjectName, type BrokerStatus } from '../../crds/broker.ts'
+import { TOPIC_SPEC_VERSION } from '../../crds/topic.ts'
 import { type ObjectRef } from '../../crds/resource.ts'
 import { StoreError, type PatchOperation, type ResourceStore } from '../../store/resource-store.ts'
 import type { LeaseKeeper } from '../metadata/lease-keeper.ts'
@@ -68,6 +69,7 @@ async function report(store: ResourceStore, ref: ObjectRef, registration: Regist
     directoryId: registration.directoryId,
     endpoints: registration.endpoints,
     version: registration.version,
+    topicSpecVersion: TOPIC_SPEC_VERSION,
     features: registration.features,
     ...registration.pod,
     highestProducerId: registration.highestProducerId,

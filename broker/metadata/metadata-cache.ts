@@ -16,6 +16,7 @@ import type { GroupConfig } from '../../crds/group-config.ts'
 import { parsePartitionKey, type PartitionEntry, type PartitionSlice } from '../../crds/partition-slice.ts'
 import type { Kind, ResourceStore, Watch, WatchEvent } from '../../store/resource-store.ts'
 import type { Topic } from '../../crds/topic.ts'
+import { runningConfig } from '../../crds/config/running-config.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { Timers } from '../../common/timers.ts'
 import { TopicResources } from './topic-resources.ts'
@@ -236,7 +237,8 @@ export class MetadataCache {
 
   /** What users configured for a topic: dotted key to value. */
   topicConfig(name: string): Readonly<Record<string, string>> {
-    return this.#resources.get(name)?.spec.config ?? {}
+    const topic = this.#resources.get(name)
+    return topic === undefined ? {} : runningConfig(topic)
   }
 
   /** What users configured for a consumer group: dotted key to value, checked when it was set. */

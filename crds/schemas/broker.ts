@@ -39,6 +39,7 @@ const status = object<BrokerStatus>('State reported by the broker and the operat
   endpoints: optional(endpoints('The advertised address of each listener.')),
   rack: optional(text('The value of broker.rack.')),
   version: optional(text('The Ottla version.')),
+  topicSpecVersion: optional(integer('The revision of the Topic spec that the broker can read. Default: 1.')),
   features: optional(
     object<NonNullable<BrokerStatus['features']>>('Feature levels, such as transaction.version.', {
       supported: featureLevels('The highest levels that the broker supports.'),

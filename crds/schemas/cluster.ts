@@ -10,11 +10,10 @@ import type {
   ServiceOverride,
   TopicNamespace,
 } from '../cluster.ts'
-import { BROKER_CONFIGS } from '../config/broker-configs.ts'
 import { MAX_TOPIC_NAME_LENGTH } from '../topic.ts'
 import { clusterSecurity, listenerAuthentication, listenerTls } from './cluster-security.ts'
 import { cidrs, networkPeers } from './network-peer.ts'
-import { conditions, configMap } from './parts.ts'
+import { conditions, manifestConfigMap } from './parts.ts'
 import { integer, integerOrText, list, map, object, oneOf, open, optional, text, truth } from './schema.ts'
 
 /** The Cluster is in no local store, so its rules are for the API server alone. */
@@ -109,7 +108,8 @@ const listener = object<ExternalListener>('', {
   networkPolicyPeers: optional(networkPeers("Who may reach this listener's port, besides brokers.")),
 })
 
-const resources = (description: string) => map(description, integerOrText(undefined, { maxSize: 32 }), { maxSize: 20 })
+const resources = (description: string) =>
+  map(description, integerOrText(undefined, { maxSize: 32, writtenAs: ['string', 'number'] }), { maxSize: 20 })
 
 const spec = object<ClusterSpec>('The desired state of the cluster.', {
   brokers: integer('The number of brokers. On scale-in, the highest-numbered brokers are drained first.', {
@@ -136,9 +136,8 @@ const spec = object<ClusterSpec>('The desired state of the cluster.', {
     }),
   ),
   config: optional(
-    configMap(
-      "Kafka broker configs. Values are strings: `log.retention.hours: '72'`. Dynamic configs apply immediately; others trigger a rolling restart.",
-      BROKER_CONFIGS,
+    manifestConfigMap(
+      'Kafka broker configs, such as `log.retention.hours: 72`. Dynamic configs apply immediately; others trigger a rolling restart.',
     ),
   ),
   rack: optional(

@@ -97,7 +97,7 @@ export function openApi(schema: AnySchema): object {
   const { description, fields, values, items, fieldsForServer } = schema
   const checked = Object.entries(fields ?? {}).filter(([name]) => fieldsForServer?.includes(name) ?? true)
   const required = checked.flatMap(([name, { schema: field, isOptional }]) =>
-    isOptional || field.default !== undefined ? [] : [name],
+    isOptional || field.default !== undefined || field.isFilledOnRead === true ? [] : [name],
   )
   const properties = checked.map(([name, field]) => [name, openApi(field.schema)] as const)
   return {
@@ -113,7 +113,8 @@ export function openApi(schema: AnySchema): object {
   }
 }
 
-function typeOf({ type, isOpen, fieldsForServer, isAtomic, isSet, uniqueBy }: AnySchema): object {
+function typeOf({ type, isOpen, fieldsForServer, isAtomic, isSet, uniqueBy, writtenAs }: AnySchema): object {
+  if (writtenAs !== undefined) return { 'x-kubernetes-preserve-unknown-fields': true }
   if (type === 'integer or string') return { 'x-kubernetes-int-or-string': true }
   return {
     type,

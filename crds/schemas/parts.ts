@@ -74,6 +74,15 @@ export function configMap(
   return map(description, text(undefined, { maxSize: MAX_CONFIG_TEXT }), { maxSize: MAX_CONFIG_KEYS, rules })
 }
 
+/**
+ * Configs in a user's manifest, which are read as strings. CEL cannot see a map of untyped values, so the operator validates it
+ * and reports a condition.
+ */
+export function manifestConfigMap(description: string): Schema<Readonly<Record<string, string>>> {
+  const value = text(undefined, { maxSize: MAX_CONFIG_TEXT, writtenAs: ['string', 'number', 'boolean'] })
+  return map(description, value, { maxSize: MAX_CONFIG_KEYS })
+}
+
 /** Fields that stay as they were made, present or absent. */
 export function immutable<T>(...fields: readonly (keyof T & string)[]): Rule<T>[] {
   return fields.map((field) => ({

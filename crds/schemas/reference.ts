@@ -38,7 +38,8 @@ function rows(path: string, schema: AnySchema): string[] {
   const suffix = schema.items === undefined ? (schema.values === undefined ? '' : '.*') : '[]'
   return Object.entries(inner.fields ?? {}).flatMap(([name, { schema: field, isOptional }]) => {
     const at = `${path}${suffix}.${name}`
-    const isRequired = !isOptional && field.default === undefined && path.startsWith('spec')
+    const isRequired =
+      !isOptional && field.default === undefined && field.isFilledOnRead !== true && path.startsWith('spec')
     const shown = isRequired ? `**\`${at}\`**` : `\`${at}\``
     const row = `| ${shown} | ${typeWords(field)} | ${cell(field)} |`
     // All conditions have the same fields, in every kind of Kubernetes'.
@@ -46,7 +47,8 @@ function rows(path: string, schema: AnySchema): string[] {
   })
 }
 
-function typeWords({ type, items, values, enum: options }: AnySchema): string {
+function typeWords({ type, items, values, enum: options, writtenAs }: AnySchema): string {
+  if (writtenAs !== undefined) return writtenAs.join(' or ')
   if (options !== undefined) return options.map((option) => `\`${option}\``).join(', ')
   if (items !== undefined) return `list of ${typeWords(items)}`
   if (values !== undefined) return `map of ${typeWords(values)}`

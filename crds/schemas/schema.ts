@@ -36,6 +36,10 @@ export interface AnySchema {
   /** Written as a whole: no part of it has an owner of its own. */
   readonly isAtomic?: true
   readonly default?: unknown
+  /** The API server may store the object without this field; `parseApiJson` fills it in. */
+  readonly isFilledOnRead?: true
+  /** What users may write, if that is more than `type`. A CRD has no such unions, so the API server checks no type. */
+  readonly writtenAs?: readonly ('string' | 'number' | 'boolean')[]
   readonly rules?: readonly Rule<never>[]
 }
 

@@ -1,5 +1,5 @@
-import { TOPIC_CONFIGS } from '../config/topic-configs.ts'
 import {
+  DEFAULT_REPLICAS,
   INTERNAL_TOPICS,
   isInternalTopic,
   MAX_PARTITIONS_PER_TOPIC,
@@ -11,7 +11,7 @@ import {
   type TopicSpec,
   type TopicStatus,
 } from '../topic.ts'
-import { brokerIds, celList, conditions, configMap, immutable, neverSmaller } from './parts.ts'
+import { brokerIds, celList, conditions, immutable, manifestConfigMap, neverSmaller } from './parts.ts'
 import { integer, list, map, object, oneOf, optional, text } from './schema.ts'
 
 const spec = object<TopicSpec>(
@@ -19,7 +19,7 @@ const spec = object<TopicSpec>(
   {
     topicName: optional(
       text(
-        'The Kafka topic name, if it is not a valid Kubernetes name. metadata.name must then be derived from it; the Ready condition reports the expected name. Default: metadata.name. Immutable.',
+        'The Kafka topic name. If several Topics claim a name, the first keeps it. Default: metadata.name. Immutable.',
         {
           minSize: 1,
           maxSize: MAX_TOPIC_NAME_LENGTH,
@@ -48,11 +48,17 @@ const spec = object<TopicSpec>(
         default: 1,
       },
     ),
-    replicas: integer('The replication factor.', { min: 1, max: MAX_REPLICAS, default: 3 }),
+    replicas: integer(`The replication factor. Default: replicationFactor, or ${DEFAULT_REPLICAS}.`, {
+      min: 1,
+      max: MAX_REPLICAS,
+      isFilledOnRead: true,
+    }),
+    replicationFactor: optional(
+      integer('An alias of `replicas`. If both are set, they must be equal.', { min: 1, max: MAX_REPLICAS }),
+    ),
     config: {
-      ...configMap(
-        "Kafka topic configs. Values are strings: `retention.ms: '604800000'`. Unset configs use the cluster's defaults.",
-        TOPIC_CONFIGS,
+      ...manifestConfigMap(
+        "Kafka topic configs, such as `retention.ms: 604800000`. Unset configs use the cluster's defaults.",
       ),
       default: {},
     },
@@ -78,6 +84,11 @@ const spec = object<TopicSpec>(
       ...immutable<TopicSpec>('topicName'),
       neverSmaller('partitions'),
       {
+        cel: '!has(self.replicas) || !has(self.replicationFactor) || self.replicas == self.replicationFactor',
+        message: 'replicas and replicationFactor differ: give both the same value, or set one to null',
+        holds: ({ replicas, replicationFactor = replicas }) => replicas === replicationFactor,
+      },
+      {
         cel: `!has(self.topicName) || !(self.topicName in ${celList([...INTERNAL_TOPICS])}) || self.partitions == oldSelf.partitions`,
         message: 'the partitions of an internal topic never change: its keys would go to others',
         allows: (before, { topicName = '', partitions }) =>
@@ -95,6 +106,7 @@ const status = object<TopicStatus>('The observed state of the topic.', {
     map('The PartitionSlices that hold the partitions.', list('Partitions.', integer()), { isAtomic: true }),
   ),
   replicationFactor: optional(integer('The last applied replication factor, or 0 while it is changing.')),
+  lastValidConfig: optional(map('The configs that apply while spec.config is invalid.', text(), { isAtomic: true })),
   placed: optional(
     object('Lets the operator tell a partition whose entry was lost from a new one.', {
       timeline: text('The ClusterState, or its last recovery, that the count applies to.'),

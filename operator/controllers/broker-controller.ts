@@ -174,6 +174,7 @@ export class BrokerController {
     const flushed = new Set<string>()
     for (const [topicName, topic] of topicsByName(await store.list('Topic'))) {
       try {
+        config.current.validateTopic(topic.spec.config)
         if (config.current.topic(topic.spec.config).get('flush.messages') === 1) flushed.add(topicName)
       } catch (error) {
         if (!(error instanceof ConfigError)) throw error

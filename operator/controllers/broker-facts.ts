@@ -120,6 +120,7 @@ export class BrokerFacts implements ReplicaFacts, RecoveryFacts {
       this.placement(),
       [...this.#brokers.values()].map(({ status }) => [
         status?.logEnds,
+        status?.topicSpecVersion,
         status?.storage?.strayCount,
         status?.storage?.stray.map(({ id }) => id),
       ]),

@@ -8,7 +8,7 @@ import { LiveConfig } from '../../crds/config/live-config.ts'
 import type { BrokerConfig } from '../../crds/config/resolve.ts'
 import type { PartitionSlice } from '../../crds/partition-slice.ts'
 import type { Kind, ResourceStore, WatchEvent } from '../../store/resource-store.ts'
-import { topicObjectName, type Topic } from '../../crds/topic.ts'
+import type { Topic } from '../../crds/topic.ts'
 import { BrokerController } from './broker-controller.ts'
 import { BrokerFacts } from './broker-facts.ts'
 import { deletionPruner } from './deletion-records.ts'
@@ -272,11 +272,8 @@ class ControllerManager implements StandbyControllers {
 
   #onSlices(event: WatchEvent<'PartitionSlice'>): void {
     const changed = this.#slices.apply(event)
-    // A topic may live in any namespace, and few are in use.
-    const namespaces = new Set([...this.#topics.values()].map((topic) => topic.metadata.namespace))
     for (const topicName of changed) {
-      const name = topicObjectName(topicName)
-      for (const namespace of namespaces) this.#touchedTopics.add(`${namespace}/${name}`)
+      for (const topic of this.#topics.named(topicName)) this.#touchedTopics.add(topicKey(topic))
     }
     this.#topicTimer ??= this.#timers.schedule(TOPIC_DELAY_MS, () => {
       this.#topicTimer = undefined

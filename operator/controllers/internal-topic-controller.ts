@@ -21,6 +21,7 @@ import {
 } from '../../crds/topic.ts'
 import { annotate } from '../../store/annotations.ts'
 import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
+import { setReplicas } from '../../store/topic-patches.ts'
 import type { BrokerFacts } from './broker-facts.ts'
 import { Repetition } from './repetition.ts'
 import type { SliceView } from './slice-view.ts'
@@ -105,7 +106,7 @@ export async function resizeInternalTopic(
 ): Promise<void> {
   await store.patch('Topic', refOf(topic), [
     { op: 'test', path: '/metadata/resourceVersion', value: topic.metadata.resourceVersion },
-    { op: 'replace', path: '/spec/replicas', value: replicas },
+    ...setReplicas(topic, replicas),
     ...annotate(topic.metadata, SIZED_FOR_ANNOTATION, String(sizedFor)),
   ])
 }

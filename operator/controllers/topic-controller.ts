@@ -8,6 +8,7 @@ import type { LiveConfig } from '../../crds/config/live-config.ts'
 import { targetOf } from '../../crds/replica-moves.ts'
 import { refOf, type ObjectRef } from '../../crds/resource.ts'
 import type { PatchOperation, ResourceStore } from '../../store/resource-store.ts'
+import { setReplicas, testSpec } from '../../store/topic-patches.ts'
 import { TOPIC_FINALIZER, type Topic, type TopicStatus } from '../../crds/topic.ts'
 import { REASSIGN_ANNOTATION } from '../../crds/topic-commands.ts'
 import { BrokerFacts } from './broker-facts.ts'
@@ -16,11 +17,13 @@ import { placedRecord } from './recovery/placement-guard.ts'
 import { tellOfRecoveries } from './recovery-log.ts'
 import { HANDOVERS_PER_PASS, outcomeOf, SliceEdits } from './slice-edits.ts'
 import { SliceView, type LocatedEntry } from './slice-view.ts'
+import { compatibilityPatch } from './topic-compatibility.ts'
 import { decideErasures, orderErasures, type TeardownCheck } from './topic-deletion.ts'
 import { addEdits } from './topic-edits.ts'
 import { hasCommand, mayTakeEntries, ownEntries, recordOf, sameRecord } from './topic-entries.ts'
 import { TopicPlanner, type TopicPlan } from './topic-planner.ts'
 import { topicStatus } from './topic-status.ts'
+import { retireTopic } from './topic-takeover.ts'
 import type { TopicView } from './topic-view.ts'
 import type { Outcome } from './work-queue.ts'
 
@@ -85,7 +88,8 @@ export class TopicController {
     const listed = mustList ? await store.list('Topic') : []
     const present = topics.filter((topic) => topic !== undefined)
     const plans = this.#planner.plan(present, listed, view, brokers)
-    await Promise.all(plans.map((plan) => this.#hold(plan)))
+    await Promise.all(plans.map((plan) => this.#hold(plan, brokers)))
+    await Promise.all(plans.map((plan) => this.#takeOver(plan)))
     await Promise.all(plans.map((plan) => this.#record(plan)))
     const deletion = { ...this.#options, warn: this.#tell.bind(this) }
     await decideErasures(plans, deletion)
@@ -105,18 +109,41 @@ export class TopicController {
   }
 
   /** Step 2, first half: a Topic that a user has made has no finalizer yet. */
-  async #hold(plan: TopicPlan): Promise<void> {
+  async #hold(plan: TopicPlan, brokers: BrokerFacts): Promise<void> {
     const { metadata } = plan.topic
     const { finalizers = [] } = metadata
-    if (plan.isDeletion || plan.problem !== undefined || finalizers.includes(TOPIC_FINALIZER)) return
+    if (plan.isDeletion || plan.outcome !== 'done') return
+    const operations = compatibilityPatch(plan.topic, brokers)
+    if (plan.problem === undefined && !finalizers.includes(TOPIC_FINALIZER)) {
+      operations.push({ op: 'add', path: '/metadata/finalizers', value: [...finalizers, TOPIC_FINALIZER] })
+    }
+    if (operations.length === 0) return
     try {
       const held = await this.#options.store.patch('Topic', refOf(plan.topic), [
         { op: 'test', path: '/metadata/resourceVersion', value: metadata.resourceVersion },
-        { op: 'add', path: '/metadata/finalizers', value: [...finalizers, TOPIC_FINALIZER] },
+        ...operations,
       ])
       this.#wrote(plan, held)
     } catch (error) {
       await this.#failed(plan, error)
+    }
+  }
+
+  /** Ends the pass for a Topic that replaces another; a later pass adopts the entries. */
+  async #takeOver(plan: TopicPlan): Promise<void> {
+    const { replaces, topic } = plan
+    if (replaces === undefined) return
+    if (plan.outcome === 'done' && replaces.status?.topicId !== undefined) {
+      // Otherwise the adopted entries would count as having the declared number of replicas.
+      await this.#writeStatus(plan, { ...topic.status, replicationFactor: replaces.spec.replicas })
+    }
+    if (plan.outcome !== 'done') return
+    try {
+      await retireTopic(this.#options.store, replaces, topic)
+      this.#options.logger.info({ topic: plan.topicName, resource: plan.key }, 'taking over an auto-created topic')
+      plan.outcome = 'waiting'
+    } catch (error) {
+      plan.outcome = outcomeOf(error)
     }
   }
 
@@ -208,7 +235,7 @@ export class TopicController {
     const replicationFactor = isResized ? plan.moves?.replicationFactor : plan.topic.status?.replicationFactor
     const placed = placedRecord(plan.topic, entries, this.#options.state?.())
     const facts = { topicId: plan.topicId, slices, placed, entries, problem: plan.problem, replicationFactor, brokers }
-    const status = topicStatus(plan.topic, facts, now)
+    const status = topicStatus(plan.topic, { ...facts, isConfigValid: plan.minIsr !== undefined }, now)
     if (status === plan.topic.status) return
     if (plan.problem !== undefined) this.#tell(plan, plan.problem)
     const wanted = plan.outcome
@@ -259,8 +286,7 @@ export class TopicController {
     const [count, ...others] = new Set(entries.map(({ entry }) => targetOf(entry).length))
     const isOther = count !== undefined && others.length === 0 && count !== replicas
     if (names.includes(REASSIGN_ANNOTATION) && isResized && isOther && entries.length === partitions) {
-      const path = '/spec/replicas'
-      operations.push({ op: 'test', path, value: replicas }, { op: 'replace', path, value: count })
+      operations.push(...testSpec(plan.topic), ...setReplicas(plan.topic, count))
     }
     try {
       this.#wrote(plan, await this.#options.store.patch('Topic', refOf(plan.topic), operations))

@@ -5,7 +5,7 @@ import { ConfigError } from '../../crds/config/config-def.ts'
 import type { LiveConfig } from '../../crds/config/live-config.ts'
 import { withInSyncReplicas } from '../../crds/in-sync-replicas.ts'
 import { FENCED_EPOCH, NO_LEADER, partitionKey, type PartitionEntry } from '../../crds/partition-slice.ts'
-import { TOPIC_FINALIZER, topicNameOf, topicObjectName, type Topic } from '../../crds/topic.ts'
+import { isValidClaim, TOPIC_FINALIZER, topicNameOf, topicObjectName, type Topic } from '../../crds/topic.ts'
 import { loadOf, placePartitions, type PlacementLoad } from '../planner/placement.ts'
 import { electUncleanly } from '../planner/recovery.ts'
 import { SlicePacker } from '../planner/slice-packing.ts'
@@ -13,6 +13,8 @@ import type { BrokerFacts } from './broker-facts.ts'
 import type { Notice } from './notices.ts'
 import { placedRecord, placementProblem, supersededProblem } from './recovery/placement-guard.ts'
 import type { SliceView, LocatedEntry } from './slice-view.ts'
+import { compatibilityPatch, upgradeProblem } from './topic-compatibility.ts'
+import { isBeingReplaced, topicToReplace } from './topic-takeover.ts'
 import { planMoves, type TopicMoves } from './topic-moves.ts'
 import { topicStatus, type TopicProblem } from './topic-status.ts'
 import { topicKey, type TopicView } from './topic-view.ts'
@@ -41,6 +43,8 @@ export interface TopicPlan {
   readonly minIsr: number | undefined
   /** Absent for a topic that is not well, or is deleted. */
   readonly moves?: TopicMoves
+  /** The auto-created Topic that this one takes over from (`topic-takeover.ts`). */
+  readonly replaces?: Topic
   /** Entries are about to get another number of replicas. */
   readonly isResizing?: boolean
   /** It stood as it is in `topic` after the slices had been read. */
@@ -94,7 +98,9 @@ export class TopicPlanner {
     if (finalizers?.includes(TOPIC_FINALIZER) !== true) return false
     if (hasCommand(topic) || topic.status.replicationFactor !== topic.spec.replicas) return false
     const topicName = topicNameOf(topic)
-    const namesakes = this.#options.topics.named(topic.metadata.name)
+    const namesakes = this.#options.topics.named(topicName)
+    if (compatibilityPatch(topic, brokers).length > 0 || topicToReplace(topic, namesakes, view) !== undefined)
+      return false
     if (namesakes.length > 1 && ownersOf(namesakes, view).get(topicName)?.metadata.uid !== topic.metadata.uid)
       return false
     const located = view.topic(topicName)
@@ -108,7 +114,16 @@ export class TopicPlanner {
     const { topicId, slices, replicationFactor } = topic.status
     const placed = placedRecord(topic, entries, this.#options.state?.())
     if (supersededProblem(topic, entries, this.#options.state?.(), brokers) !== undefined) return false
-    const facts = { topicId, slices, placed, entries, problem: undefined, replicationFactor, brokers }
+    const facts = {
+      topicId,
+      slices,
+      placed,
+      entries,
+      problem: undefined,
+      replicationFactor,
+      brokers,
+      isConfigValid: true,
+    }
     return topicStatus(topic, facts, '') === topic.status
   }
 
@@ -135,13 +150,21 @@ export class TopicPlanner {
     // Entries that exist under the name are adopted: a lost status, or that of another cluster, must not cost the data.
     const topicId = hasEntries(topic, shared.view) ? topic.status?.topicId : located[0]?.entry.topicId
     const living = { ...idle, topicId, isDeletion: false, slices: topic.status?.slices }
-    if (topic.metadata.name !== topicObjectName(topicName)) {
+    if (!isValidClaim(topic)) {
       const message = `the Topic of ${topicName} has to have the name ${topicObjectName(topicName)}, not ${topic.metadata.name}: create it under that name, and delete this one`
       return { ...living, topicId: topic.status?.topicId, problem: { reason: 'NameConflict', message } }
     }
+    const waiting = { ...living, topicId: undefined, slices: undefined }
+    const upgrade = hasEntries(topic, shared.view) ? undefined : upgradeProblem(topic, shared.brokers)
+    if (upgrade !== undefined) return { ...waiting, problem: upgrade }
+    const minIsr = this.#minIsr(topic)
+    const replaces = topicToReplace(topic, this.#options.topics.named(topicName), shared.view)
+    if (replaces !== undefined && typeof minIsr === 'number') return { ...waiting, problem: undefined, replaces }
     if (owner !== undefined && owner.metadata.uid !== topic.metadata.uid) {
+      if (replaces !== undefined && typeof minIsr !== 'number') return { ...waiting, problem: minIsr }
+      if (isBeingReplaced(owner)) return { ...waiting, problem: undefined, outcome: 'waiting' }
       const message = `${topicName} is the topic of the Topic ${topicKey(owner)}, which has its data: delete this one, or set deletionPolicy: Retain there and delete that one, and this one takes the data over`
-      return { ...living, topicId: undefined, slices: undefined, problem: { reason: 'NameConflict', message } }
+      return { ...waiting, problem: { reason: 'NameConflict', message } }
     }
     const stranger = located.find(({ entry }) => entry.topicId !== topicId)
     if (stranger !== undefined) {
@@ -153,7 +176,6 @@ export class TopicPlanner {
       const message = `the Topic had other records before, of the topic id ${known}: it takes up those that are here under its name`
       this.#options.warn(living, { reason: 'OtherRecords', message })
     }
-    const minIsr = this.#minIsr(topic)
     if (typeof minIsr !== 'number') return { ...living, problem: minIsr }
     return this.#placed({ ...living, minIsr, problem: undefined }, located, shared)
   }

@@ -10,6 +10,7 @@ import type { LocatedEntry } from './slice-view.ts'
 export interface TopicProblem {
   readonly reason:
     | 'NameConflict'
+    | 'UpgradePending'
     | 'InvalidConfig'
     | 'InvalidReplicationFactor'
     | 'InvalidAssignment'
@@ -26,6 +27,7 @@ export interface TopicFacts {
   readonly entries: readonly LocatedEntry[]
   readonly problem: TopicProblem | undefined
   readonly replicationFactor: number | undefined
+  readonly isConfigValid?: boolean
   readonly placed?: TopicStatus['placed']
   readonly brokers: Pick<BrokerFacts, 'leaderProblem'>
 }
@@ -73,7 +75,10 @@ export function topicStatus(topic: Topic, facts: TopicFacts, now: string): Topic
     }
   })
   const own = new Set(told.map(({ type }) => type))
+  const lastValidConfig =
+    facts.isConfigValid === true ? topic.spec.config : facts.topicId === old?.topicId ? old?.lastValidConfig : undefined
   const status: TopicStatus = {
+    ...(lastValidConfig === undefined ? {} : { lastValidConfig }),
     ...(facts.topicId === undefined ? {} : { topicId: facts.topicId }),
     ...(facts.slices === undefined ? {} : { slices: facts.slices }),
     ...(facts.placed === undefined ? {} : { placed: facts.placed }),

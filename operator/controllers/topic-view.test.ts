@@ -4,7 +4,7 @@ import { TopicView } from './topic-view.ts'
 
 describe('the operator’s view of Topics', () => {
   const topic = (resourceVersion: string, name = 'a', namespace = 'kafka'): Topic =>
-    ({ kind: 'Topic', metadata: { namespace, name, resourceVersion } }) as Topic
+    ({ kind: 'Topic', metadata: { namespace, name, resourceVersion }, spec: {} }) as Topic
   let view: TopicView
   const version = (): string | undefined => view.get('kafka/a')?.metadata.resourceVersion
 

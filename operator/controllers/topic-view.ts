@@ -1,6 +1,6 @@
 import type { ObjectRef } from '../../crds/resource.ts'
 import type { WatchEvent } from '../../store/resource-store.ts'
-import type { Topic } from '../../crds/topic.ts'
+import { topicNameOf, type Topic } from '../../crds/topic.ts'
 
 interface Learned {
   readonly latest: Topic
@@ -15,7 +15,8 @@ interface Learned {
 export class TopicView {
   readonly #seen = new Map<string, Topic>()
   readonly #learned = new Map<string, Learned>()
-  /** Keys by the name of the object: of Topics that name one topic, only such of one name can have it. */
+  readonly #topicNames = new Map<string, string>()
+  /** Keys by Kafka topic name. */
   readonly #namesakes = new Map<string, Set<string>>()
 
   get(key: string): Topic | undefined {
@@ -35,7 +36,7 @@ export class TopicView {
     for (const [key, seen] of this.#seen) yield this.#learned.get(key)?.latest ?? seen
   }
 
-  /** The Topics of all namespaces whose objects have this name. */
+  /** The Topics of all namespaces that claim this Kafka topic name. */
   named(name: string): Topic[] {
     return [...(this.#namesakes.get(name) ?? [])].flatMap((key) => this.get(key) ?? [])
   }
@@ -63,13 +64,20 @@ export class TopicView {
 
   /** Answers the namesakes of a Topic that has come or gone. */
   #noteNamesake(key: string): Iterable<string> {
-    const name = key.slice(key.indexOf('/') + 1)
-    const namesakes = this.#namesakes.get(name) ?? new Set()
-    if (namesakes.has(key) === this.#seen.has(key)) return []
-    if (!namesakes.delete(key)) namesakes.add(key)
-    if (namesakes.size === 0) this.#namesakes.delete(name)
-    else this.#namesakes.set(name, namesakes)
-    return namesakes
+    const topic = this.#seen.get(key)
+    const before = this.#topicNames.get(key)
+    const after = topic && topicNameOf(topic)
+    if (before === after) return []
+    if (before !== undefined) {
+      this.#topicNames.delete(key)
+      this.#namesakes.get(before)?.delete(key)
+      if (this.#namesakes.get(before)?.size === 0) this.#namesakes.delete(before)
+    }
+    if (after !== undefined) {
+      this.#topicNames.set(key, after)
+      this.#namesakes.set(after, (this.#namesakes.get(after) ?? new Set<string>()).add(key))
+    }
+    return [before, after].flatMap((name) => (name === undefined ? [] : [...(this.#namesakes.get(name) ?? [])]))
   }
 
   /** `after` is newer than `before`. */

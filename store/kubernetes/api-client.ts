@@ -3,6 +3,7 @@ import type { Logger } from '../../common/logger.ts'
 import { API_GROUP, type ObjectMeta, type ObjectRef } from '../../crds/resource.ts'
 import type { PatchOperation } from '../resource-store.ts'
 import { ApiError, isCertificateError, isUnreached, noAnswer, refusal } from './api-error.ts'
+import { parseApiJson } from './api-json.ts'
 import type { Connection } from './connection.ts'
 import { RequestBudget } from './request-budget.ts'
 import { SharedReads } from './shared-reads.ts'
@@ -253,7 +254,7 @@ class HttpApiClient implements ApiClient {
       if (size > MAX_ANSWER_CHARACTERS) throw new Error(`an answer of more than ${MAX_ANSWER_CHARACTERS} characters`)
     })
     try {
-      return JSON.parse(parts.join('')) as unknown
+      return parseApiJson(parts.join(''))
     } catch (error) {
       throw noAnswer(request, new Error('the answer is no JSON', { cause: error }))
     }

@@ -98,7 +98,9 @@ class ApiStore implements KubernetesStore {
 
   async create<K extends Kind>(resource: NewResource<K>): Promise<Kinds[K]> {
     this.#checkOpen()
-    const { kind, metadata, spec } = resource
+    const { kind, metadata } = resource
+    // A recovered Topic that had both fields would reject its manifest's next change of `replicationFactor`.
+    const spec = 'replicationFactor' in resource.spec ? { ...resource.spec, replicas: undefined } : resource.spec
     const labels = kind === 'Lease' ? { ...metadata.labels, ...LEASE_LABELS } : metadata.labels
     const { apiVersion } = apiKind(kind)
     const object = { apiVersion, kind, metadata: { ...metadata, ...(labels !== undefined && { labels }) }, spec }

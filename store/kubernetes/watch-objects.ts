@@ -4,6 +4,7 @@ import type { ObjectMeta } from '../../crds/resource.ts'
 import type { Watch } from '../resource-store.ts'
 import { apiPath, type ApiClient, type ApiKind, type ObjectList, type Selection } from './api-client.ts'
 import { ApiError, isUnreached } from './api-error.ts'
+import { parseApiJson } from './api-json.ts'
 
 /**
  * Follows the objects of a kind: a list, then a watch that starts where the list ended. A watch that ends or breaks goes on from
@@ -232,7 +233,7 @@ class ObjectWatch<T extends ApiObject> implements Watch {
   }
 
   #take(line: string): void {
-    const event = JSON.parse(line) as { readonly type: string; readonly object: T }
+    const event = parseApiJson(line) as { readonly type: string; readonly object: T }
     if (event.type === 'ERROR') {
       // Most often that the version is too old.
       this.#isListDue = true

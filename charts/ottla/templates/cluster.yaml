@@ -22,6 +22,13 @@ metadata:
 {{- if and (ne $brokers.value "unset") (not $brokers.scaledTo) }}
 {{- $_ := set $spec "brokers" (int $brokers.value) }}
 {{- end }}
+{{- with $spec.config }}
+{{- $config := dict }}
+{{- range $key, $value := . }}
+{{- $_ := set $config $key (include "ottla.scalar" (dict "path" (print "cluster.config." $key) "value" $value)) }}
+{{- end }}
+{{- $_ := set $spec "config" $config }}
+{{- end }}
 apiVersion: ottla.dev/v1alpha1
 kind: Cluster
 metadata:

@@ -1,0 +1,56 @@
+/**
+ * Parses API server responses. Users can write Topics and Clusters in several forms; the rest of the code sees one:
+ * config values are strings, and a Topic has `spec.replicas`.
+ */
+import { configText } from '../../crds/config/config-text.ts'
+import { API_VERSION } from '../../crds/resource.ts'
+import { DEFAULT_REPLICAS, type StoredForm } from '../../crds/topic.ts'
+
+interface RawObject {
+  readonly apiVersion?: string
+  readonly kind?: string
+  readonly spec?: { config?: Record<string, unknown>; replicas?: number; readonly replicationFactor?: number }
+  storedForm?: StoredForm
+}
+
+/** An object, a list or a watch event. */
+type RawResponse = (RawObject & { readonly items?: readonly RawObject[] | null; readonly object?: RawObject }) | null
+
+/** Errors: SyntaxError. */
+export function parseApiJson(text: string): unknown {
+  const response = JSON.parse(text) as RawResponse
+  const objects = topicsAndClusters(response)
+  const isRounded = objects.some(({ spec }) => Object.values(spec?.config ?? {}).some(isUnsafeInteger))
+  // A reviver is slow, so it runs only if digits were lost.
+  const exact = isRounded ? topicsAndClusters(JSON.parse(text, reviveInt64) as RawResponse) : objects
+  for (const [index, object] of objects.entries()) normalize(object, exact[index]?.spec?.config)
+  return response
+}
+
+function topicsAndClusters(response: RawResponse): RawObject[] {
+  if (response === null) return []
+  return (response.items ?? [response.object ?? response]).filter(
+    ({ apiVersion, kind }) => apiVersion === API_VERSION && (kind === 'Topic' || kind === 'Cluster'),
+  )
+}
+
+function normalize(object: RawObject, config: Readonly<Record<string, unknown>> = {}): void {
+  const { spec } = object
+  if (spec === undefined) return
+  const hasUnquotedConfig = Object.values(config).some((value) => typeof value !== 'string')
+  if (hasUnquotedConfig) {
+    spec.config = Object.fromEntries(Object.entries(config).map(([name, value]) => [name, configText(value)]))
+  }
+  if (object.kind !== 'Topic') return
+  const lacksReplicas = spec.replicas === undefined
+  spec.replicas ??= spec.replicationFactor ?? DEFAULT_REPLICAS
+  if (hasUnquotedConfig || lacksReplicas) object.storedForm = { hasUnquotedConfig, lacksReplicas }
+}
+
+function isUnsafeInteger(value: unknown): boolean {
+  return Number.isInteger(value) && !Number.isSafeInteger(value)
+}
+
+function reviveInt64(_key: string, value: unknown, { source = '' }: { readonly source?: string } = {}): unknown {
+  return isUnsafeInteger(value) && /^-?\d+$/.test(source) ? BigInt(source) : value
+}
