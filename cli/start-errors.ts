@@ -15,16 +15,21 @@ export function asUsageError(error: unknown, { host, dataDir }: Pick<StartOption
   if (error instanceof DataDirError || error instanceof JournalCorruptError)
     return new UsageError(error.message, { cause: error })
   const { code, port, path, message } = error as { code?: string; port?: number; path?: string; message?: string }
+  // A listener may have a host of its own.
+  const { hostname = host, address = hostname } = error as { hostname?: string; address?: string }
   switch (code) {
     case 'EADDRINUSE':
-      return new UsageError(`port ${port ?? '?'} on ${host} is in use; choose another with --port or --http-port`, {
+      return new UsageError(`port ${port ?? '?'} on ${address} is in use; choose another with --port or --http-port`, {
         cause: error,
       })
     case 'EADDRNOTAVAIL':
     case 'ENOTFOUND':
-      return new UsageError(`this machine has no address '${host}' to listen on; choose another with --host`, {
-        cause: error,
-      })
+      return new UsageError(
+        `this machine has no address '${address}' to listen on; choose another with --host or listeners`,
+        {
+          cause: error,
+        },
+      )
     case 'EACCES':
       return new UsageError(
         port === undefined ? `no permission for ${path ?? dataDir}` : `no permission to listen on port ${port}`,

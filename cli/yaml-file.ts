@@ -1,17 +1,5 @@
 /** Reads what users write in YAML: maps whose values are texts, numbers, true or false. */
-import { readFileSync } from 'node:fs'
 import { UsageError } from './errors.ts'
-
-/** Errors: {@link UsageError}. */
-export async function readYamlFile(path: string): Promise<Readonly<Record<string, unknown>>> {
-  let text: string
-  try {
-    text = readFileSync(path, 'utf8')
-  } catch (error) {
-    throw unreadable(path, error)
-  }
-  return await parseYamlMap(path, text)
-}
 
 /** `path`: for the messages. Errors: {@link UsageError}. */
 export async function parseYamlMap(path: string, text: string): Promise<Readonly<Record<string, unknown>>> {
@@ -44,7 +32,7 @@ export function isMap(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
-function unreadable(path: string, error: unknown): UsageError {
+export function unreadable(path: string, error: unknown): UsageError {
   const reason = (error instanceof Error ? error.message : String(error)).split('\n')[0] ?? ''
   return new UsageError(`the config file ${path} can't be read: ${reason}`, { cause: error })
 }

@@ -2,11 +2,12 @@
 import { parseArgs } from 'node:util'
 import type { LogLevel } from '../../common/logger.ts'
 import type { TopicNamespace } from '../../crds/cluster.ts'
+import { checkStaticConfig, ignoredWarning, listProblems } from '../../crds/config/static-config.ts'
 import { INTERNAL_LISTENER } from '../../broker/broker-server.ts'
 import type { Listener } from '../../broker/network/socket-server.ts'
 import { WEB_ENDPOINT } from '../../broker/web/web-endpoint.ts'
 import { UsageError } from '../errors.ts'
-import { checkBrokerConfig, parseLogLevel } from '../start/start-options.ts'
+import { parseLogLevel } from '../log-level.ts'
 import { isMap, parseYamlMap, scalar, scalarMap } from '../yaml-file.ts'
 
 export const BROKER_USAGE = `Usage: ottla broker --config FILE --data-dir FOLDER [options]
@@ -35,6 +36,8 @@ export interface BrokerFile {
   readonly topicNamespaces: readonly TopicNamespace[]
   /** Broker configs, checked: dotted key to text. */
   readonly config: Readonly<Record<string, string>>
+  /** Lists the ignored Kafka configs. */
+  readonly warning?: string
 }
 
 /** Errors: {@link UsageError}. Undefined: help was asked for. */
@@ -78,16 +81,22 @@ export async function parseBrokerFile(path: string, text: string): Promise<Broke
       `the config file ${path} has an unknown key '${unknown}'; known are listeners, topicNamespaces and config`,
     )
   }
-  const broker: BrokerFile = {
+  return {
     listeners: maps(path, 'listeners', listeners).map((each) => listenerOf(path, each)),
     topicNamespaces: maps(path, 'topicNamespaces', topicNamespaces).map(({ namespace, topicPrefix }) => ({
       namespace: scalar(path, 'namespace', namespace),
       topicPrefix: scalar(path, 'topicPrefix', topicPrefix),
     })),
-    config: scalarMap(path, config),
+    ...brokerConfigOf(path, config),
   }
-  checkBrokerConfig(broker.config)
-  return broker
+}
+
+function brokerConfigOf(path: string, given: unknown): Pick<BrokerFile, 'config' | 'warning'> {
+  const { config, ignored, problems } = checkStaticConfig(scalarMap(path, given))
+  const messages = problems.map(({ message }) => `${path}: ${message}`)
+  if (messages.length > 0) throw new UsageError(listProblems(messages, '\n'))
+  const warning = ignoredWarning(ignored)
+  return { config, ...(warning !== undefined && { warning }) }
 }
 
 function listenerOf(path: string, { name, port }: Readonly<Record<string, unknown>>): Listener {

@@ -59,6 +59,7 @@ export async function runBroker(
   const dataDir = resolve(options.dataDir)
   const text = readFileSync(configFile, 'utf8')
   const file = await parseBrokerFile(configFile, text)
+  if (file.warning !== undefined) logger.warn({}, file.warning)
   const timers = new TimingWheel(systemClock)
   closers.push(() => timers.close())
   const web = new WebServer(logger, () => Promise.resolve(answerWhileWaiting))
@@ -124,7 +125,8 @@ function followFile(
   })
 }
 
-function takeConfig(configs: LiveConfig, { config }: BrokerFile, logger: Logger): void {
+function takeConfig(configs: LiveConfig, { config, warning }: BrokerFile, logger: Logger): void {
+  if (warning !== undefined) logger.warn({}, warning)
   const postponed = configs.updateStatic(config)
   logger.info({ ...(postponed.length > 0 && { fromNextStart: postponed }) }, 'the config file has changed')
 }

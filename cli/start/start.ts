@@ -39,6 +39,7 @@ export async function start(args: readonly string[]): Promise<number> {
     return 0
   }
   const logger = createLogger(options.logLevel)
+  if (options.warning !== undefined) logger.warn({}, options.warning)
   return await runService({
     logger,
     run: (closers) => run(options, logger, closers),

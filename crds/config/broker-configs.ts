@@ -10,11 +10,12 @@ import {
   type ConfigTypes,
   type ParsedConfig,
 } from './config-def.ts'
-import { TOPIC_CONFIGS } from './topic-configs.ts'
+import { isTopicConfigName, TOPIC_CONFIGS, topicConfigDef } from './topic-configs.ts'
+import { UNSUPPORTED_NAMES, unsupportedConfig } from './unsupported-configs.ts'
 
 /**
  * The broker configs that Ottla honours: Kafka's names, types and bounds, and a few limits of its own that begin with
- * `ottla.`. A key that is not here is refused, so that a setting that would have no effect is noticed.
+ * `ottla.`. Kafka's other keys are in `unsupported-configs.ts`.
  *
  * Defaults that differ from Kafka's: `broker.session.timeout.ms` is 6 s (failovers begin sooner),
  * `leader.imbalance.check.interval.seconds` is 15 (a look costs little, and moves are held back by other limits),
@@ -977,10 +978,18 @@ export function brokerConfigDefault(
   return brokerCount >= REPLICATED_BROKERS ? (replicatedDefault ?? defaultValue) : defaultValue
 }
 
+/** The broker config that was probably meant by a misspelt name, or by the name of a topic config. */
+export function suggestBrokerConfig(name: string): string | undefined {
+  const synonym = isTopicConfigName(name) ? topicConfigDef(name).synonyms[0]?.name : undefined
+  return synonym ?? closestName(name.replace(/[_-]/g, '.'), [...Object.keys(BROKER_CONFIGS), ...UNSUPPORTED_NAMES])
+}
+
 /** Parses one broker config. Throws {@link ConfigError}, also for an unknown name. */
 export function parseBrokerConfig(name: string, text: string): ParsedConfig {
   if (!isBrokerConfigName(name)) {
-    const near = closestName(name, Object.keys(BROKER_CONFIGS))
+    const unsupported = unsupportedConfig(name, text)
+    if (unsupported) throw new ConfigError(name, `${name} is not supported: ${unsupported.reason}`)
+    const near = suggestBrokerConfig(name)
     throw new ConfigError(
       name,
       `Unknown broker config name: ${name}${near === undefined ? '' : ` (did you mean ${near}?)`}`,
@@ -1002,21 +1011,35 @@ const ORDERED_CONFIGS: readonly (readonly [BrokerConfigName, BrokerConfigName, r
 
 /** Checks broker configs, each alone and against each other. Throws {@link ConfigError} for the first problem. */
 export function validateBrokerConfig(config: Readonly<Record<string, string>>): void {
+  for (const [name, text] of Object.entries(config)) parseBrokerConfig(name, text)
+  const [conflict] = brokerConfigConflicts(config)
+  if (conflict !== undefined) throw conflict
+}
+
+/** Checks configs that are valid on their own against each other. */
+export function brokerConfigConflicts(config: Readonly<Record<string, string>>): ConfigError[] {
   const value = (name: BrokerConfigName): number => {
     const text = config[name] ?? brokerConfigDef(name).defaultValue
     return Number(parseBrokerConfig(name, text ?? '0').value)
   }
-  for (const [name, text] of Object.entries(config)) parseBrokerConfig(name, text)
+  const conflicts: ConfigError[] = []
   for (const [name, limit, reason = ''] of ORDERED_CONFIGS) {
     if (value(name) <= value(limit)) continue
-    throw new ConfigError(name, `${name} (${value(name)}) must not be greater than ${limit} (${value(limit)})${reason}`)
+    conflicts.push(
+      new ConfigError(name, `${name} (${value(name)}) must not be greater than ${limit} (${value(limit)})${reason}`),
+    )
   }
   if (value('group.consumer.heartbeat.interval.ms') >= value('group.consumer.session.timeout.ms')) {
-    throw new ConfigError(
-      'group.consumer.heartbeat.interval.ms',
-      'group.consumer.heartbeat.interval.ms must be less than group.consumer.session.timeout.ms',
+    conflicts.push(
+      new ConfigError(
+        'group.consumer.heartbeat.interval.ms',
+        'group.consumer.heartbeat.interval.ms must be less than group.consumer.session.timeout.ms',
+      ),
     )
   }
   if (config['group.consumer.assignors']?.trim() === '')
-    throw new ConfigError('group.consumer.assignors', "Configuration 'group.consumer.assignors' must not be empty.")
+    conflicts.push(
+      new ConfigError('group.consumer.assignors', "Configuration 'group.consumer.assignors' must not be empty."),
+    )
+  return conflicts
 }

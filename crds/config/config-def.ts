@@ -30,7 +30,11 @@ export interface ConfigDef {
 }
 
 /** What is wrong with a parsed value, as the end of a sentence; undefined when nothing is. */
-export type Validator = (value: ConfigValue, name: string) => string | undefined
+export interface Validator {
+  (value: ConfigValue, name: string): string | undefined
+  /** The values of an enumeration. */
+  allowed?: readonly string[]
+}
 
 export interface ParsedConfig {
   readonly value: ConfigValue
@@ -143,16 +147,19 @@ export function betweenOr(min: number, max: number, other: number): Validator {
 }
 
 export function oneOf(...allowed: readonly string[]): Validator {
-  return (value) => (allowed.includes(String(value)) ? undefined : `String must be one of: ${allowed.join(', ')}`)
+  const validate: Validator = (value) =>
+    allowed.includes(String(value)) ? undefined : `String must be one of: ${allowed.join(', ')}`
+  return Object.assign(validate, { allowed })
 }
 
 /** Every item of a list is one of `allowed`; the list may be empty. */
 export function listOf(...allowed: readonly string[]): Validator {
-  return (value, name) => {
+  const validate: Validator = (value, name) => {
     const wrong = typeof value === 'object' ? value.find((item) => !allowed.includes(item)) : undefined
     if (wrong === undefined) return undefined
     throw invalid(name, wrong, `String must be one of: ${allowed.join(', ')}`)
   }
+  return Object.assign(validate, { allowed })
 }
 
 /** `*`, or a list of `partition:broker`. */
@@ -170,7 +177,7 @@ export function closestName(name: string, names: Iterable<string>): string | und
   let bestDistance = Math.min(4, Math.ceil(name.length / 3)) + 1
   for (const candidate of names) {
     if (Math.abs(candidate.length - name.length) >= bestDistance) continue
-    const distance = editDistance(name.toLowerCase(), candidate)
+    const distance = editDistance(name.toLowerCase(), candidate.toLowerCase())
     if (distance < bestDistance) {
       best = candidate
       bestDistance = distance

@@ -1,0 +1,87 @@
+/** Parses Kafka's `listeners` and the configs that go with it. */
+import { isIPv6 } from 'node:net'
+import { WEB_ENDPOINT } from '../../broker/web/web-endpoint.ts'
+import type { Endpoint } from '../../crds/broker.ts'
+import { SECURITY_REASON } from '../../crds/config/unsupported-configs.ts'
+import { listItems, type Setting, type Settings } from './settings.ts'
+
+const MAX_LISTENERS = 16
+const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
+
+export interface ListenerList extends Setting {
+  /** By upper-case name, without controller listeners. A host may be empty. */
+  readonly endpoints: ReadonlyMap<string, Endpoint>
+}
+
+export interface ListenerConfigs {
+  readonly bound: ListenerList | undefined
+  readonly advertised: ListenerList | undefined
+  readonly interBroker: Setting | undefined
+}
+
+/** Undefined if a list is malformed; `settings` then has the problems. */
+export function takeListenerConfigs(settings: Settings, maxPort: number): ListenerConfigs | undefined {
+  // Not taken: it is among the ignored configs of the warning.
+  const controllers = listItems(settings.configs.get('controller.listener.names')).map((name) => name.toUpperCase())
+  const problemCount = settings.problems.length
+  const [bound, advertised] = ['listeners', 'advertised.listeners'].map((key) => {
+    const setting = settings.takeConfig(key)
+    if (setting === undefined) return undefined
+    const endpoints = parseEndpoints(settings, setting, maxPort)
+    for (const name of controllers) endpoints.delete(name)
+    return { ...setting, endpoints }
+  })
+  if (bound?.endpoints.size === 0 && settings.problems.length === problemCount) {
+    settings.refuse(bound, 'has no listener for clients; Ottla needs no separate controller node')
+  }
+  const isValid = settings.problems.length === problemCount
+  checkProtocols(settings, bound)
+  const interBroker = settings.takeConfig('inter.broker.listener.name')
+  return isValid ? { bound, advertised, interBroker } : undefined
+}
+
+/** `host`, `host:port`, `:port`, `::1` or `[::1]:port`; undefined for anything else. */
+export function parseAddress(text: string): { host: string; port?: number } | undefined {
+  if (isIPv6(text)) return { host: text }
+  const match = /^(?:\[(.+)\]|([\w.%-]{0,253}))(?::(\d{1,5}))?$/.exec(text)
+  const [, ipv6, name = '', port] = match ?? []
+  if (match === null || (ipv6 !== undefined && !isIPv6(ipv6))) return undefined
+  return { host: ipv6 ?? name, ...(port !== undefined && { port: Number(port) }) }
+}
+
+function parseEndpoints(settings: Settings, setting: Setting, maxPort: number): Map<string, Endpoint> {
+  const endpoints = new Map<string, Endpoint>()
+  for (const item of listItems(setting)) {
+    const [, label = '', address = ''] = /^([A-Za-z0-9][\w.-]{0,62}):\/\/(.*)$/.exec(item) ?? []
+    const name = label.toUpperCase()
+    const { host = '', port = Infinity } = parseAddress(address) ?? {}
+    if (port > maxPort) settings.refuse(setting, `takes NAME://HOST:PORT with a port up to ${maxPort}, not '${item}'`)
+    else if (endpoints.has(name)) settings.refuse(setting, `has the name ${name} twice`)
+    else if (name === WEB_ENDPOINT) settings.refuse(setting, `has the name ${name}, which is reserved for the web port`)
+    else endpoints.set(name, { host, port })
+  }
+  if (endpoints.size > MAX_LISTENERS) settings.refuse(setting, `has more than ${MAX_LISTENERS} listeners`)
+  return endpoints
+}
+
+/** A listener is opened only if Kafka would have served it as plaintext. */
+function checkProtocols(settings: Settings, bound: ListenerList | undefined): void {
+  const setting = settings.takeConfig('listener.security.protocol.map')
+  const protocols = new Map(PROTOCOLS.map((name) => [name, name]))
+  for (const item of listItems(setting)) {
+    const [name = '', protocol = ''] = item
+      .toUpperCase()
+      .split(':')
+      .map((part) => part.trim())
+    if (PROTOCOLS.includes(protocol)) protocols.set(name, protocol)
+    else if (setting) settings.refuse(setting, `takes NAME:PROTOCOL with one of ${PROTOCOLS.join(', ')}, not '${item}'`)
+  }
+  const source = bound ?? setting
+  if (source === undefined) return
+  for (const name of bound?.endpoints.keys() ?? ['PLAINTEXT']) {
+    const protocol = protocols.get(name)
+    if (protocol === undefined) {
+      settings.refuse(source, `has ${name} without a protocol; add ${name}:PLAINTEXT to listener.security.protocol.map`)
+    } else if (protocol !== 'PLAINTEXT') settings.refuse(source, `has ${name} with ${protocol}: ${SECURITY_REASON}`)
+  }
+}

@@ -1,0 +1,80 @@
+/** Checks the broker configs that users write in files, flags and Clusters, which may have been written for Kafka. Pure. */
+import { brokerConfigConflicts, brokerConfigDef, isBrokerConfigName, parseBrokerConfig } from './broker-configs.ts'
+import { ConfigError } from './config-def.ts'
+import { unsupportedConfig } from './unsupported-configs.ts'
+
+export interface IgnoredConfig {
+  readonly name: string
+  readonly reason: string
+}
+
+export interface StaticConfig {
+  /** The valid, supported configs. A value that needs no correction is unchanged, since pods restart when one changes. */
+  readonly config: Readonly<Record<string, string>>
+  readonly ignored: readonly IgnoredConfig[]
+  /** These never quote the value of an unsupported config, which may be a password. */
+  readonly problems: readonly ConfigError[]
+}
+
+/** Kafka 3 configs that are the default of their successors (KIP-937). */
+export const SUPERSEDED_CONFIGS: ReadonlyMap<string, readonly string[]> = new Map([
+  [
+    'log.message.timestamp.difference.max.ms',
+    ['log.message.timestamp.before.max.ms', 'log.message.timestamp.after.max.ms'],
+  ],
+])
+
+const MAX_LISTED_PROBLEMS = 50
+
+export function checkStaticConfig(given: Readonly<Record<string, string>> = {}): StaticConfig {
+  const config: Record<string, string> = {}
+  const ignored: IgnoredConfig[] = []
+  const problems: ConfigError[] = []
+  for (const [name, text] of Object.entries(given)) {
+    const unsupported = isBrokerConfigName(name) ? undefined : unsupportedConfig(name, text)
+    if (unsupported?.isRefused === false) {
+      ignored.push({ name, reason: unsupported.reason })
+      continue
+    }
+    try {
+      for (const target of SUPERSEDED_CONFIGS.get(name)?.filter((each) => !(each in given)) ?? [name]) {
+        const value = withCanonicalCase(target, text)
+        parseBrokerConfig(target, value)
+        config[target] = value
+      }
+    } catch (error) {
+      if (!(error instanceof ConfigError)) throw error
+      problems.push(
+        new ConfigError(
+          name,
+          error.message.replace(error.configName, () => name),
+        ),
+      )
+    }
+  }
+  // An invalid value was replaced by its default, and a conflict with that is not the user's.
+  const invalid = problems.map(({ configName }) => configName).filter(isBrokerConfigName)
+  const conflicts = brokerConfigConflicts(config).filter(
+    ({ message }) => !invalid.some((name) => message.includes(name)),
+  )
+  return { config, ignored, problems: [...problems, ...conflicts] }
+}
+
+/** One warning for all ignored configs; undefined if there are none. */
+export function ignoredWarning(ignored: readonly IgnoredConfig[]): string | undefined {
+  const groups = [...Map.groupBy(ignored, ({ reason }) => reason)].map(
+    ([reason, configs]) => `${configs.map(({ name }) => name).join(', ')} (${reason})`,
+  )
+  return groups.length === 0 ? undefined : `Ignored Kafka settings: ${groups.join('; ')}`
+}
+
+export function listProblems(messages: readonly string[], separator: string): string {
+  const omitted = messages.length - MAX_LISTED_PROBLEMS
+  return [...messages.slice(0, MAX_LISTED_PROBLEMS), ...(omitted > 0 ? [`and ${omitted} more`] : [])].join(separator)
+}
+
+function withCanonicalCase(name: string, text: string): string {
+  const allowed = isBrokerConfigName(name) ? brokerConfigDef(name).validator?.allowed : undefined
+  if (allowed === undefined) return text
+  return text.replace(/[^\s,]+/g, (item) => allowed.find((each) => each.toLowerCase() === item.toLowerCase()) ?? item)
+}

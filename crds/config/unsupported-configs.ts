@@ -1,0 +1,240 @@
+/**
+ * The broker configs of Kafka 3 and 4 that are not in `BROKER_CONFIGS`. One is refused if ignoring it would weaken security
+ * or durability, and ignored otherwise. `ottla start` reads listeners and log directories before it consults this table.
+ */
+interface ConfigGroup {
+  readonly reason: string
+  /** A trailing `*` matches any suffix. */
+  readonly names: readonly string[]
+  /** In lower case. Like the empty string, this value turns the feature off, so it is ignored instead of refused. */
+  readonly harmlessValue?: string
+}
+
+export interface UnsupportedConfig {
+  readonly isRefused: boolean
+  readonly reason: string
+}
+
+export const SECURITY_REASON = 'TLS, SASL and ACLs are not set with broker configs; see docs/security.md'
+
+const REFUSED: readonly ConfigGroup[] = [
+  {
+    reason: SECURITY_REASON,
+    names: ['security.inter.broker.protocol'],
+    harmlessValue: 'plaintext',
+  },
+  {
+    reason: SECURITY_REASON,
+    names: ['ssl.client.auth'],
+    harmlessValue: 'none',
+  },
+  {
+    reason: SECURITY_REASON,
+    names: [
+      'ssl.*',
+      'sasl.*',
+      'listener.name.*',
+      'delegation.token.*',
+      'authorizer.class.name',
+      'super.users',
+      'allow.everyone.if.no.acl.found',
+      'principal.builder.class',
+      'security.providers',
+    ],
+  },
+  {
+    reason: SECURITY_REASON,
+    names: ['connections.max.reauth.ms'],
+    harmlessValue: '0',
+  },
+  {
+    reason: 'Java plugins cannot be loaded, so its rules would not be enforced',
+    names: ['alter.config.policy.class.name', 'create.topic.policy.class.name', 'client.quota.callback.class'],
+  },
+  {
+    reason: 'placeholders are not expanded; write the values instead',
+    names: ['config.providers', 'config.providers.*'],
+  },
+  {
+    reason:
+      'the limit would not be enforced; use max.connections.per.ip or a connection_creation_rate quota (docs/quotas.md)',
+    names: ['max.connection.creation.rate', 'max.connections.per.ip.overrides'],
+    harmlessValue: '2147483647',
+  },
+  {
+    reason: 'there is no tiered storage, so no remote copy would be kept',
+    names: ['remote.log.storage.system.enable'],
+    harmlessValue: 'false',
+  },
+  {
+    reason: "listeners are set in a Cluster's spec.listeners, or when ottla start is run",
+    names: ['listeners', 'advertised.listeners', 'listener.security.protocol.map'],
+  },
+]
+
+const IGNORED: readonly ConfigGroup[] = [
+  {
+    reason: 'brokers are numbered from 0',
+    names: ['broker.id', 'node.id', 'broker.id.generation.enable', 'reserved.broker.max.id'],
+  },
+  {
+    reason: 'the operator chooses the data directory and the inter-broker listener',
+    names: ['log.dir', 'log.dirs', 'inter.broker.listener.name'],
+  },
+  {
+    reason: 'there is no ZooKeeper or KRaft quorum',
+    names: [
+      'zookeeper.*',
+      'password.encoder.*',
+      'internal.metadata.*',
+      'process.roles',
+      'control.plane.listener.name',
+      'early.start.listeners',
+      'controller.listener.names',
+      'controller.performance.always.log.threshold.ms',
+      'controller.performance.sample.period.ms',
+      'controller.quorum.append.linger.ms',
+      'controller.quorum.auto.join.enable',
+      'controller.quorum.bootstrap.servers',
+      'controller.quorum.election.backoff.max.ms',
+      'controller.quorum.election.timeout.ms',
+      'controller.quorum.fetch.max.bytes',
+      'controller.quorum.fetch.snapshot.max.bytes',
+      'controller.quorum.fetch.timeout.ms',
+      'controller.quorum.request.timeout.ms',
+      'controller.quorum.retry.backoff.ms',
+      'controller.quorum.voters',
+      'controller.quota.window.num',
+      'controller.quota.window.size.seconds',
+      'controller.socket.timeout.ms',
+      'metadata.log.dir',
+      'metadata.log.max.record.bytes.between.snapshots',
+      'metadata.log.max.snapshot.interval.ms',
+      'metadata.log.segment.bytes',
+      'metadata.log.segment.min.bytes',
+      'metadata.log.segment.ms',
+      'metadata.max.idle.interval.ms',
+      'metadata.max.retention.bytes',
+      'metadata.max.retention.ms',
+    ],
+  },
+  {
+    reason: 'share groups, streams groups and two-phase commit are not supported',
+    names: ['group.share.*', 'group.streams.*', 'share.*', 'transaction.two.phase.commit.enable'],
+  },
+  {
+    reason: 'there is no tiered storage',
+    names: ['remote.*', 'rsm.config.*', 'rlmm.config.*', 'follower.fetch.last.tiered.offset.enable'],
+  },
+  {
+    reason: 'metrics are served at /metrics',
+    names: [
+      'kafka.metrics.*',
+      'kafka.csv.metrics.*',
+      'metrics.jmx.*',
+      'metrics.context.*',
+      'auto.include.jmx.reporter',
+      'metric.reporters',
+      'metrics.num.samples',
+      'metrics.recording.level',
+      'metrics.sample.window.ms',
+      'telemetry.max.bytes',
+    ],
+  },
+  {
+    reason: 'a broker has one log directory',
+    names: [
+      'alter.log.dirs.replication.quota.window.num',
+      'alter.log.dirs.replication.quota.window.size.seconds',
+      'cordoned.log.dirs',
+      'num.replica.alter.log.dirs.threads',
+    ],
+  },
+  {
+    reason: 'threads, queues and buffers are sized automatically',
+    names: [
+      'num.replica.fetchers',
+      'queued.max.requests',
+      'background.threads',
+      'delete.records.purgatory.purge.interval.requests',
+      'fetch.purgatory.purge.interval.requests',
+      'group.coordinator.background.threads',
+      'group.coordinator.cached.buffer.max.bytes',
+      'group.coordinator.threads',
+      'log.cleaner.threads',
+      'num.io.threads',
+      'num.network.threads',
+      'num.recovery.threads.per.data.dir',
+      'offsets.load.buffer.size',
+      'producer.purgatory.purge.interval.requests',
+      'replica.socket.receive.buffer.bytes',
+      'socket.listen.backlog.size',
+      'socket.receive.buffer.bytes',
+      'socket.send.buffer.bytes',
+      'transaction.state.log.load.buffer.size',
+    ],
+  },
+  {
+    reason: 'protocol versions and features come with the release',
+    names: [
+      'eligible.leader.replicas.enable',
+      'group.coordinator.new.enable',
+      'group.coordinator.rebalance.protocols',
+      'inter.broker.protocol.version',
+      'log.message.downconversion.enable',
+      'log.message.format.version',
+      'transaction.partition.verification.enable',
+      'unstable.api.versions.enable',
+      'unstable.feature.versions.enable',
+      'unstable.metadata.versions.enable',
+    ],
+  },
+  {
+    reason: 'this is not tunable in Ottla',
+    names: [
+      'add.partitions.to.txn.retry.backoff.max.ms',
+      'add.partitions.to.txn.retry.backoff.ms',
+      'connection.failed.authentication.delay.ms',
+      'controlled.shutdown.max.retries',
+      'controlled.shutdown.retry.backoff.ms',
+      'group.consumer.assignment.interval.ms',
+      'group.consumer.max.assignment.interval.ms',
+      'group.consumer.min.assignment.interval.ms',
+      'group.coordinator.append.linger.ms',
+      'initial.broker.registration.timeout.ms',
+      'leader.imbalance.per.broker.percentage',
+      'log.dir.failure.timeout.ms',
+      'log.initial.task.delay.ms',
+      'offsets.commit.required.acks',
+      'offsets.topic.compression.codec',
+      'producer.id.expiration.check.interval.ms',
+      'replica.high.watermark.checkpoint.interval.ms',
+      'replication.quota.window.num',
+      'replication.quota.window.size.seconds',
+      'request.timeout.ms',
+      'server.max.startup.time.ms',
+      'socket.connection.setup.timeout.max.ms',
+      'socket.connection.setup.timeout.ms',
+      'transaction.abort.timed.out.transaction.cleanup.interval.ms',
+      'unclean.leader.election.interval.ms',
+    ],
+  },
+]
+
+/** Candidates for "did you mean". */
+export const UNSUPPORTED_NAMES = [...REFUSED, ...IGNORED]
+  .flatMap(({ names }) => names)
+  .filter((name) => !name.endsWith('*'))
+
+/** Undefined if the name is not in this table. */
+export function unsupportedConfig(name: string, value: string): UnsupportedConfig | undefined {
+  const matches = ({ names }: ConfigGroup): boolean =>
+    names.some((each) => (each.endsWith('*') ? name.startsWith(each.slice(0, -1)) : name === each))
+  const refused = REFUSED.find(matches)
+  if (refused !== undefined) {
+    const isOff = ['', refused.harmlessValue].includes(value.trim().toLowerCase())
+    return { isRefused: !isOff, reason: isOff ? 'the value has no effect' : refused.reason }
+  }
+  const ignored = IGNORED.find(matches)
+  return ignored && { isRefused: false, reason: ignored.reason }
+}
