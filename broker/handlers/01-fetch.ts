@@ -35,6 +35,7 @@ const FIRST_VERSION_WITH_LEADER_HINTS = 16
  * as silent.
  */
 const ALL_PARTITIONS_WAITS = 2
+const PREFERRED_RESPONSE_BYTES = 8 * 1024 * 1024
 /** Of a partition in a response, without its records. */
 const PARTITION_OVERHEAD_BYTES = 40
 
@@ -73,7 +74,7 @@ export function fetchHandler(broker: BrokerContext): ApiHandler {
       maxWaitMs: Math.max(0, request.maxWaitMs),
       // More than can be sent is not waited for.
       minBytes: Math.min(request.minBytes, maxBytes),
-      maxBytes,
+      maxBytes: follower === undefined ? Math.min(maxBytes, preferredBytes(request.minBytes, plan)) : maxBytes,
       isReadCommitted: request.isolationLevel === 1,
       follower,
       isHeldBack:
@@ -125,6 +126,14 @@ export function fetchHandler(broker: BrokerContext): ApiHandler {
       }
     },
   })
+}
+
+/**
+ * A response is read into memory whole before it is sent, so several short ones cost less than the 50 MiB that clients allow by
+ * default. Clients and sessions rotate their partitions (KIP-74). A client that raised its other limits gets what they ask for.
+ */
+function preferredBytes(minBytes: number, { partitions }: FetchPlan): number {
+  return minBytes + Math.max(PREFERRED_RESPONSE_BYTES, partitions[0]?.maxBytes ?? 0)
 }
 
 /** A topic whose id is unknown has no name here: reading it fails at once. */
