@@ -3,10 +3,9 @@ import { join } from 'node:path'
 
 import { clientTraits } from '../interop/world.ts'
 import { WorkerClient } from '../interop/client.ts'
-import { type KafkaTools, serverJvmFlags } from '../kafka/tools.ts'
+import type { KafkaTools } from '../kafka/tools.ts'
 import type { BrokerProcess } from '../lib/broker.ts'
 import { createBroker } from '../lib/create-broker.ts'
-import { describeFailure, runProgram } from '../lib/process.ts'
 import { waitUntilServing } from '../lib/probe.ts'
 import type { ContestantName } from './options.ts'
 
@@ -80,29 +79,4 @@ export class Contestant {
       await admin.close()
     }
   }
-
-  async runTool(tool: Parameters<KafkaTools['run']>[0], args: readonly string[]): Promise<ToolRun> {
-    return await runTool(this.#tools, tool, args)
-  }
-}
-
-/** Runs one of Kafka's tools with the virtual machine's settings that Kafka's scripts use. */
-export async function runTool(
-  tools: KafkaTools,
-  tool: Parameters<KafkaTools['run']>[0],
-  args: readonly string[],
-): Promise<ToolRun> {
-  const javaArgs = tools.javaArgs(tool, args, ['-Xmx512M', ...serverJvmFlags])
-  // bash tells the CPU time of what it ran.
-  const script = 'TIMEFORMAT="cpu %U %S"; time "$@"'
-  const result = await runProgram('bash', ['-c', script, '--', 'java', ...javaArgs], { timeoutMs: 900_000 })
-  if (result.status !== 0) throw new Error(describeFailure(tool, args, result))
-  const cpu = /cpu ([\d.]+) ([\d.]+)/.exec(result.stderr)
-  return { stdout: result.stdout, cpuSeconds: Number(cpu?.[1] ?? 0) + Number(cpu?.[2] ?? 0) }
-}
-
-export interface ToolRun {
-  readonly stdout: string
-  /** What the tool itself used. */
-  readonly cpuSeconds: number
 }

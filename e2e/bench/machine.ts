@@ -18,15 +18,44 @@ export async function describeMachine(): Promise<string> {
 
 /** CPU seconds of a process with all its threads and living descendants. */
 export function processCpuSeconds(pid: number): number {
-  let ticks = 0
-  for (const one of withDescendants(pid)) ticks += statFields(one)?.ticks ?? 0
-  return ticks / ticksPerSecond
+  return cpuSecondsOf(withDescendants(pid))
+}
+
+/** CPU seconds of exactly these processes. Cheap enough to call during a measurement. */
+export function cpuSecondsOf(pids: readonly number[]): number {
+  return pids.reduce((sum, pid) => sum + (statFields(pid)?.ticks ?? 0), 0) / ticksPerSecond
+}
+
+/** CPU seconds of each JIT compiler thread of the JVMs among `pids`. */
+export function compilerCpuSeconds(pids: readonly number[]): Map<string, number> {
+  const threads = pids.flatMap((pid) => readdirSync(`/proc/${pid}/task`).map((thread) => `${pid}/task/${thread}`))
+  return cpuSecondsByName(threads, /^C[12] Compiler/)
+}
+
+/** CPU seconds of each kernel thread that writes back pages or completes I/O. A container sees none. */
+export function writeBackCpuSeconds(): Map<string, number> {
+  const processes = readdirSync('/proc').filter((name) => /^\d+$/.test(name))
+  return cpuSecondsByName(processes, /^(kworker|jbd2|xfsaild)\//)
+}
+
+function cpuSecondsByName(tasks: readonly string[], name: RegExp): Map<string, number> {
+  const seconds = new Map<string, number>()
+  for (const task of tasks) {
+    const fields = name.test(readProc(task, 'comm') ?? '') ? statFields(task) : undefined
+    if (fields !== undefined) seconds.set(task, fields.ticks / ticksPerSecond)
+  }
+  return seconds
 }
 
 /** Resident bytes of a process and its living descendants. */
 export function residentBytes(pid: number): number {
+  return residentBytesOf(withDescendants(pid))
+}
+
+/** Resident bytes of exactly these processes; 0 for one that has ended. */
+export function residentBytesOf(pids: readonly number[]): number {
   let bytes = 0
-  for (const one of withDescendants(pid)) {
+  for (const one of pids) {
     const found = /^VmRSS:\s+(\d+) kB/m.exec(readProc(one, 'status') ?? '')
     bytes += Number(found?.[1] ?? 0) * 1024
   }
@@ -44,7 +73,7 @@ export function busySeconds(): number {
 }
 
 /**
- * Waits until everything but `pids` together has left the cores idle for two seconds, or for `limitMs` at most.
+ * Waits until everything but `pids` together has left the cores idle for half a second, or for `limitMs` at most.
  * @returns whether they were idle
  */
 export async function waitForIdleCores(pids: readonly number[], limitMs: number): Promise<boolean> {
@@ -53,7 +82,7 @@ export async function waitForIdleCores(pids: readonly number[], limitMs: number)
   for (;;) {
     const before = busySeconds() - own()
     const startedMs = performance.now()
-    await sleep(2000)
+    await sleep(500)
     const share = (busySeconds() - own() - before) / ((performance.now() - startedMs) / 1000) / availableParallelism()
     if (share < 0.06) return true
     if (performance.now() > endMs) return false
@@ -75,7 +104,7 @@ function withDescendants(pid: number): number[] {
   return found
 }
 
-function statFields(pid: number): { parent: number; ticks: number } | undefined {
+function statFields(pid: number | string): { parent: number; ticks: number } | undefined {
   // The command name, in brackets, may hold anything; the fields after it don't.
   const fields = readProc(pid, 'stat')
     ?.replace(/^.*\) /s, '')
@@ -83,7 +112,7 @@ function statFields(pid: number): { parent: number; ticks: number } | undefined 
   return fields && { parent: Number(fields[1]), ticks: Number(fields[11]) + Number(fields[12]) }
 }
 
-function readProc(pid: number, file: string): string | undefined {
+function readProc(pid: number | string, file: string): string | undefined {
   try {
     return readFileSync(`/proc/${pid}/${file}`, 'utf8')
   } catch {

@@ -1,99 +1,107 @@
-/**
- * Measures Ottla and Apache Kafka side by side, in one run, with Kafka's own clients and tools; prints a Markdown table
- * (for docs/performance.md) and keeps every measurement as a line of JSON in e2e/.cache/bench/.
- */
+/** Measures Ottla and Apache Kafka side by side. The method is described in docs/performance.md. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 
 import { KafkaTools } from '../kafka/tools.ts'
 import { kafkaVersion } from '../kafka/install.ts'
-import { e2eFolder, makeRunFolder } from '../lib/paths.ts'
+import { e2eFolder, makeRunFolder, rootFolder } from '../lib/paths.ts'
 import { MissingRequirementError, requireProgram } from '../lib/requirements.ts'
 import { baseline } from './baseline.ts'
 import { compaction } from './compaction.ts'
 import { Contestant } from './contestants.ts'
+import { deploymentOf } from './deployment.ts'
 import { failover } from './failover.ts'
 import { commits, offsetsStart, rebalance } from './groups.ts'
+import { growth } from './growth.ts'
 import { describeMachine } from './machine.ts'
+import type { Cell } from './matrix/cells.ts'
+import { Clients } from './matrix/clients.ts'
+import { runMatrix } from './matrix/run.ts'
+import { warmUp } from './matrix/warm-up.ts'
 import { Recorder } from './measure.ts'
 import { type BenchOptions, parseOptions, type Part, usage } from './options.ts'
-import {
-  type Bench,
-  consume,
-  endToEnd,
-  manyPartitions,
-  produce,
-  recovery,
-  restingMemory,
-  startup,
-  warmUp,
-} from './parts.ts'
-import { replication } from './replication.ts'
-import { markdownTable, targetList } from './report.ts'
+import { publish, renderReport } from './output/publish.ts'
+import { type Bench, type BenchContext, manyPartitions, recovery, restingMemory, startup } from './parts.ts'
+import { readResults, ResultsFile } from './results.ts'
 import { transactionalIds, transactions } from './transactions.ts'
 
-const parts: Readonly<Record<Part, (bench: Bench) => Promise<void>>> = {
-  produce,
-  consume,
-  e2e: endToEnd,
-  startup,
-  recovery,
-  memory: restingMemory,
-  partitions: manyPartitions,
-  compaction,
-  commits,
-  rebalance,
-  'offsets-start': offsetsStart,
-  replication,
-  failover,
-  transactions,
-  'transactional-ids': transactionalIds,
-  baseline,
+interface SidePart {
+  readonly run: (bench: Bench) => Promise<void>
+  /** The single brokers that it is given. A part that measures only new processes needs no warm-up. */
+  readonly brokers: 'warm' | 'cold' | 'none'
 }
 
-async function runBench(options: BenchOptions): Promise<void> {
-  requireProgram('bash', 'it tells the CPU time of the tools')
+const sideParts: Readonly<Partial<Record<Part, SidePart>>> = {
+  startup: { run: startup, brokers: 'cold' },
+  recovery: { run: recovery, brokers: 'cold' },
+  memory: { run: restingMemory, brokers: 'cold' },
+  partitions: { run: manyPartitions, brokers: 'warm' },
+  compaction: { run: compaction, brokers: 'warm' },
+  commits: { run: commits, brokers: 'warm' },
+  rebalance: { run: rebalance, brokers: 'warm' },
+  'offsets-start': { run: offsetsStart, brokers: 'cold' },
+  failover: { run: failover, brokers: 'none' },
+  transactions: { run: transactions, brokers: 'none' },
+  // Memory left over from a warm-up would hide the growth that this part measures.
+  'transactional-ids': { run: transactionalIds, brokers: 'cold' },
+  baseline: { run: baseline, brokers: 'none' },
+  growth: { run: growth, brokers: 'none' },
+} satisfies Record<Exclude<Part, Cell['part']>, SidePart>
+
+/** Returns the path of the results. */
+async function runBench(options: BenchOptions): Promise<string> {
+  if (options.cells.some(({ client }) => client === 'librdkafka'))
+    requireProgram('kcat', 'it drives librdkafka', ['-V'])
   const tools = await KafkaTools.open()
-  const folder = makeRunFolder('bench')
-  const results = join(e2eFolder, '.cache', 'bench')
-  mkdirSync(results, { recursive: true })
   const stamp = new Date().toISOString().slice(0, 19).replaceAll(':', '')
-  const recorder = new Recorder(join(results, `${stamp}.jsonl`), options.idleLimitMs)
-  const running: Contestant[] = []
+  const path = join(e2eFolder, '.cache', 'bench', stamp, 'results.json')
+  mkdirSync(dirname(path), { recursive: true })
+  console.error(`saving results to ${path}`)
+  const { quick, rounds, contestants } = options
+  const file = new ResultsFile(path, {
+    machine: await describeMachine(),
+    kafkaVersion: kafkaVersion(),
+    quick,
+    rounds,
+    contestants,
+    diskBytesPerSecond: [],
+    warmUps: [],
+    cells: [],
+    measurements: [],
+    failures: [],
+  })
+  const folder = makeRunFolder('bench')
+  const clients = new Clients(tools, folder)
+  const context = { options, file, folder, tools, clients, recorder: new Recorder(file, options.idleLimitMs) }
   try {
-    for (const name of options.contestants) {
-      const contestant = await Contestant.create(name, tools, folder)
-      await contestant.broker.start()
-      running.push(contestant)
+    await file.attempt('matrix', () => runMatrix(context))
+    for (const name of options.parts) {
+      const part = sideParts[name]
+      if (part !== undefined)
+        await file.attempt(name, () => runSidePart(part, { ...context, folder: join(folder, name) }))
     }
-    const throughputParts: readonly Part[] = ['produce', 'consume', 'e2e']
-    if (options.parts.some((part) => throughputParts.includes(part))) {
-      await warmUp({ options, recorder, folder, running, tools })
-    }
-    for (const part of options.parts) await parts[part]({ options, recorder, folder, running, tools })
   } finally {
-    for (const { broker } of running) await broker.kill().catch(() => undefined)
+    await clients.stop()
     rmSync(folder, { recursive: true, force: true })
   }
-  const report = [
-    `Apache Kafka ${kafkaVersion()} and Ottla in turn, ${options.rounds} rounds, medians; ratios are to Kafka.`,
-    await describeMachine(),
-    '',
-    markdownTable(recorder.measurements, options.contestants),
-    '',
-    ...targetList(recorder.measurements, options.contestants),
-    disturbanceNote(recorder),
-  ].join('\n')
-  writeFileSync(join(results, `${stamp}.md`), report)
-  console.log(report)
-  console.error(`every measurement: e2e/.cache/bench/${stamp}.jsonl`)
+  return path
 }
 
-function disturbanceNote(recorder: Recorder): string {
-  const disturbed = recorder.measurements.filter((one) => one.isDisturbed).length
-  return disturbed === 0
-    ? 'No measurement was disturbed by other work on the machine.'
-    : `${disturbed} of ${recorder.measurements.length} measurements were disturbed by other work on the machine.`
+async function runSidePart({ run, brokers }: SidePart, context: BenchContext): Promise<void> {
+  const { options, tools, folder, clients, file } = context
+  await using cleanup = new AsyncDisposableStack()
+  mkdirSync(folder)
+  cleanup.defer(() => rmSync(folder, { recursive: true, force: true }))
+  const running: Contestant[] = []
+  for (const name of brokers === 'none' ? [] : options.contestants) {
+    const contestant = await Contestant.create(name, tools, folder)
+    await contestant.broker.start()
+    running.push(cleanup.adopt(contestant, ({ broker }) => broker.kill()))
+    if (brokers === 'warm') {
+      file.results.warmUps.push(await warmUp(deploymentOf(name, contestant.broker), clients, options.quick))
+    }
+  }
+  await run({ ...context, running })
 }
 
 async function main(): Promise<number> {
@@ -105,8 +113,13 @@ async function main(): Promise<number> {
     return 2
   }
   try {
-    await runBench(options)
-    return 0
+    const path = options.report ?? (await runBench(options))
+    const results = readResults(path)
+    const report = renderReport(results, dirname(path))
+    writeFileSync(join(dirname(path), 'report.md'), report)
+    console.log(report)
+    if (options.docs) await publish(results, join(rootFolder, 'docs', 'performance.md'))
+    return results.failures.length === 0 ? 0 : 1
   } catch (error) {
     console.error(error instanceof MissingRequirementError ? error.message : error)
     return 1

@@ -1,9 +1,9 @@
-/** Takes measurements in turn (A B C, A B C, ...), each on idle cores, and keeps them. */
-import { appendFileSync } from 'node:fs'
+/** Takes measurements in turn (A B C, B C A, ...), each on idle cores, and keeps them. */
 import { availableParallelism } from 'node:os'
 
 import { busySeconds, processCpuSeconds, waitForIdleCores } from './machine.ts'
 import type { ContestantName, Part } from './options.ts'
+import type { ResultsFile } from './results.ts'
 
 /** Who is measured, with the processes that are its own; none while it does not run. */
 export interface Measured {
@@ -45,11 +45,10 @@ const disturbedShare = 0.12
 const maxRepeats = 3
 
 export class Recorder {
-  readonly measurements: Measurement[] = []
-  readonly #file: string
+  readonly #file: ResultsFile
   readonly #idleLimitMs: number
 
-  constructor(file: string, idleLimitMs: number) {
+  constructor(file: ResultsFile, idleLimitMs: number) {
     this.#file = file
     this.#idleLimitMs = idleLimitMs
   }
@@ -63,7 +62,9 @@ export class Recorder {
     measure: (contestant: C) => Promise<Outcome>,
   ): Promise<void> {
     for (let round = 1; round <= rounds; round++) {
-      for (const contestant of contestants) await this.#one(part, what, round, contestant, contestants, measure)
+      for (const contestant of rotated(contestants, round - 1)) {
+        await this.#one(part, what, round, contestant, contestants, measure)
+      }
     }
   }
 
@@ -88,15 +89,20 @@ export class Recorder {
       const isDisturbed = foreignShare > disturbedShare
       const { metrics } = outcome
       const measurement = { part, what, contestant: contestant.name, round, metrics, foreignShare, isDisturbed }
-      appendFileSync(this.#file, `${JSON.stringify(measurement)}\n`)
       const figures = metrics.map(figureText).join(', ')
       const note = isDisturbed ? ` (other work took ${(foreignShare * 100).toFixed(0)} % of the cores)` : ''
       console.error(`${part}, ${what}, ${contestant.name}, round ${round}: ${figures}${note}`)
       if (isDisturbed && attempt < maxRepeats && this.#idleLimitMs > 30_000) continue
-      this.measurements.push(measurement)
+      this.#file.results.measurements.push(measurement)
+      this.#file.save()
       return
     }
   }
+}
+
+export function rotated<T>(items: readonly T[], steps: number): T[] {
+  const first = steps % items.length
+  return [...items.slice(first), ...items.slice(0, first)]
 }
 
 function runningPids(contestants: readonly Measured[]): number[] {

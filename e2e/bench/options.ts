@@ -1,5 +1,7 @@
 import { parseArgs } from 'node:util'
 
+import { allCells, type Cell } from './matrix/cells.ts'
+
 export const allParts = [
   'produce',
   'consume',
@@ -17,9 +19,13 @@ export const allParts = [
   'transactions',
   'transactional-ids',
   'baseline',
+  'growth',
 ] as const
 
 export type Part = (typeof allParts)[number]
+
+const matrixParts: readonly Part[] = ['produce', 'consume', 'e2e', 'replication']
+const defaultParts: readonly Part[] = [...matrixParts, 'startup']
 
 export const allContestants = ['kafka', 'ottla', 'ottla-fsync'] as const
 
@@ -27,23 +33,31 @@ export type ContestantName = (typeof allContestants)[number]
 
 export interface BenchOptions {
   readonly parts: readonly Part[]
+  readonly cells: readonly Cell[]
   readonly contestants: readonly ContestantName[]
   readonly rounds: number
-  /** Everything smaller, for a look in about ten minutes. */
+  /** Smaller amounts and almost no warm-up, for development. */
   readonly quick: boolean
   /** How long to wait for idle cores before each measurement. */
   readonly idleLimitMs: number
   /** The checkout that the part `baseline` compares with. Default: the released version. */
   readonly baseline: string | undefined
+  /** Saved results to report, instead of measuring. */
+  readonly report: string | undefined
+  /** Write the report into the documentation. */
+  readonly docs: boolean
 }
 
-export const usage = `usage: node e2e/bench/main.ts [--quick] [--only PART,...] [--contestants NAME,...] [--rounds N] [--idle-limit SECONDS] [--baseline DIR]
-  --quick          small amounts and one round: about ten minutes
-  --only           some of ${allParts.join(',')}
+export const usage = `usage: node e2e/bench/main.ts [OPTION...]
+  --quick          for development: small amounts, one round and almost no warm-up
+  --only PART,...  some of ${allParts.join(',')} (default: ${defaultParts.join(',')})
+  --cells TEXT,... only the cells whose id contains one of these, such as rf3, java or 1000p
   --contestants    some of ${allContestants.join(',')} (default: all; ottla has flushing relaxed as in Kafka, ottla-fsync is the default)
-  --rounds N       measurements of each kind, taken in turn (default 3)
-  --idle-limit S   how long to wait for idle cores before each measurement (default 120)
-  --baseline DIR   an earlier checkout, with its dependencies, for the part baseline (default: the released version)`
+  --rounds N       measurements of each kind, taken in turn (default 5)
+  --idle-limit S   how long to wait for idle cores before measuring (default 1; 120 with --only and without --quick)
+  --baseline DIR   an earlier checkout, with its dependencies, for the part baseline (default: the released version)
+  --report FILE    report the results.json of an earlier run instead of measuring
+  --docs           also write the report and its plots into docs/performance.md`
 
 /** Throws an Error with one sentence when an argument is wrong. */
 export function parseOptions(args: readonly string[]): BenchOptions {
@@ -51,21 +65,46 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     args: [...args],
     options: {
       quick: { type: 'boolean', default: false },
-      only: { type: 'string', default: allParts.join(',') },
+      only: { type: 'string' },
+      cells: { type: 'string' },
+      report: { type: 'string' },
+      docs: { type: 'boolean', default: false },
       contestants: { type: 'string', default: allContestants.join(',') },
       baseline: { type: 'string' },
       rounds: { type: 'string' },
       'idle-limit': { type: 'string' },
     },
   })
+  if (values.docs && values.quick) throw new Error('--docs cannot be combined with --quick')
+  const parts = oneOf(
+    '--only',
+    values.only ?? (values.cells === undefined ? defaultParts : matrixParts).join(','),
+    allParts,
+  )
   return {
-    parts: oneOf('--only', values.only, allParts),
+    parts,
+    cells: selectCells(parts, values.cells?.split(',')),
+    report: values.report,
+    docs: values.docs,
     contestants: oneOf('--contestants', values.contestants, allContestants),
-    rounds: positive('--rounds', values.rounds ?? (values.quick ? '1' : '3')),
+    rounds: positive('--rounds', values.rounds ?? (values.quick ? '1' : '5')),
     quick: values.quick,
     baseline: values.baseline,
-    idleLimitMs: positive('--idle-limit', values['idle-limit'] ?? (values.quick ? '10' : '120')) * 1000,
+    idleLimitMs:
+      positive('--idle-limit', values['idle-limit'] ?? (values.quick || values.only === undefined ? '1' : '120')) *
+      1000,
   }
+}
+
+function selectCells(parts: readonly Part[], filters: readonly string[] | undefined): Cell[] {
+  const cells = allCells.filter(({ part }) => parts.includes(part))
+  const unmatched = filters?.find((filter) => !cells.some(({ id }) => id.includes(filter)))
+  if (unmatched !== undefined) {
+    throw new Error(
+      `--cells ${unmatched}: matches none of the selected cells (${cells.map(({ id }) => id).join(', ')})`,
+    )
+  }
+  return cells.filter(({ id }) => filters?.some((filter) => id.includes(filter)) ?? true)
 }
 
 function oneOf<T extends string>(name: string, text: string, known: readonly T[]): T[] {

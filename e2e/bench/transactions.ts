@@ -5,10 +5,11 @@ import { initProducerIdRequest, initProducerIdResponse } from '../../broker/prot
 import { JAVA_CLIENTS, openJavaClients, type JavaClients } from '../kafka/java-clients.ts'
 import { runProgramOk } from '../lib/process.ts'
 import { waitFor } from '../lib/wait.ts'
+import { deploy } from './deployment.ts'
+import { createTopic } from './generator/topic.ts'
 import { residentBytes } from './machine.ts'
 import type { Outcome } from './measure.ts'
 import type { Bench } from './parts.ts'
-import { createTopic, start } from './replication.ts'
 import { WireClient, type Address } from './wire-client.ts'
 
 const PARTITIONS = 3
@@ -24,8 +25,9 @@ export async function transactions(bench: Bench): Promise<void> {
   await using cleanup = new AsyncDisposableStack()
   const contestants = []
   for (const name of options.contestants) {
-    const cluster = cleanup.adopt(await start(name, bench), ({ end }) => end())
-    const target = [cluster.broker.bootstrap, await createTopic(tools, cluster, PARTITIONS)]
+    const cluster = cleanup.adopt(await deploy(name, 3, bench), ({ end }) => end())
+    const topic = await createTopic(cluster.address, 'transactions', PARTITIONS, cluster.brokers)
+    const target = [cluster.bootstrap, topic.name]
     const seconds = (name === 'kafka' ? 60 : 10) * (options.quick ? 1 : 3)
     await Promise.all(JAVA_CLIENTS.map((version) => runLoop(javaClients, version, target, WARM_UP_PRODUCERS, seconds)))
     contestants.push({ ...cluster, target })

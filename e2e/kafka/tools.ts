@@ -38,6 +38,7 @@ const toolClasses = {
   'kafka-transactions': 'org.apache.kafka.tools.TransactionsCommand',
   'kafka-verifiable-consumer': 'org.apache.kafka.tools.VerifiableConsumer',
   'kafka-verifiable-producer': 'org.apache.kafka.tools.VerifiableProducer',
+  'bench-client': 'BenchClient',
   'client-worker': 'ClientWorker',
   'crash-producer': 'CrashProducer',
   'group-reader': 'GroupReader',
@@ -45,7 +46,6 @@ const toolClasses = {
   'load-classes': 'LoadClasses',
   'log-reader': 'LogReader',
   'partition-consumer': 'PartitionConsumer',
-  'round-trip': 'RoundTrip',
   'transaction-loop': 'TransactionLoop',
   'transfer-load': 'TransferLoad',
 } as const

@@ -1,0 +1,66 @@
+/** Loads a deployment until its CPU per GB has stopped falling, so that nobody is measured while still compiling. */
+import type { Deployment } from '../deployment.ts'
+import { format } from '../measure.ts'
+import type { ContestantName } from '../options.ts'
+import { defineCell } from './cells.ts'
+import type { Clients } from './clients.ts'
+import { geometricMean } from './statistics.ts'
+import { type Sample, Workload } from './workload.ts'
+
+export interface WarmUp {
+  readonly contestant: ContestantName
+  readonly brokers: number
+  /** By round, including JIT compilation. */
+  readonly cpuSecondsPerGb: readonly number[]
+  readonly seconds: number
+  /** False if the time limit ended the warm-up. */
+  readonly isSteady: boolean
+}
+
+const TOLERANCE = 0.1
+const MAX_COMPILER_SHARE = 0.08
+const MAX_SECONDS = { kafka: { 1: 70, 3: 180 }, ottla: { 1: 25, 3: 30 } }
+
+/** True if neither of the last two rounds was much cheaper than the best round before them. */
+export function hasStoppedFalling(costs: readonly number[]): boolean {
+  return costs.length > 2 && Math.min(...costs.slice(-2)) >= (1 - TOLERANCE) * Math.min(...costs.slice(0, -2))
+}
+
+export function compilerShare(samples: readonly Sample[]): number {
+  const total = samples.reduce((sum, sample) => sum + sample.cpuSeconds, 0)
+  return samples.reduce((sum, sample) => sum + sample.compilerCpuSeconds, 0) / total
+}
+
+export function isCompiling(samples: readonly Sample[]): boolean {
+  return compilerShare(samples) > MAX_COMPILER_SHARE
+}
+
+/** With `quick`, runs a single round. */
+export async function warmUp(deployment: Deployment, clients: Clients, quick: boolean): Promise<WarmUp> {
+  const { name, brokers } = deployment
+  const workloads = [
+    // Compilers count calls, not bytes, so small requests warm the request path soonest.
+    defineCell(brokers, 'tail', 'generator', { recordBytes: 100, batchBytes: 1024, codec: 'lz4' }),
+    defineCell(brokers, 'produce', 'java'),
+    defineCell(brokers, 'tail', 'generator', { batchBytes: 16 * 1024 }),
+  ].map((cell) => new Workload(cell, deployment, clients))
+  const sampleSeconds = (name === 'kafka' ? 1 + brokers : 1) / (quick ? 2 : 1)
+  const maxSeconds = quick ? 0 : MAX_SECONDS[name === 'kafka' ? 'kafka' : 'ottla'][brokers]
+  const startMs = performance.now()
+  const cpuSecondsPerGb: number[] = []
+  for (;;) {
+    const samples: Sample[] = []
+    for (const workload of workloads) samples.push(await workload.sample({ seconds: sampleSeconds }))
+    const cost = geometricMean(samples.map(({ cpuSeconds, bytes }) => cpuSeconds / (bytes / 1e9)))
+    cpuSecondsPerGb.push(cost)
+    const seconds = (performance.now() - startMs) / 1000
+    console.error(
+      `warm-up, ${name}, ${format(seconds)} s: ${format(cost)} CPU s/GB, JIT ${format(100 * compilerShare(samples))} %`,
+    )
+    const isSteady = hasStoppedFalling(cpuSecondsPerGb) && !isCompiling(samples)
+    if (isSteady || seconds > maxSeconds) {
+      await Promise.all(workloads.map((workload) => workload.clear()))
+      return { contestant: name, brokers, cpuSecondsPerGb, seconds, isSteady }
+    }
+  }
+}
