@@ -10,6 +10,7 @@ Commands:
   brokers    list the brokers, and how much each leads and holds; stop or start one of a process, to watch a failover
   broker     run one broker of a cluster on Kubernetes, in its pod
   operator   look after the Clusters of a Kubernetes cluster
+  import     convert Strimzi resources to Ottla manifests
   hook       what the Helm chart runs before an upgrade, and before it is uninstalled
 
   --version  print the version
@@ -39,6 +40,10 @@ async function runCommand(args: readonly string[]): Promise<number> {
     case 'operator': {
       const { operatorCommand } = await import('./operator/operator-command.ts')
       return operatorCommand(rest)
+    }
+    case 'import': {
+      const { importCommand } = await import('./import/import-command.ts')
+      return importCommand(rest)
     }
     case 'hook': {
       const { hookCommand } = await import('./hook/hook-command.ts')

@@ -37,8 +37,6 @@ describe('bad input', () => {
   describe('is refused when it is applied', () => {
     const refused: readonly (readonly [what: string, manifest: Manifest, why: RegExp])[] = [
       ['a topic without partitions', topic('none', { partitions: 0 }), /partitions.*greater than or equal to 1/],
-      ['an unknown config', topic('odd', { config: { 'retention.sm': '1' } }), /retention\.sm: no such config/],
-      ['a number that is none', topic('odd', { config: { 'retention.ms': 'week' } }), /must be a number/],
       ['a name of 250 characters', topic('n'.repeat(250)), /at most 249 characters/],
       ['a Kafka name that is none', topic('odd', { topicName: 'a b' }), /topicName/],
     ]
@@ -70,6 +68,18 @@ describe('bad input', () => {
       assert.match(await untilNotReady(TOPIC, 'wide'), /5 .*3|3 .*5/)
       await world.objects.kubectl(['delete', TOPIC, 'wide'])
     })
+
+    for (const [key, value, why] of [
+      ['retention.sm', 1, /did you mean retention\.ms/],
+      ['retention.ms', 'week', /Not a number/],
+      ['unclean.leader.election.enable', 'perhaps', /true or false/],
+    ] as const) {
+      it(`the config ${key}: ${value}`, async () => {
+        await world.objects.apply(topic('odd', { config: { [key]: value } }))
+        assert.match(await untilNotReady(TOPIC, 'odd'), why)
+        await world.objects.kubectl(['delete', TOPIC, 'odd'])
+      })
+    }
 
     it('a value that is out of bounds', async () => {
       await world.objects.apply(topic('tiny', { config: { 'segment.bytes': '1' } }))

@@ -77,10 +77,7 @@ describe('on Kubernetes', () => {
     it('is refused with what Kafka would refuse', async () => {
       const wrong: readonly Readonly<Record<string, unknown>>[] = [
         { partition: 3 },
-        { config: { 'retention.mss': '1' } },
-        { config: { 'retention.ms': 'a week' } },
-        { config: { 'unclean.leader.election.enable': 'perhaps' } },
-        { config: { 'retention.ms': 1 } },
+        { replicas: 3, replicationFactor: 2 },
         { topicName: '..' },
         { topicName: 'x'.repeat(250) },
       ]
@@ -167,7 +164,7 @@ describe('on Kubernetes', () => {
       const wrong: readonly Partial<ClusterSpec>[] = [
         { brokers: 0 },
         { storage: { size: 'much' } },
-        { config: { 'num.partition': '6' } },
+        { config: { 'num.partitions': '6'.repeat(10_001) } },
         { listeners: [{ name: 'plaintext', type: 'NodePort' }] },
         { listeners: [{ name: 'A', type: 'NodePort', port: 9092 }] },
         {

@@ -1,0 +1,116 @@
+import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
+import { parseManifests } from '../read-manifests.ts'
+import { convertStrimzi } from './convert.ts'
+
+const EXAMPLE = readFileSync(new URL('../../../examples/strimzi/kafka.yaml', import.meta.url), 'utf8')
+const convert = (text: string, encoding: BufferEncoding = 'utf8') =>
+  convertStrimzi(parseManifests('f', Buffer.from(text, encoding)))
+const resource = (kind: string, spec: string, name = 'k'): string =>
+  `{apiVersion: kafka.strimzi.io/v1, kind: ${kind}, metadata: {name: ${name}, labels: {strimzi.io/cluster: k}}, spec: ${spec}}`
+const list = (...items: string[]): string => `{kind: List, items: [${items.join()}]}`
+const volume = (size: string): string => `{type: persistent-claim, size: ${size}}`
+const PLAIN = 'listeners: [{name: plain, port: 9092, type: internal, tls: false}]'
+
+describe('convertStrimzi', () => {
+  it('converts the example and lists the rest', () => {
+    const { manifests, notes } = convert(EXAMPLE)
+    assert.deepEqual(
+      manifests.map(({ metadata }) => metadata),
+      [{ name: 'shop' }, { name: 'payment-events', labels: { team: 'payments' } }],
+    )
+    assert.deepEqual(
+      manifests.map(({ spec }) => spec),
+      [
+        {
+          brokers: 4,
+          storage: { size: '100Gi', deletionPolicy: 'Retain' },
+          resources: { requests: { cpu: '0.5', memory: '2Gi' } },
+          rack: { topologyKey: 'topology.kubernetes.io/zone' },
+          listeners: [{ name: 'external', type: 'NodePort', port: 9094, bootstrap: { nodePort: 32100 } }],
+          config: { 'default.replication.factor': '2', 'log.retention.hours': '72' },
+        },
+        {
+          topicName: 'Payment_Events',
+          partitions: 2,
+          replicas: 2,
+          config: { 'retention.ms': '9223372036854775807', 'cleanup.policy': 'compact,delete' },
+        },
+      ],
+    )
+    assert.deepEqual(
+      notes.map((note) => note.split(': not ')[0]),
+      [
+        'f: Kafka shop: spec.kafka.version',
+        'f: Kafka shop: spec.kafka.config.num.io.threads',
+        'f: Kafka shop: spec.entityOperator',
+        'f: KafkaNodePool controllers',
+        'f: KafkaNodePool brokers: spec.jvmOptions',
+      ],
+    )
+  })
+
+  it('reads files saved on Windows', () => {
+    for (const encoding of ['utf8', 'utf16le'] as const) {
+      assert.deepEqual(convert(`\uFEFF${EXAMPLE.replaceAll('\n', '\r\n')}`, encoding), convert(EXAMPLE))
+    }
+  })
+
+  it('merges pools and JBOD volumes', () => {
+    const { manifests, notes } = convert(
+      list(
+        resource('KafkaNodePool', `{replicas: 2, roles: [broker, controller], storage: ${volume('1Ti')}}`, 'a'),
+        resource(
+          'KafkaNodePool',
+          `{replicas: 3, roles: [broker], resources: {limits: {cpu: 4}}, storage: {type: jbod, volumes: [${volume('1Ti')}, ${volume('6Gi')}]}}`,
+          'b',
+        ),
+        resource(
+          'Kafka',
+          `{kafka: {${PLAIN}, resources: {limits: {cpu: 2}}, template: {pod: {priorityClassName: high, tmpDirSizeLimit: 1Mi}}}}`,
+        ),
+      ),
+    )
+    assert.deepEqual(manifests[0]?.['spec'], {
+      brokers: 5,
+      storage: { size: '1030Gi', deletionPolicy: 'Retain' },
+      resources: { limits: { cpu: '2' } },
+      template: { spec: { priorityClassName: 'high' } },
+    })
+    assert.match(notes.join('\n'), /a: spec.storage.*\n.*b: spec.resources.*\n.*JBOD.*\n.*tmpDirSizeLimit/)
+  })
+
+  it('does not expose a listener whose authentication it cannot convert', () => {
+    const listener = '{name: out, port: 9094, type: loadbalancer, tls: false, authentication: {type: custom}}'
+    const { manifests, notes } = convert(
+      resource('Kafka', `{kafka: {replicas: 1, storage: {type: ephemeral}, listeners: [${listener}]}}`),
+    )
+    assert.doesNotMatch(JSON.stringify(manifests), /LoadBalancer/)
+    assert.match(notes.join(), /listeners\[0\].*not converted/)
+  })
+
+  it('lists internal topics, pools without a Kafka and other kinds', () => {
+    const { manifests, notes } = convert(
+      list(
+        resource('KafkaTopic', '{topicName: __consumer_offsets}'),
+        resource('KafkaNodePool', '{replicas: 1}'),
+        resource('KafkaConnect', '{replicas: 1}'),
+      ),
+    )
+    assert.deepEqual(manifests, [])
+    assert.equal(notes.length, 3)
+  })
+
+  const refused: readonly (readonly [string, RegExp])[] = [
+    ['a: [', /cannot read f: .*line 1/],
+    ['a: 1', /resource 1: has no kind/],
+    [resource('Kafka', '{kafka: {}}'), /add the files with its KafkaNodePools/],
+    [resource('KafkaTopic', '{partitions: many}'), /KafkaTopic k: spec.partitions: must be/],
+    [resource('KafkaTopic', '{partitions: 20000}'), /from 1 to 10000/],
+    [resource('KafkaTopic', '{config: {retention.ms: 1y}}'), /Invalid value 1y/],
+    [list(resource('KafkaTopic', '{}'), resource('KafkaTopic', '{}')), /appears twice/],
+  ]
+  for (const [text, message] of refused) {
+    it(`fails with ${message.source}`, () => assert.throws(() => convert(text), { name: 'UsageError', message }))
+  }
+})

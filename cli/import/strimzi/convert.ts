@@ -1,0 +1,70 @@
+/** Converts Strimzi resources to Ottla manifests. Pure. */
+import { API_VERSION } from '../../../crds/resource.ts'
+import { RESOURCES } from '../../../crds/schemas/definitions.ts'
+import { checkValue } from '../../../store/local/check.ts'
+import type { JsonObject } from '../../../store/local/json-value.ts'
+import { StoreError } from '../../../store/resource-store.ts'
+import type { SourceField } from '../source-field.ts'
+import { convertKafka } from './kafka.ts'
+import { convertKafkaTopic } from './kafka-topic.ts'
+import { belongsTo, convertMetadata, type Converted, type Related } from './resource.ts'
+
+/** Returns undefined if the resource has no manifest of its own. */
+type Converter = (source: SourceField, related: Related) => Converted | undefined
+
+const CONVERTERS = new Map<string | undefined, Converter>([
+  ['Kafka', convertKafka],
+  ['KafkaNodePool', checkNodePool],
+  ['KafkaTopic', convertKafkaTopic],
+])
+
+/** `notes` lists what was changed or left out. Errors: UsageError. */
+export function convertStrimzi(sources: readonly SourceField[]): { manifests: JsonObject[]; notes: string[] } {
+  const byKind = Map.groupBy(sources, strimziKind)
+  const related = { kafkas: byKind.get('Kafka') ?? [], pools: byKind.get('KafkaNodePool') ?? [] }
+  const manifests: JsonObject[] = []
+  const seen = new Set<string>()
+  for (const source of sources) {
+    const kind = strimziKind(source)
+    const convert = CONVERTERS.get(kind)
+    if (convert === undefined) {
+      source.skip('not converted: no equivalent')
+      continue
+    }
+    source.at('status').skip()
+    const metadata = convertMetadata(source)
+    const key = JSON.stringify([kind, metadata.namespace, kind === 'Kafka' ? '' : metadata.name])
+    if (seen.has(key)) throw source.error(kind === 'Kafka' ? 'a namespace can have only one Cluster' : 'appears twice')
+    seen.add(key)
+    const converted = convert(source, related)
+    if (converted !== undefined) manifests.push(validManifest(source, metadata, converted))
+  }
+  return { manifests, notes: sources.flatMap((source) => source.report()) }
+}
+
+function strimziKind(source: SourceField): string | undefined {
+  return source.at('apiVersion').string()?.startsWith('kafka.strimzi.io/') === true
+    ? source.at('kind').string()
+    : undefined
+}
+
+/** A pool is converted with its Kafka. */
+function checkNodePool(pool: SourceField, { kafkas }: Related): undefined {
+  if (!kafkas.some((kafka) => belongsTo(pool, kafka))) {
+    pool.skip('not converted: its strimzi.io/cluster label names no Kafka in the input')
+  }
+}
+
+function validManifest(source: SourceField, metadata: object, { kind, spec }: Converted): JsonObject {
+  const json = JSON.stringify({ apiVersion: API_VERSION, kind, metadata, spec }, (_key, value: unknown) =>
+    typeof value === 'bigint' ? Number(value) : value,
+  )
+  const manifest = JSON.parse(json) as JsonObject & { readonly spec: JsonObject }
+  try {
+    checkValue(RESOURCES[kind].spec, manifest.spec, undefined, 'spec')
+  } catch (error) {
+    if (!(error instanceof StoreError)) throw error
+    throw source.error(`the resulting ${kind} would be invalid: ${error.message}`)
+  }
+  return manifest
+}

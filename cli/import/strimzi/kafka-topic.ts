@@ -1,0 +1,48 @@
+import { ConfigError } from '../../../crds/config/config-def.ts'
+import { isTopicConfigName, parseTopicConfig } from '../../../crds/config/topic-configs.ts'
+import { DEFAULT_REPLICAS, isInternalTopic } from '../../../crds/topic.ts'
+import type { SourceField } from '../source-field.ts'
+import { belongsTo, convertConfig, type Converted, type Related } from './resource.ts'
+
+const STRIMZI_TOPIC = /^(__strimzi[-_]|strimzi\.cruisecontrol\.)/
+
+export function convertKafkaTopic(source: SourceField, { kafkas }: Related): Converted | undefined {
+  const spec = source.at('spec')
+  const topicName = spec.at('topicName').string()
+  const name = topicName ?? source.at('metadata', 'name').string() ?? ''
+  if (isInternalTopic(name) || STRIMZI_TOPIC.test(name)) {
+    source.skip('not converted: an internal topic of Kafka or Strimzi')
+    return undefined
+  }
+  if (source.at('metadata', 'annotations', 'strimzi.io/managed').take() === 'false') {
+    source.skip('not converted: Strimzi does not manage it, so its spec may be outdated')
+    return undefined
+  }
+  const kafka = kafkas.find((each) => belongsTo(source, each))
+  const count = (key: string, brokerConfig: string, fallback: number): number => {
+    const value = spec.at(key).integer() ?? kafka?.at('spec', 'kafka', 'config', brokerConfig).string()
+    if (value === undefined) spec.at(key).note(`not set, and the input has no ${brokerConfig}: using ${fallback}`)
+    return Number(value ?? fallback)
+  }
+  return {
+    kind: 'Topic',
+    spec: {
+      topicName,
+      partitions: count('partitions', 'num.partitions', 1),
+      replicas: count('replicas', 'default.replication.factor', DEFAULT_REPLICAS),
+      config: convertConfig(spec.at('config'), (key, value) => configProblem(source, key, value)),
+    },
+  }
+}
+
+function configProblem(source: SourceField, name: string, value: string): string | undefined {
+  try {
+    parseTopicConfig(name, value)
+    return undefined
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error
+    // Falling back to the default of a config such as retention.ms could delete records.
+    if (isTopicConfigName(name) && !name.startsWith('remote.')) throw source.error(error.message)
+    return error.message
+  }
+}
