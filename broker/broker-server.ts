@@ -8,11 +8,15 @@
 import type { RequestListener } from 'node:http'
 import type { TimerHandle } from '../common/timers.ts'
 import type { Endpoint } from '../crds/broker.ts'
+import { REPLICATION_LISTENER, type SecuritySettings } from '../crds/security-settings.ts'
 import { Broker, type BrokerDependencies, type BrokerOptions } from './broker.ts'
 import { budgetSizesOf } from './network/budget-sizes.ts'
 import { MemoryBudget } from './network/memory-budget.ts'
 import { PeerClient } from './network/peer-client.ts'
 import { SocketServer, type Listener } from './network/socket-server.ts'
+import type { BrokerSecurity, BrokerSecurityOptions } from './lifecycle/broker-security.ts'
+import { readSecurityLevel } from './lifecycle/secured-volume.ts'
+import type { AccessControlOptions } from './security/access-control.ts'
 import { StallDetector } from './lifecycle/stall-detector.ts'
 import type { BrokerControl } from './web/broker-control.ts'
 import { WEB_ENDPOINT } from './web/web-endpoint.ts'
@@ -24,13 +28,16 @@ export interface ServerListener extends Listener {
   readonly advertised?: Endpoint
 }
 
+export type ServerSecurity = SecuritySettings & AccessControlOptions & Pick<BrokerSecurityOptions, 'kubernetes'>
+
 export interface BrokerServerOptions extends Omit<BrokerOptions, 'interBrokerListener'> {
   /** The bind address of the web port, and of listeners that have none. */
   readonly host: string
   /** The advertised host of the web port. */
   readonly advertisedHost: string
-  /** The first is the inter-broker listener. */
+  /** The first is the inter-broker listener, unless there is `security`: that requires a {@link replicationListener}. */
   readonly listeners: readonly ServerListener[]
+  readonly security?: ServerSecurity | undefined
   /** Maps another broker's advertised address to the one to connect to. */
   readonly resolvePeer?: (advertised: Endpoint) => Endpoint
   readonly httpPort: number
@@ -51,6 +58,13 @@ export function defaultListener(port: number, advertisedHost: string, advertised
   return { name: INTERNAL_LISTENER, port, advertised: { host: advertisedHost, port: advertisedPort } }
 }
 
+export function replicationListener(
+  { replication }: SecuritySettings,
+  host: string,
+): ServerListener & { readonly advertised: Endpoint } {
+  return { name: REPLICATION_LISTENER, port: replication.port, tls: replication, advertised: { host, port: 0 } }
+}
+
 /** How long connections have to take their last responses when the broker stops. */
 const CLOSE_GRACE_MS = 5000
 /** Then what waits for others, such as members of a group that wait for the rest of it, is told to ask elsewhere. */
@@ -69,6 +83,7 @@ export class BrokerServer {
   readonly #web: WebServer
   readonly #isWebOwn: boolean
   readonly #stalls: StallDetector
+  #security: BrokerSecurity | undefined
   #quantileTimer: TimerHandle | undefined
   #state: 'starting' | 'ready' | 'stopping' = 'starting'
   #listenerPorts: readonly number[] = []
@@ -85,17 +100,23 @@ export class BrokerServer {
       maxFrameBytes: MAX_PEER_FRAME_BYTES,
       timers,
       resolve: options.resolvePeer,
+      connectSecurely: (peer, socketOptions) => this.#security?.connectToPeer(peer, socketOptions),
     })
-    const broker = new Broker(
-      { ...options, interBrokerListener: options.listeners[0]?.name ?? INTERNAL_LISTENER },
-      { ...dependencies, peers, logger },
-    )
+    const interBrokerListener = options.security
+      ? REPLICATION_LISTENER
+      : (options.listeners[0]?.name ?? INTERNAL_LISTENER)
+    const broker = new Broker({ ...options, interBrokerListener }, { ...dependencies, peers, logger })
     this.#broker = broker
     const { requestBytes, receiveBytes } = budgetSizesOf(config)
     const memory = new MemoryBudget(requestBytes, receiveBytes, config.get('ottla.unreplicated.bytes.max'))
     this.#server = new SocketServer(broker.processor, memory, clock, timers, broker.clientLogger, {
       host: options.host,
       listeners: options.listeners,
+      acceptorOf: (name) => this.#security?.acceptors.get(name),
+      acceptsPeers: (name) =>
+        this.#security
+          ? name === INTERNAL_LISTENER && !this.#security.isReplicationExclusive
+          : name === interBrokerListener,
       maxFrameBytes: config.get('socket.request.max.bytes'),
       maxInFlightRequests: config.get('ottla.connection.max.requests'),
       throttleConnectionMs: (address) => broker.quotas.chargeConnection(address),
@@ -113,6 +134,7 @@ export class BrokerServer {
       broker,
       groups: broker.groups,
       server: this.#server,
+      certificates: () => this.#security?.certificates,
       memory,
       clock,
       logger: broker.clientLogger,
@@ -152,6 +174,7 @@ export class BrokerServer {
 
   /** Takes the ports. Errors: Node's (`EADDRINUSE`, `EACCES`, ...). */
   async listen(): Promise<void> {
+    this.#security = await this.#loadSecurity()
     this.#listenerPorts = await this.#server.listen()
     this.#httpPort = await this.#web.listen(this.#options.host, this.#options.httpPort)
   }
@@ -167,6 +190,7 @@ export class BrokerServer {
       ...endpoints,
       [WEB_ENDPOINT]: { host, port: this.#httpPort },
     })
+    await this.#security?.start()
   }
 
   /** Begins to answer clients. After {@link join}. */
@@ -180,6 +204,7 @@ export class BrokerServer {
   async close(): Promise<void> {
     this.#state = 'stopping'
     this.#quantileTimer?.cancel()
+    this.#security?.close()
     try {
       await this.#broker.controlledShutdown()
       const groupTimer = this.#dependencies.timers.schedule(GROUP_GRACE_MS, () => this.#broker.groups.close())
@@ -190,6 +215,22 @@ export class BrokerServer {
       // A port that stays open keeps the process alive, although it has said that it stopped.
       if (this.#isWebOwn) await this.#web.close()
     }
+  }
+
+  async #loadSecurity(): Promise<BrokerSecurity | undefined> {
+    const { security: settings, brokerId, listeners, folder, config } = this.#options
+    const { access, processor, metadata, features, clientLogger: logger } = this.#broker
+    if (settings === undefined || access === undefined) return undefined
+    const { BrokerSecurity } = await import('./lifecycle/broker-security.ts')
+    return await BrokerSecurity.load({
+      ...this.#dependencies,
+      ...{ brokerId, settings, listeners, processor, metadata, features, logger },
+      kubernetes: settings.kubernetes,
+      volumeLevel: await readSecurityLevel(this.#dependencies.disk, folder, brokerId),
+      maxSessionMs: config.get('connections.max.reauth.ms'),
+      credentials: access.credentials,
+      report: (event) => access.audit.login(event),
+    })
   }
 
   #notReadyReason(): string | undefined {

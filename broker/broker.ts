@@ -55,8 +55,9 @@ import { restoreInternalTopic } from './admin/restore-internal-topic.ts'
 import { topicToCreate } from './handlers/support/internal-topics.ts'
 import { DataReclaimer } from './lifecycle/data-reclaimer.ts'
 import { FinalizedFeatures } from './lifecycle/finalized-features.ts'
+import { readSecurityLevel, refuseIfSecured, SECURED } from './lifecycle/secured-volume.ts'
 import { Transactions } from './coordinator/transaction/transactions.ts'
-import { KNOWN_FEATURES, TRANSACTION_VERSION } from '../crds/features.ts'
+import { KNOWN_FEATURES, SECURITY_VERSION, TRANSACTION_VERSION } from '../crds/features.ts'
 import { supportsFullInt64 } from './metadata/int64-support.ts'
 
 export interface BrokerOptions {
@@ -298,11 +299,15 @@ export class Broker {
   async join(endpoints: Readonly<Record<string, Endpoint>>): Promise<void> {
     const { store, random, timers, logger } = this.#dependencies
     const { brokerId, config, version, pod } = this.#options
+    const securityLevel = await readSecurityLevel(this.#dependencies.disk, this.#options.folder, brokerId)
+    if (this.access === undefined) refuseIfSecured(securityLevel)
     await this.logs.open()
     await this.#snapshots.load()
     await this.metadata.start(store)
     watchTimeline(this.metadata, this.#dependencies.onLeaseLost ?? throwUncaught)
     await this.features.start()
+    if (this.access === undefined) refuseIfSecured(this.metadata.cluster?.spec.features?.[SECURITY_VERSION])
+    else if (securityLevel < SECURED) await this.features.markVolume({ [SECURITY_VERSION]: SECURED })
     await this.access?.credentials.start()
     const incarnation = randomUuid(random)
     this.#lease = this.#leaseKeeper(incarnation)

@@ -24,7 +24,7 @@ import { type Frame, FrameDecoder, FrameError, ownedFrame } from './frame-decode
 import type { MemoryBudget } from './memory-budget.ts'
 import { unwrittenBytes } from './read-buffer.ts'
 import type { FrameHolder } from './receive-budget.ts'
-import type { RequestProcessor } from './request-processor.ts'
+import type { RequestGate } from './request-gate.ts'
 
 const EMPTY = Buffer.alloc(0)
 const NO_BUFFERS: readonly Uint8Array[] = []
@@ -55,7 +55,7 @@ interface ResponseSlot {
 
 export class Connection implements ClientSignal, FrameHolder {
   readonly #socket: Socket
-  readonly #processor: RequestProcessor
+  readonly #processor: RequestGate
   readonly #memory: MemoryBudget
   readonly #clock: Clock
   readonly #timers: Timers
@@ -89,7 +89,7 @@ export class Connection implements ClientSignal, FrameHolder {
 
   constructor(
     socket: Socket,
-    processor: RequestProcessor,
+    processor: RequestGate,
     memory: MemoryBudget,
     clock: Clock,
     timers: Timers,

@@ -1,17 +1,22 @@
 /** Connections from broker to broker over sockets. */
-import { connect, type Socket } from 'node:net'
+import { connect, type Socket, type TcpNetConnectOpts } from 'node:net'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { Endpoint } from '../../crds/broker.ts'
 import { decodeResponse, encodeRequest, responseCorrelationId } from '../protocol/frame.ts'
 import type { Input, Message } from '../protocol/schema.ts'
+import type { PeerEndpoint } from '../replication/peer-endpoint.ts'
 import type { PeerApi, PeerConnection, PeerNetwork, PeerOutcome } from '../replication/peer-network.ts'
 import { type Frame, FrameDecoder } from './frame-decoder.ts'
+
+/** Opens a TLS connection; undefined if this peer is reached in plaintext. */
+export type ConnectSecurely = (peer: PeerEndpoint, options: TcpNetConnectOpts) => Socket | undefined
 
 export interface PeerClientOptions {
   /** Who connects, for the peer's logs. */
   readonly clientId: string
   readonly maxFrameBytes: number
   readonly timers: Timers
+  readonly connectSecurely?: ConnectSecurely
   /** Maps a peer's advertised address to the one to connect to. */
   readonly resolve?: ((advertised: Endpoint) => Endpoint) | undefined
 }
@@ -27,8 +32,8 @@ export class PeerClient implements PeerNetwork {
     this.#options = options
   }
 
-  connect(advertised: Endpoint): PeerConnection {
-    const endpoint = this.#options.resolve?.(advertised) ?? advertised
+  connect(advertised: PeerEndpoint): PeerConnection {
+    const endpoint = { ...advertised, ...this.#options.resolve?.(advertised) }
     return new SocketPeerConnection(endpoint, this.#options, this.#readBuffer)
   }
 }
@@ -41,7 +46,7 @@ interface Pending {
 }
 
 class SocketPeerConnection implements PeerConnection {
-  readonly #endpoint: Endpoint
+  readonly #endpoint: PeerEndpoint
   readonly #options: PeerClientOptions
   readonly #readBuffer: Buffer
   /** In the order in which they were sent: so they are answered. */
@@ -50,7 +55,7 @@ class SocketPeerConnection implements PeerConnection {
   #correlationId = 0
   #isClosed = false
 
-  constructor(endpoint: Endpoint, options: PeerClientOptions, readBuffer: Buffer) {
+  constructor(endpoint: PeerEndpoint, options: PeerClientOptions, readBuffer: Buffer) {
     this.#endpoint = endpoint
     this.#options = options
     this.#readBuffer = readBuffer
@@ -98,7 +103,8 @@ class SocketPeerConnection implements PeerConnection {
         return true
       },
     }
-    const socket = connect({ host, port, noDelay: true, onread })
+    const options = { host, port, noDelay: true, onread }
+    const socket = this.#options.connectSecurely?.(this.#endpoint, options) ?? connect(options)
     const onEnd = (error?: Error): void => {
       if (this.#socket === socket) this.#break(error ?? new Error('the peer closed the connection'))
     }

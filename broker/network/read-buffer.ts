@@ -7,11 +7,13 @@
  * moved, reads come as plain `data` events, which is slower and otherwise the same.
  */
 import { Socket, type SocketConstructorOpts } from 'node:net'
+import { heldBackBytes } from './tls/sliced-writes.ts'
 
 /** Called with bytes that are valid only during the call. Returns the memory for the next read, which is not empty. */
 export type BytesListener = (bytes: Buffer) => Buffer
 
-type WithHandle = { _handle?: { readonly writeQueueSize?: number; readonly useUserBuffer?: unknown } | null }
+type Handle = { readonly writeQueueSize?: number; readonly useUserBuffer?: unknown; readonly _parent?: Handle }
+type WithHandle = { _handle?: Handle | null }
 
 /**
  * `accepted` must be paused (`pauseOnConnect`) and is not to be used any more; the returned socket takes its place and is
@@ -46,7 +48,9 @@ export function readIntoBuffer(accepted: Socket, buffer: Buffer, onBytes: BytesL
  * `writableLength` stands still until the end.
  */
 export function unwrittenBytes(socket: Socket): number {
-  const queued = (socket as unknown as WithHandle)._handle?.writeQueueSize
+  const { _handle: handle } = socket as unknown as WithHandle
+  // A TLS handle's own queue stands still during a write; that of its TCP handle moves.
+  const queued = (handle?._parent ?? handle)?.writeQueueSize
   // What the stream holds and the handle does not know yet changes only as the handle's queue becomes empty.
-  return typeof queued === 'number' ? queued : socket.writableLength
+  return typeof queued === 'number' ? queued + heldBackBytes(socket) : socket.writableLength
 }

@@ -1,15 +1,19 @@
 /** The listening side: accepts connections at one or more ports, within limits that they share, and closes idle ones. */
 import { createServer, type Server, type Socket } from 'node:net'
 import type { Clock } from '../../common/clock.ts'
+import { invariant } from '../../common/invariant.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
+import type { ListenerSecurity } from '../../crds/security-settings.ts'
+import { ANONYMOUS, ANONYMOUS_PEER } from '../security/identity.ts'
 import { Connection } from './connection.ts'
 import { READ_PART, type MemoryBudget } from './memory-budget.ts'
 import { readIntoBuffer } from './read-buffer.ts'
+import { identityGate, type RequestGate } from './request-gate.ts'
 import type { RequestProcessor } from './request-processor.ts'
 
 /** A port, and the name by which brokers tell clients who came by it where to go next. */
-export interface Listener {
+export interface Listener extends ListenerSecurity {
   readonly name: string
   /** The bind address; the server's by default. */
   readonly host?: string
@@ -17,9 +21,25 @@ export interface Listener {
   readonly port: number
 }
 
+export type OpenConnection = (socket: Socket, gate: RequestGate) => Connection
+
+/** Runs the TLS handshake and login of a listener's sockets. */
+export interface Acceptor {
+  /** Brokers are exempt from the connection limits, which clients could use up. */
+  readonly isForPeers: boolean
+  /** Calls `open` or destroys the socket. */
+  accept(socket: Socket, open: OpenConnection): void
+  /** Destroys the sockets that are not open yet. */
+  close(): void
+}
+
 export interface SocketServerOptions {
   readonly host: string
   readonly listeners: readonly Listener[]
+  /** Required for listeners with TLS. */
+  readonly acceptorOf?: (listener: string) => Acceptor | undefined
+  /** Whether a plaintext listener accepts broker-to-broker requests. */
+  readonly acceptsPeers?: (listener: string) => boolean
   readonly maxFrameBytes: number
   readonly maxInFlightRequests: number
   /** For how long a new connection of an address is held up and then closed, since there are too many; 0: it is opened. */
@@ -143,7 +163,10 @@ export class SocketServer {
     this.#isClosing = true
     this.#checkTimer?.cancel()
     this.#memoryTimer?.cancel()
-    for (const { server } of this.#listeners) server.close()
+    for (const { server, options } of this.#listeners) {
+      server.close()
+      this.#options.acceptorOf?.(options.name)?.close()
+    }
     for (const socket of [...this.#early.keys(), ...this.#heldUp]) socket.destroy()
     for (const connection of this.#connections) connection.end()
     if (this.#connectionCount === 0) return
@@ -158,7 +181,9 @@ export class SocketServer {
     const address = socket.remoteAddress ?? 'unknown'
     const ofAddress = this.#perAddress.get(address) ?? 0
     const { maxConnections, maxConnectionsPerAddress } = this.#options.limits()
-    if (this.#isClosing || this.#connectionCount >= maxConnections || ofAddress >= maxConnectionsPerAddress) {
+    const isExempt = this.#isServing && this.#options.acceptorOf?.(listener.options.name)?.isForPeers === true
+    const isOverLimit = this.#connectionCount >= maxConnections || ofAddress >= maxConnectionsPerAddress
+    if (this.#isClosing || (isOverLimit && !isExempt)) {
       this.#logger.warn(
         { remoteAddress: address, connections: this.#connectionCount },
         'refusing a connection over the limit',
@@ -170,7 +195,7 @@ export class SocketServer {
     this.#perAddress.set(address, ofAddress + 1)
     this.#connectionCount++
     listener.connectionCount++
-    const throttleMs = this.#options.throttleConnectionMs(address)
+    const throttleMs = isExempt ? 0 : this.#options.throttleConnectionMs(address)
     if (throttleMs > 0) {
       this.#holdUp(socket, address, listener, throttleMs)
       return
@@ -199,22 +224,35 @@ export class SocketServer {
   }
 
   #open(accepted: Socket, address: string, listener: OpenListener): void {
+    const { name, tls, authentication } = listener.options
+    const { acceptorOf, acceptsPeers } = this.#options
+    const acceptor = acceptorOf?.(name)
+    if (acceptor !== undefined) {
+      accepted.once('close', () => this.#left(address, listener))
+      acceptor.accept(accepted, (socket, gate) => this.#connect(socket, gate, listener))
+      return
+    }
+    invariant(tls === undefined && authentication === undefined, 'a secure listener is never served in plaintext')
     const socket = readIntoBuffer(accepted, this.#readBuffer, (bytes) => {
       connection.receive(bytes)
       return connection.nextReadTarget(this.#readBuffer)
     })
+    const gate = identityGate(this.#processor, () => (acceptsPeers?.(name) ? ANONYMOUS_PEER : ANONYMOUS))
+    const connection = this.#connect(socket, gate, listener)
+    socket.once('close', () => this.#left(address, listener))
+    socket.resume()
+  }
+
+  #connect(socket: Socket, gate: RequestGate, listener: OpenListener): Connection {
     const { maxFrameBytes, maxInFlightRequests } = this.#options
-    const connection = new Connection(socket, this.#processor, this.#memory, this.#clock, this.#timers, this.#logger, {
+    const connection = new Connection(socket, gate, this.#memory, this.#clock, this.#timers, this.#logger, {
       listener: listener.options.name,
       maxFrameBytes,
       maxInFlightRequests,
     })
     this.#connections.add(connection)
-    socket.once('close', () => {
-      this.#connections.delete(connection)
-      this.#left(address, listener)
-    })
-    socket.resume()
+    socket.once('close', () => this.#connections.delete(connection))
+    return connection
   }
 
   #left(address: string, listener: OpenListener): void {

@@ -15,6 +15,7 @@ import { leaveGroupRequest, leaveGroupResponse } from './messages/13-leave-group
 import { syncGroupRequest, syncGroupResponse } from './messages/14-sync-group.ts'
 import { describeGroupsRequest, describeGroupsResponse } from './messages/15-describe-groups.ts'
 import { listGroupsRequest, listGroupsResponse } from './messages/16-list-groups.ts'
+import { saslHandshakeRequest, saslHandshakeResponse } from './messages/17-sasl-handshake.ts'
 import { apiVersionsRequest, apiVersionsResponse } from './messages/18-api-versions.ts'
 import { createTopicsRequest, createTopicsResponse } from './messages/19-create-topics.ts'
 import { deleteTopicsRequest, deleteTopicsResponse } from './messages/20-delete-topics.ts'
@@ -32,6 +33,7 @@ import { deleteAclsRequest, deleteAclsResponse } from './messages/31-delete-acls
 import { describeConfigsRequest, describeConfigsResponse } from './messages/32-describe-configs.ts'
 import { alterConfigsRequest, alterConfigsResponse } from './messages/33-alter-configs.ts'
 import { describeLogDirsRequest, describeLogDirsResponse } from './messages/35-describe-log-dirs.ts'
+import { saslAuthenticateRequest, saslAuthenticateResponse } from './messages/36-sasl-authenticate.ts'
 import { createPartitionsRequest, createPartitionsResponse } from './messages/37-create-partitions.ts'
 import { deleteGroupsRequest, deleteGroupsResponse } from './messages/42-delete-groups.ts'
 import { electLeadersRequest, electLeadersResponse } from './messages/43-elect-leaders.ts'
@@ -91,6 +93,7 @@ const apis: ReadonlyMap<number, ApiMessages> = new Map(
     { request: syncGroupRequest, response: syncGroupResponse },
     { request: describeGroupsRequest, response: describeGroupsResponse },
     { request: listGroupsRequest, response: listGroupsResponse },
+    { request: saslHandshakeRequest, response: saslHandshakeResponse },
     { request: apiVersionsRequest, response: apiVersionsResponse },
     { request: createTopicsRequest, response: createTopicsResponse },
     { request: deleteTopicsRequest, response: deleteTopicsResponse },
@@ -108,6 +111,7 @@ const apis: ReadonlyMap<number, ApiMessages> = new Map(
     { request: describeConfigsRequest, response: describeConfigsResponse },
     { request: alterConfigsRequest, response: alterConfigsResponse },
     { request: describeLogDirsRequest, response: describeLogDirsResponse },
+    { request: saslAuthenticateRequest, response: saslAuthenticateResponse },
     { request: createPartitionsRequest, response: createPartitionsResponse },
     { request: deleteGroupsRequest, response: deleteGroupsResponse },
     { request: electLeadersRequest, response: electLeadersResponse },

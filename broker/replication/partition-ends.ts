@@ -6,6 +6,7 @@ import type { Endpoint } from '../../crds/broker.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import { listOffsetsRequest, listOffsetsResponse } from '../protocol/messages/02-list-offsets.ts'
+import { peerEndpoint } from './peer-endpoint.ts'
 import type { PeerConnection, PeerNetwork, PeerOutcome } from './peer-network.ts'
 import { recordEndOf, refreshRecordEnd } from './record-ends.ts'
 import type { ReplicaManager } from './replica-manager.ts'
@@ -18,7 +19,7 @@ export interface PartitionEndsOptions {
   /** The listener at which brokers reach each other. */
   readonly listenerName: string
   readonly peers: PeerNetwork
-  readonly metadata: Pick<MetadataCache, 'topic' | 'partition' | 'aliveBrokers'>
+  readonly metadata: Pick<MetadataCache, 'topic' | 'partition' | 'brokers'>
   readonly replicas: Pick<ReplicaManager, 'partition' | 'partitions'>
 }
 
@@ -136,14 +137,15 @@ export class PartitionEnds {
   /** Undefined for a leader that is not alive. */
   #connectionTo(leader: number): PeerConnection | undefined {
     const { metadata, listenerName, peers } = this.#options
-    const alive = metadata.aliveBrokers(listenerName).find(({ brokerId }) => brokerId === leader)
+    const alive = metadata.brokers().find(({ brokerId, isFenced }) => brokerId === leader && !isFenced)
+    const endpoint = peerEndpoint(alive, listenerName)
     const known = this.#leaders.get(leader)
-    const address = alive === undefined ? undefined : addressOf(alive.endpoint)
+    const address = endpoint === undefined ? undefined : addressOf(endpoint)
     if (known !== undefined && known.address === address) return known.connection
     known?.connection.close()
     this.#leaders.delete(leader)
-    if (alive === undefined || address === undefined) return undefined
-    const connection = peers.connect(alive.endpoint)
+    if (endpoint === undefined || address === undefined) return undefined
+    const connection = peers.connect(endpoint)
     this.#leaders.set(leader, { address, connection })
     return connection
   }

@@ -11,6 +11,7 @@ import type { HealthReport } from '../../crds/health-report.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import { fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts'
+import { peerEndpoint } from './peer-endpoint.ts'
 import type { PeerConnection, PeerNetwork } from './peer-network.ts'
 
 export interface PeerMonitorOptions {
@@ -73,7 +74,7 @@ export class PeerMonitor {
   /** Fenced brokers are probed too: one that still answers has lost only the store. */
   #updatePeers(): void {
     const { metadata, peers, listenerName, brokerId } = this.#options
-    const wanted = new Map(metadata.brokers().map((broker) => [broker.brokerId, broker.endpoints[listenerName]]))
+    const wanted = new Map(metadata.brokers().map((broker) => [broker.brokerId, peerEndpoint(broker, listenerName)]))
     for (const [peerId, { address, connection }] of this.#peers) {
       const endpoint = wanted.get(peerId)
       if (endpoint !== undefined && authority(endpoint) === address) continue

@@ -10,6 +10,7 @@ import type { Timers } from '../../common/timers.ts'
 import type { Endpoint } from '../../crds/broker.ts'
 import type { BrokerImage, MetadataCache } from '../metadata/metadata-cache.ts'
 import type { Partition } from './partition.ts'
+import { peerEndpoint } from './peer-endpoint.ts'
 import type { PeerNetwork } from './peer-network.ts'
 import { ReplicaFetcher, type FetcherSettings } from './replica-fetcher.ts'
 import type { ReplicationThrottle } from './replication-throttle.ts'
@@ -137,7 +138,7 @@ export class ReplicaFetchers {
     const known = this.#leaders.get(leaderId)
     if (known !== undefined) return known.lanes
     const leader = this.#imageOf(leaderId)
-    const endpoint = leader?.endpoints[this.#options.listenerName]
+    const endpoint = peerEndpoint(leader, this.#options.listenerName)
     if (leader === undefined || endpoint === undefined) return undefined
     const create = (lane: Lane): ReplicaFetcher => this.#create(leaderId, endpoint, lane)
     const lanes = { 'catching-up': create('catching-up'), 'in-sync': create('in-sync') }
@@ -204,7 +205,7 @@ export class ReplicaFetchers {
   #followLeaders(): void {
     for (const [leaderId, connection] of this.#leaders) {
       const leader = this.#imageOf(leaderId)
-      const endpoint = leader?.endpoints[this.#options.listenerName]
+      const endpoint = peerEndpoint(leader, this.#options.listenerName)
       if (leader === undefined || endpoint === undefined) continue
       if (leader.isFenced) connection.isDoubtful = true
       const isBack = connection.isDoubtful && !leader.isFenced

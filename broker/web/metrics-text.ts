@@ -8,6 +8,7 @@ import { createBrokerMetrics } from '../metrics/broker-metrics.ts'
 import { groupMetrics } from '../metrics/group-metrics.ts'
 import { partitionMetrics } from '../metrics/partition-metrics.ts'
 import { quotaMetrics } from '../metrics/quota-metrics.ts'
+import { tlsMetrics } from '../metrics/tls-metrics.ts'
 import type { WebSources } from './web-sources.ts'
 
 export class MetricsText {
@@ -31,7 +32,13 @@ export class MetricsText {
     const byPartition = partitionMetrics({ brokerId, metadata, replicas })
     const byGroup = groupMetrics({ groups, metadata, ends: broker.ends.all(), maxSeries })
     const ofBroker = `${await this.#registry.metrics()}\n`
-    return concat(ofBroker, byPartition, byGroup, quotaMetrics(broker.quotas))
+    return concat(
+      ofBroker,
+      byPartition,
+      byGroup,
+      quotaMetrics(broker.quotas),
+      tlsMetrics(this.#sources.certificates?.()),
+    )
   }
 }
 

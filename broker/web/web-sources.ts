@@ -4,6 +4,7 @@ import type { GroupViews } from '../coordinator/group/group-view.ts'
 import type { Broker } from '../broker.ts'
 import type { MemoryBudget } from '../network/memory-budget.ts'
 import type { SocketServer } from '../network/socket-server.ts'
+import type { TlsFiles } from '../security/tls-files.ts'
 import type { BrokerControl } from './broker-control.ts'
 
 /** What the web port shows: one broker, as it is at the moment of a request. */
@@ -16,6 +17,8 @@ export interface WebSources {
   readonly broker: Broker
   readonly groups: GroupViews
   readonly server: SocketServer
+  /** By listener name. */
+  readonly certificates?: () => ReadonlyMap<string, TlsFiles> | undefined
   readonly memory: MemoryBudget
   /** Of the brokers of this process, where there are several. */
   readonly control?: BrokerControl

@@ -123,6 +123,15 @@ export const BROKER_CONFIGS = {
     update: 'read-only',
     documentation: 'A connection without a request for this long is closed.',
   },
+  'connections.max.reauth.ms': {
+    type: 'long',
+    defaultValue: '0',
+    validator: atLeast(0),
+    importance: 'medium',
+    update: 'read-only',
+    documentation:
+      'SASL clients must reauthenticate within this time. With 0, a session ends only when its token expires.',
+  },
   'controlled.shutdown.enable': {
     type: 'boolean',
     defaultValue: 'true',

@@ -43,11 +43,6 @@ const REFUSED: readonly ConfigGroup[] = [
     ],
   },
   {
-    reason: SECURITY_REASON,
-    names: ['connections.max.reauth.ms'],
-    harmlessValue: '0',
-  },
-  {
     reason: 'Java plugins cannot be loaded, so its rules would not be enforced',
     names: ['alter.config.policy.class.name', 'create.topic.policy.class.name', 'client.quota.callback.class'],
   },

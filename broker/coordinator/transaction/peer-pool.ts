@@ -1,6 +1,7 @@
 /** Requests to other brokers. A connection answers in order, so concurrent requests are spread over several. */
 import type { BrokerImage, MetadataCache } from '../../metadata/metadata-cache.ts'
 import type { Decoded, Input, Message } from '../../protocol/schema.ts'
+import { peerEndpoint } from '../../replication/peer-endpoint.ts'
 import type { PeerApi, PeerConnection, PeerNetwork } from '../../replication/peer-network.ts'
 import type { Logger } from '../../../common/logger.ts'
 
@@ -63,7 +64,7 @@ export class PeerPool {
   }
 
   #channelTo(brokerId: number): Channel | undefined {
-    const endpoint = this.#broker(brokerId)?.endpoints[this.#options.listenerName]
+    const endpoint = peerEndpoint(this.#broker(brokerId), this.#options.listenerName)
     if (this.#isClosed || endpoint === undefined) return undefined
     const peer = this.#peers.get(brokerId) ?? { identity: this.#identityOf(brokerId), channels: [] }
     this.#peers.set(brokerId, peer)
@@ -79,8 +80,8 @@ export class PeerPool {
   }
 
   #identityOf(brokerId: number): string {
-    const { brokerEpoch, isFenced, endpoints } = this.#broker(brokerId) ?? {}
-    return JSON.stringify([brokerEpoch, isFenced, endpoints?.[this.#options.listenerName]])
+    const peer = this.#broker(brokerId)
+    return JSON.stringify([peer?.brokerEpoch, peer?.isFenced, peerEndpoint(peer, this.#options.listenerName)])
   }
 
   #disconnect(brokerId: number): void {

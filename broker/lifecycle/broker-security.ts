@@ -1,0 +1,238 @@
+/**
+ * TLS and authentication of one broker; loaded only if it has security settings. Once a second it reloads certificates, refreshes
+ * token keys, and records what changed on the volume and in the Broker's status.
+ *
+ * The replication listener becomes exclusive once every broker has one, and stays so. From then on no other listener accepts
+ * broker-to-broker requests, and none is sent in plaintext.
+ */
+import { X509Certificate } from 'node:crypto'
+import { connect } from 'node:tls'
+import { isDeepStrictEqual } from 'node:util'
+import type { Clock } from '../../common/clock.ts'
+import type { Logger } from '../../common/logger.ts'
+import type { Random } from '../../common/random.ts'
+import type { TimerHandle, Timers } from '../../common/timers.ts'
+import { SECURITY_VERSION } from '../../crds/features.ts'
+import { refOf } from '../../crds/resource.ts'
+import {
+  REPLICATION_LISTENER,
+  REPLICATION_NAME,
+  type BrokerSecurityStatus,
+  type SecuritySettings,
+} from '../../crds/security-settings.ts'
+import type { ApiClient } from '../../store/kubernetes/api-client.ts'
+import type { ResourceStore } from '../../store/resource-store.ts'
+import type { MetadataCache } from '../metadata/metadata-cache.ts'
+import type { ConnectSecurely } from '../network/peer-client.ts'
+import type { RequestGate } from '../network/request-gate.ts'
+import type { Listener } from '../network/socket-server.ts'
+import { TlsAcceptor, type TlsAcceptorOptions } from '../network/tls/tls-acceptor.ts'
+import { Authenticator } from '../security/authentication/authenticator.ts'
+import { certificateLogin, isBrokerCertificate } from '../security/authentication/client-certificate.ts'
+import type { Credentials, LoginEvent } from '../security/authentication/credentials.ts'
+import { oidcKeySource, serviceAccountKeySource } from '../security/authentication/key-sources.ts'
+import { AuthenticationError, type Login } from '../security/authentication/login.ts'
+import type { TokenVerifier } from '../security/authentication/token-verifier.ts'
+import { TlsFiles } from '../security/tls-files.ts'
+import type { FinalizedFeatures } from './finalized-features.ts'
+import { REPLICATION_EXCLUSIVE } from './secured-volume.ts'
+
+const REFRESH_INTERVAL_MS = 1000
+/** The web console's name in status and metrics. */
+const WEB = 'HTTPS'
+/** Brokers' name in the audit log. */
+const BROKER_USER = 'system:broker'
+
+export interface BrokerSecurityOptions {
+  readonly brokerId: number
+  readonly settings: SecuritySettings
+  readonly listeners: readonly Listener[]
+  readonly volumeLevel: number
+  readonly maxSessionMs: number
+  readonly credentials: Credentials
+  readonly report: (event: LoginEvent) => void
+  readonly processor: RequestGate
+  readonly metadata: MetadataCache
+  readonly features: FinalizedFeatures
+  readonly store: ResourceStore
+  readonly kubernetes?: Pick<ApiClient, 'request'> | undefined
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly random: Random
+  readonly logger: Logger
+}
+
+export class BrokerSecurity {
+  readonly authenticator: Authenticator
+  /** By listener name. */
+  readonly certificates = new Map<string, TlsFiles>()
+  readonly acceptors = new Map<string, TlsAcceptor>()
+  readonly #options: BrokerSecurityOptions
+  readonly #replication: TlsFiles
+  readonly #tokens: TokenVerifier | undefined
+  #volumeLevel: number
+  #isExclusive: boolean
+  #reported: BrokerSecurityStatus | undefined
+  #isReporting = false
+  #timer: TimerHandle | undefined
+  #isClosed = false
+
+  private constructor(options: BrokerSecurityOptions, replication: TlsFiles, tokens: TokenVerifier | undefined) {
+    const { credentials, random, volumeLevel } = options
+    this.#options = options
+    this.#replication = replication
+    this.#tokens = tokens
+    this.#volumeLevel = volumeLevel
+    this.#isExclusive = volumeLevel >= REPLICATION_EXCLUSIVE
+    this.authenticator = new Authenticator({
+      credentials,
+      tokens,
+      random,
+      decoyKey: () => replication.current.contents.key,
+    })
+    this.#addAcceptor(REPLICATION_LISTENER, replication, { certificateLogin: brokerLogin })
+    credentials.subscribe(() => {
+      for (const acceptor of this.acceptors.values()) acceptor.closeRevoked()
+    })
+  }
+
+  /** Errors: SecuritySettingsError. */
+  static async load(options: BrokerSecurityOptions): Promise<BrokerSecurity> {
+    const { settings, listeners } = options
+    const replication = await TlsFiles.load({ ...settings.replication, isReplication: true })
+    const security = new BrokerSecurity(options, replication, await loadTokenVerifier(options))
+    for (const listener of listeners) if (listener.name !== REPLICATION_LISTENER) await security.#addListener(listener)
+    if (settings.web !== undefined) security.certificates.set(WEB, await TlsFiles.load(settings.web))
+    return security
+  }
+
+  get webCertificate(): TlsFiles | undefined {
+    return this.certificates.get(WEB)
+  }
+
+  get isReplicationExclusive(): boolean {
+    return this.#isExclusive
+  }
+
+  readonly connectToPeer: ConnectSecurely = ({ isFallback }, options) => {
+    if (isFallback === true && !this.#isExclusive) return undefined
+    return connect({
+      ...options,
+      secureContext: this.#replication.current.context,
+      rejectUnauthorized: true,
+      checkServerIdentity: (_host, { raw }) =>
+        isBrokerCertificate(new X509Certificate(raw))
+          ? undefined
+          : new Error(`the peer's certificate is not for ${REPLICATION_NAME}`),
+    }).setNoDelay(true)
+  }
+
+  /** Call once the broker has registered, before it serves. */
+  async start(): Promise<void> {
+    const { metadata, brokerId } = this.#options
+    this.#checkExclusive()
+    metadata.subscribe(({ brokersChanged, clusterChanged }) => {
+      if (brokersChanged || clusterChanged) this.#checkExclusive()
+    })
+    await this.#refresh(metadata.brokerResource(brokerId)?.status?.incarnation)
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#timer?.cancel()
+  }
+
+  async #addListener({ name, tls, authentication = [] }: Listener): Promise<void> {
+    if (tls === undefined) return
+    const { settings, credentials, maxSessionMs } = this.#options
+    const isMutual = authentication.includes('MTLS')
+    const files = await TlsFiles.load({ ...tls, caFile: settings.clientsCaFile })
+    const mechanisms = authentication.filter((method) => method !== 'MTLS')
+    this.#addAcceptor(name, files, {
+      ...(isMutual && { certificateLogin: (certificate) => certificateLogin(certificate, files.everyCa, credentials) }),
+      ...(mechanisms.length > 0 && {
+        sasl: { mechanisms, authenticator: this.authenticator, maxLifetimeMs: maxSessionMs },
+      }),
+    })
+  }
+
+  #addAcceptor(listener: string, files: TlsFiles, login: Pick<TlsAcceptorOptions, 'certificateLogin' | 'sasl'>): void {
+    const isForPeers = listener === REPLICATION_LISTENER
+    this.certificates.set(listener, files)
+    this.acceptors.set(listener, new TlsAcceptor({ ...this.#options, ...login, listener, files, isForPeers }))
+  }
+
+  /** Stopped brokers count: they may return with their old settings. */
+  #checkExclusive(): void {
+    const { metadata, logger } = this.#options
+    if (this.#isExclusive) return
+    this.#isExclusive =
+      metadata.cluster?.spec.features?.[SECURITY_VERSION] !== undefined ||
+      metadata.brokers().every(({ endpoints }) => REPLICATION_LISTENER in endpoints || !('PLAINTEXT' in endpoints))
+    if (this.#isExclusive)
+      logger.info({}, 'broker-to-broker requests are now accepted on the replication listener only')
+  }
+
+  /** Never rejects, and does not wait for the store or a token issuer. */
+  async #refresh(incarnation: string | undefined): Promise<void> {
+    const { clock, timers, logger } = this.#options
+    await this.#markVolume()
+    for (const files of this.certificates.values()) await files.reload(clock, logger)
+    if (this.#isClosed) return
+    void this.#tokens?.refreshKeys()
+    void this.#reportStatus(incarnation)
+    this.#timer = timers.schedule(REFRESH_INTERVAL_MS, () => void this.#refresh(incarnation))
+  }
+
+  async #markVolume(): Promise<void> {
+    if (!this.#isExclusive || this.#volumeLevel >= REPLICATION_EXCLUSIVE) return
+    try {
+      await this.#options.features.markVolume({ [SECURITY_VERSION]: REPLICATION_EXCLUSIVE })
+      this.#volumeLevel = REPLICATION_EXCLUSIVE
+    } catch (error) {
+      this.#options.logger.warn({ err: error }, 'could not record the security level in the data directory; retrying')
+    }
+  }
+
+  async #reportStatus(incarnation: string | undefined): Promise<void> {
+    const { store, metadata, brokerId, logger } = this.#options
+    const broker = metadata.brokerResource(brokerId)
+    const all = [...this.certificates]
+    const value: BrokerSecurityStatus = {
+      certificates: Object.fromEntries(all.map(([name, { current }]) => [name, current.leaf.fingerprint256])),
+      trustedCas: [...new Set(all.flatMap(([, { current }]) => current.cas.map((ca) => ca.fingerprint256)))],
+      isReplicationExclusive: this.#volumeLevel >= REPLICATION_EXCLUSIVE,
+    }
+    if (broker === undefined || this.#isReporting || isDeepStrictEqual(value, this.#reported)) return
+    this.#isReporting = true
+    try {
+      const isOwn = { op: 'test', path: '/status/incarnation', value: incarnation } as const
+      await store.patch('Broker', refOf(broker), [isOwn, { op: 'add', path: '/status/security', value }], {
+        subresource: 'status',
+      })
+      this.#reported = value
+    } catch (error) {
+      if (!this.#isClosed) logger.warn({ err: error }, 'could not report the TLS status; retrying')
+    }
+    this.#isReporting = false
+  }
+}
+
+function brokerLogin(certificate: X509Certificate): Login {
+  if (!isBrokerCertificate(certificate)) throw new AuthenticationError(`the certificate is not for ${REPLICATION_NAME}`)
+  return { user: BROKER_USER }
+}
+
+async function loadTokenVerifier({
+  settings,
+  kubernetes,
+  clock,
+  logger,
+}: BrokerSecurityOptions): Promise<TokenVerifier | undefined> {
+  const audience = settings.serviceAccountAudience
+  const serviceAccounts = audience && kubernetes ? { audience, source: serviceAccountKeySource(kubernetes) } : undefined
+  const oidc = settings.oidc.map((each) => ({ ...each, source: oidcKeySource(each) }))
+  if (oidc.length === 0 && serviceAccounts === undefined) return undefined
+  const { TokenVerifier } = await import('../security/authentication/token-verifier.ts')
+  return new TokenVerifier({ oidc, serviceAccounts, clock, logger })
+}

@@ -1,0 +1,17 @@
+import type { Endpoint } from '../../crds/broker.ts'
+import { REPLICATION_LISTENER } from '../../crds/security-settings.ts'
+import type { BrokerImage } from '../metadata/metadata-cache.ts'
+
+export interface PeerEndpoint extends Endpoint {
+  /** The peer has no replication listener yet. */
+  readonly isFallback?: boolean
+}
+
+/** Where to reach another broker. While a cluster is being secured, brokers that have not restarted yet are reached in plaintext. */
+export function peerEndpoint(
+  peer: Pick<BrokerImage, 'endpoints'> | undefined,
+  listenerName: string,
+): PeerEndpoint | undefined {
+  const fallback = listenerName === REPLICATION_LISTENER ? peer?.endpoints['PLAINTEXT'] : undefined
+  return peer?.endpoints[listenerName] ?? (fallback && { ...fallback, isFallback: true })
+}

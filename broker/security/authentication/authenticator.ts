@@ -1,0 +1,99 @@
+/** Checks passwords and tokens, for SASL and for the web console. Errors: {@link AuthenticationError}, {@link LoginUnavailableError}. */
+import { createHmac } from 'node:crypto'
+import type { Random } from '../../../common/random.ts'
+import type { AuthenticationMethod } from '../../../crds/security-settings.ts'
+import {
+  matchesPassword,
+  MIN_SCRAM_ITERATIONS,
+  SCRAM_HASHES,
+  SCRAM_MECHANISMS,
+  SCRAM_SALT_BYTES,
+  type ScramCredential,
+  type ScramMechanism,
+} from '../../../store/verifiers/scram-verifier.ts'
+import type { Credentials } from './credentials.ts'
+import { AuthenticationError, LoginUnavailableError, type Login, type SaslExchange } from './login.ts'
+import { checkAuthorizationId, parseOAuthBearer, parsePlain } from './sasl-messages.ts'
+import { scramExchange, type PasswordCheck } from './scram-exchange.ts'
+import type { TokenVerifier } from './token-verifier.ts'
+
+export type SaslMechanism = Exclude<AuthenticationMethod, 'MTLS'>
+
+export const MAX_WAITING_PASSWORDS = 500
+const NONCE_BYTES = 18
+
+export interface AuthenticatorOptions {
+  readonly credentials: Credentials
+  readonly tokens: Pick<TokenVerifier, 'verify'> | undefined
+  /** A secret that all brokers share, so that they show the same salt for an unknown user. */
+  readonly decoyKey: () => string
+  readonly random: Random
+}
+
+export class Authenticator {
+  readonly #options: AuthenticatorOptions
+  #lastHash: Promise<unknown> = Promise.resolve()
+  #waitingCount = 0
+
+  constructor(options: AuthenticatorOptions) {
+    this.#options = options
+  }
+
+  exchange(mechanism: SaslMechanism): SaslExchange {
+    if (mechanism === 'PLAIN') {
+      return async (message) => {
+        const { user, password } = parsePlain(message)
+        return { reply: '', login: await this.password(user, password) }
+      }
+    }
+    if (mechanism === 'OAUTHBEARER') {
+      return async (message) => {
+        const { authorizationId, token } = parseOAuthBearer(message)
+        const login = await this.token(token)
+        checkAuthorizationId(authorizationId, login.user)
+        return { reply: '', login }
+      }
+    }
+    const nonce = this.#options.random.bytes(NONCE_BYTES).toString('hex')
+    return scramExchange(mechanism, nonce, (user) => this.#check(user, mechanism))
+  }
+
+  /** Hashes one password at a time: disk writes need the same thread pool. */
+  async password(user: string, password: string): Promise<Login> {
+    if (this.#waitingCount >= MAX_WAITING_PASSWORDS) throw new LoginUnavailableError('too many logins are waiting')
+    const { credentials } = this.#options
+    const mechanism = SCRAM_MECHANISMS.find((each) => credentials.scramCredential(user, each)) ?? SCRAM_MECHANISMS[0]
+    const check = this.#check(user, mechanism)
+    this.#waitingCount++
+    const isMatch = this.#lastHash.then(() => matchesPassword(mechanism, check.credential, password))
+    this.#lastHash = Promise.allSettled([isMatch]).then(() => this.#waitingCount--)
+    return check.conclude(await isMatch)
+  }
+
+  async token(token: string): Promise<Login> {
+    if (this.#options.tokens === undefined) throw new AuthenticationError('no token issuer is configured')
+    return await this.#options.tokens.verify(token)
+  }
+
+  #check(user: string, mechanism: ScramMechanism): PasswordCheck {
+    const current = (): ScramCredential | undefined => this.#options.credentials.scramCredential(user, mechanism)
+    // Computed for known users too, so that both take equally long.
+    const decoy = this.#decoy(user, mechanism)
+    const credential = current() ?? decoy
+    return {
+      credential,
+      conclude: (isMatch) => {
+        if (credential === decoy) throw new AuthenticationError('unknown user')
+        if (!isMatch || current()?.storedKey.equals(credential.storedKey) !== true)
+          throw new AuthenticationError('wrong password', user)
+        return { user, isRevoked: () => current() === undefined }
+      },
+    }
+  }
+
+  #decoy(user: string, mechanism: ScramMechanism): ScramCredential {
+    const { algorithm, bytes } = SCRAM_HASHES[mechanism]
+    const salt = createHmac(algorithm, this.#options.decoyKey()).update(user).digest().subarray(0, SCRAM_SALT_BYTES)
+    return { salt, iterations: MIN_SCRAM_ITERATIONS, storedKey: Buffer.alloc(bytes), serverKey: Buffer.alloc(bytes) }
+  }
+}

@@ -1,0 +1,73 @@
+/** A token issuer's public keys. They are kept through the issuer's outages, and clients cannot make the broker flood it. */
+import { createLocalJWKSet, type JSONWebKeySet, type JWTVerifyGetKey } from 'jose'
+import { asError } from '../../../common/as-error.ts'
+import type { Clock } from '../../../common/clock.ts'
+import type { Logger } from '../../../common/logger.ts'
+import type { KeySource } from './key-sources.ts'
+import { LoginUnavailableError } from './login.ts'
+
+const MAX_AGE_MS = 5 * 60_000
+const REFRESH_INTERVAL_MS = 30_000
+/** Applies until the first keys have loaded. */
+const RETRY_INTERVAL_MS = 1000
+
+export interface KeySet {
+  readonly issuer: string
+  readonly keyIds: ReadonlySet<unknown>
+  readonly getKey: JWTVerifyGetKey
+}
+
+export class SigningKeys {
+  readonly #source: KeySource
+  readonly #clock: Clock
+  readonly #logger: Logger
+  #keys: KeySet | undefined
+  #loading: Promise<void> | undefined
+  #attemptedMs = -Infinity
+  #isFailing = false
+
+  constructor(source: KeySource, clock: Clock, logger: Logger) {
+    this.#source = source
+    this.#clock = clock
+    this.#logger = logger
+  }
+
+  /** The keys to check a token against. Errors: {@link LoginUnavailableError}. */
+  async forKeyId(keyId: unknown): Promise<KeySet> {
+    if (!this.#has(keyId)) await this.#refresh(this.#keys === undefined ? RETRY_INTERVAL_MS : REFRESH_INTERVAL_MS)
+    if (this.#keys === undefined || (this.#isFailing && !this.#has(keyId))) {
+      throw new LoginUnavailableError("the token issuer's keys are unavailable")
+    }
+    return this.#keys
+  }
+
+  /** Call regularly, so that withdrawn keys stop working. Never rejects. */
+  refreshIfStale(): Promise<void> {
+    return this.#refresh(this.#isFailing ? REFRESH_INTERVAL_MS : MAX_AGE_MS)
+  }
+
+  #has(keyId: unknown): boolean {
+    return this.#keys !== undefined && (keyId === undefined || this.#keys.keyIds.has(keyId))
+  }
+
+  async #refresh(intervalMs: number): Promise<void> {
+    if (this.#clock.monotonicMs() - this.#attemptedMs >= intervalMs) {
+      this.#loading ??= this.#load().finally(() => (this.#loading = undefined))
+    }
+    await this.#loading
+  }
+
+  async #load(): Promise<void> {
+    this.#attemptedMs = this.#clock.monotonicMs()
+    try {
+      const { issuer, jwks } = await this.#source()
+      const getKey = createLocalJWKSet(jwks as JSONWebKeySet)
+      this.#keys = { issuer, getKey, keyIds: new Set((jwks as JSONWebKeySet).keys.map(({ kid }) => kid)) }
+      this.#isFailing = false
+    } catch (error) {
+      if (!this.#isFailing)
+        this.#logger.warn({ reason: asError(error).message }, "could not load a token issuer's keys")
+      this.#isFailing = true
+    }
+  }
+}
