@@ -18,6 +18,7 @@ import type { SessionFetch } from '../replication/follower-news.ts'
 import type { Partition } from '../replication/partition.ts'
 import { failedResult } from '../replication/read-partitions.ts'
 import { defineApi, type ApiHandler, type RequestContext } from '../network/api-handler.ts'
+import type { Access } from '../security/authorization/access.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { NO_SESSION_ID, type FetchPlan, type FetchRequestHead, type SessionPartition } from './support/fetch-session.ts'
 import { currentLeader, nodeEndpoints } from './support/leader-hints.ts'
@@ -53,12 +54,17 @@ export function fetchHandler(broker: BrokerContext): ApiHandler {
     const follower = replica && { ...replica, order: ++followerFetches }
     if (request.clusterId !== null && request.clusterId !== broker.clusterId)
       return { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID }
-    const plan = broker.fetchSessions.plan(readHead(broker, request, context.apiVersion), follower !== undefined)
+    const plan = broker.fetchSessions.plan(
+      readHead(broker, request, context.apiVersion),
+      follower !== undefined,
+      follower === undefined ? context.user : '',
+    )
     if (typeof plan === 'number') return { errorCode: plan }
     // A client does not name again what it fetched before this broker had heard of the topic.
     for (const known of plan.partitions)
       if (known.topicId !== undefined) known.topicName ??= broker.metadata.topicNameById(known.topicId)
     const { promise, resolve } = Promise.withResolvers<FetchResponseInput>()
+    const access = follower === undefined ? broker.access?.of(context, 'Fetch') : undefined
     const source: FetchSource<Wanted> =
       follower !== undefined && plan.news !== undefined
         ? plan.news.requested(
@@ -66,7 +72,10 @@ export function fetchHandler(broker: BrokerContext): ApiHandler {
             context.signal,
             ALL_PARTITIONS_WAITS * broker.config.get('replica.fetch.wait.max.ms'),
           )
-        : new NamedPartitions(plan.partitions.map(wantedOf), follower !== undefined)
+        : new NamedPartitions(
+            plan.partitions.map((known) => wantedOf(known, access)),
+            follower !== undefined,
+          )
     const { quotas, leaderThrottle } = broker
     const allowedBytes = follower === undefined ? quotas.maxFetchBytes(context) : Infinity
     const maxBytes = Math.min(request.maxBytes, broker.config.get('fetch.max.bytes'), allowedBytes)
@@ -98,7 +107,7 @@ export function fetchHandler(broker: BrokerContext): ApiHandler {
       }
       if (follower !== undefined) chargeFollower(broker, follower.brokerId, read, results)
       context.releaseWhenSent(held)
-      resolve(respond(broker, context, plan, read, results))
+      resolve(respond(broker, context, plan, read, results, access))
     })
     return promise
   }
@@ -136,9 +145,10 @@ function preferredBytes(minBytes: number, { partitions }: FetchPlan): number {
   return minBytes + Math.max(PREFERRED_RESPONSE_BYTES, partitions[0]?.maxBytes ?? 0)
 }
 
-/** A topic whose id is unknown has no name here: reading it fails at once. */
-function wantedOf(known: SessionPartition): Wanted {
-  return { ...known, topicName: known.topicName ?? '', known }
+/** A topic that is forbidden, or whose id is unknown, has no name here: reading it fails at once. */
+function wantedOf(known: SessionPartition, access: Access | undefined): Wanted {
+  const { topicName = '' } = known
+  return { ...known, topicName: access?.sees('Read', 'Topic', topicName) === false ? '' : topicName, known }
 }
 
 /** The replica that fetches; undefined for a client. */
@@ -218,6 +228,14 @@ function errorForVersion(errorCode: number, apiVersion: number): number {
   return isUnknownToClient ? ErrorCode.NOT_LEADER_OR_FOLLOWER : errorCode
 }
 
+/** Checked as the response is built, so that a fetch that was waiting gets no records after its ACL is gone. */
+function refusalOf(topicName: string | undefined, access: Access | undefined): FetchPartitionResult | undefined {
+  if (topicName === undefined) return failedResult(ErrorCode.UNKNOWN_TOPIC_ID)
+  return access?.allows('Read', 'Topic', topicName) === false
+    ? failedResult(ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    : undefined
+}
+
 /** `results` are those of what was read, in its order. */
 function respond(
   broker: BrokerContext,
@@ -225,13 +243,14 @@ function respond(
   plan: FetchPlan,
   read: readonly Wanted[],
   results: readonly FetchPartitionResult[],
+  access: Access | undefined,
 ): FetchResponseInput {
   const hints = context.apiVersion >= FIRST_VERSION_WITH_LEADER_HINTS
   const leaders = new Set<number>()
   const topics = new Map<string, { topic: string; topicId: string; partitions: PartitionResponse[] }>()
   for (const [i, { known: partition }] of read.entries()) {
     const { topicName, topicId } = partition
-    const result = topicName === undefined ? failedResult(ErrorCode.UNKNOWN_TOPIC_ID) : results[i]
+    const result = refusalOf(topicName, access) ?? results[i]
     if (result === undefined || !plan.shouldTell(partition, result)) continue
     const topicKey = topicName ?? topicId ?? ''
     let topic = topics.get(topicKey)

@@ -1,17 +1,25 @@
-/** DescribeAcls, versions 1 to 3. Returns SECURITY_DISABLED, as Kafka does without an authorizer. */
+/** DescribeAcls, versions 1 to 3. Without security it returns SECURITY_DISABLED, as Kafka does. */
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { describeAclsRequest, describeAclsResponse } from '../protocol/messages/29-describe-acls.ts'
+import type { BrokerContext } from './support/broker-context.ts'
 import { NO_AUTHORIZER } from './support/no-authorizer.ts'
 
-export function describeAclsHandler(): ApiHandler {
+export function describeAclsHandler({ aclAdmin }: BrokerContext): ApiHandler {
   return defineApi({
     apiKey: ApiKey.DescribeAcls,
     name: 'DescribeAcls',
     versions: [1, 3],
     request: describeAclsRequest,
     response: describeAclsResponse,
-    handle: () => ({ ...NO_AUTHORIZER }),
+    handle: (filter) => {
+      if (aclAdmin === undefined) return { ...NO_AUTHORIZER }
+      const byPattern = Map.groupBy(
+        aclAdmin.describe(filter),
+        (acl) => `${acl.resourceType} ${acl.patternType} ${acl.resourceName}`,
+      )
+      return { errorMessage: null, resources: [...byPattern.values()].map((acls) => ({ ...acls[0], acls })) }
+    },
     errorResponse: (_request, errorCode, errorMessage) => ({ errorCode, errorMessage }),
   })
 }

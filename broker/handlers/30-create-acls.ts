@@ -1,17 +1,22 @@
-/** CreateAcls, versions 1 to 3. Returns SECURITY_DISABLED, as Kafka does without an authorizer. */
+/** CreateAcls, versions 1 to 3. Without security it returns SECURITY_DISABLED, as Kafka does. */
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { createAclsRequest, createAclsResponse } from '../protocol/messages/30-create-acls.ts'
+import type { BrokerContext } from './support/broker-context.ts'
 import { NO_AUTHORIZER } from './support/no-authorizer.ts'
 
-export function createAclsHandler(): ApiHandler {
+export function createAclsHandler({ access, aclAdmin }: BrokerContext): ApiHandler {
   return defineApi({
     apiKey: ApiKey.CreateAcls,
     name: 'CreateAcls',
     versions: [1, 3],
     request: createAclsRequest,
     response: createAclsResponse,
-    handle: ({ creations }) => ({ results: creations.map(() => NO_AUTHORIZER) }),
+    handle: async ({ creations }, context) => {
+      if (access === undefined || aclAdmin === undefined) return { results: creations.map(() => NO_AUTHORIZER) }
+      const bindings = creations.map((creation) => ({ ...creation, patternType: creation.resourcePatternType }))
+      return { results: await aclAdmin.create(bindings, access.of(context, 'CreateAcls')) }
+    },
     errorResponse: ({ creations }, errorCode, errorMessage) => ({
       results: creations.map(() => ({ errorCode, errorMessage })),
     }),

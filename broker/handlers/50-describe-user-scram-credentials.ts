@@ -1,4 +1,5 @@
-/** DescribeUserScramCredentials, version 0 (KIP-554). No user has credentials, since nobody authenticates yet; Kafka's tools ask all the same. */
+/** DescribeUserScramCredentials, version 0 (KIP-554): mechanisms and iterations, never salts or keys. */
+import { SCRAM_MECHANISMS } from '../../store/verifiers/scram-verifier.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import {
@@ -7,8 +8,15 @@ import {
 } from '../protocol/messages/50-describe-user-scram-credentials.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import { duplicatesOf } from '../admin/duplicates.ts'
+import type { BrokerContext } from './support/broker-context.ts'
 
-export function describeUserScramCredentialsHandler(): ApiHandler {
+export function describeUserScramCredentialsHandler({ access }: BrokerContext): ApiHandler {
+  const infosOf = (user: string): { mechanism: number; iterations: number }[] =>
+    SCRAM_MECHANISMS.flatMap((mechanism, index) => {
+      const credential = access?.credentials.scramCredential(user, mechanism)
+      return credential === undefined ? [] : { mechanism: index + 1, iterations: credential.iterations }
+    })
+
   return defineApi({
     apiKey: ApiKey.DescribeUserScramCredentials,
     name: 'DescribeUserScramCredentials',
@@ -16,25 +24,27 @@ export function describeUserScramCredentialsHandler(): ApiHandler {
     request: describeUserScramCredentialsRequest,
     response: describeUserScramCredentialsResponse,
     handle: ({ users }) => {
-      const names = (users ?? []).map(({ name }) => name)
+      const names =
+        users === null || users.length === 0
+          ? [...(access?.credentials.principals ?? [])].filter((user) => infosOf(user).length > 0)
+          : users.map(({ name }) => name)
       const duplicates = duplicatesOf(names)
-      return {
-        errorMessage: null,
-        results: [...new Set(names)].map((user) =>
-          duplicates.has(user)
-            ? {
-                user,
-                errorCode: ErrorCode.DUPLICATE_RESOURCE,
-                errorMessage: `Cannot describe SCRAM credentials for the same user twice in a single request: ${user}`,
-              }
-            : {
-                user,
-                errorCode: ErrorCode.RESOURCE_NOT_FOUND,
-                errorMessage: `Attempt to describe a user credential that does not exist: ${user}`,
-              },
-        ),
-      }
+      const results = [...new Set(names)].map((user) => {
+        if (duplicates.has(user)) {
+          const errorMessage = `Cannot describe SCRAM credentials for the same user twice in a single request: ${user}`
+          return { user, errorCode: ErrorCode.DUPLICATE_RESOURCE, errorMessage }
+        }
+        const credentialInfos = infosOf(user)
+        if (credentialInfos.length > 0) return { user, errorMessage: null, credentialInfos }
+        const errorMessage = `Attempt to describe a user credential that does not exist: ${user}`
+        return { user, errorCode: ErrorCode.RESOURCE_NOT_FOUND, errorMessage }
+      })
+      return { errorMessage: null, results }
     },
-    errorResponse: (_request, errorCode, errorMessage) => ({ errorCode, errorMessage }),
+    errorResponse: ({ users }, errorCode, errorMessage) => ({
+      errorCode,
+      errorMessage,
+      results: users?.map(({ name }) => ({ user: name, errorCode, errorMessage })),
+    }),
   })
 }

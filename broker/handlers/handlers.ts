@@ -1,4 +1,4 @@
-/** All APIs of a broker: what is listed here is what ApiVersions advertises. */
+/** All APIs of a broker, each with its authorization rule: what is listed here is what ApiVersions advertises. */
 import type { ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { produceHandler } from './00-produce.ts'
@@ -41,6 +41,7 @@ import { offsetDeleteHandler } from './47-offset-delete.ts'
 import { describeClientQuotasHandler } from './48-describe-client-quotas.ts'
 import { alterClientQuotasHandler } from './49-alter-client-quotas.ts'
 import { describeUserScramCredentialsHandler } from './50-describe-user-scram-credentials.ts'
+import { alterUserScramCredentialsHandler } from './51-alter-user-scram-credentials.ts'
 import { describeClusterHandler } from './60-describe-cluster.ts'
 import { describeProducersHandler } from './61-describe-producers.ts'
 import { unregisterBrokerHandler } from './64-unregister-broker.ts'
@@ -50,58 +51,66 @@ import { consumerGroupHeartbeatHandler } from './68-consumer-group-heartbeat.ts'
 import { consumerGroupDescribeHandler } from './69-consumer-group-describe.ts'
 import { listConfigResourcesHandler } from './74-list-config-resources.ts'
 import { describeTopicPartitionsHandler } from './75-describe-topic-partitions.ts'
+import * as clusterRules from './rules/cluster-rules.ts'
+import * as groupRules from './rules/group-rules.ts'
+import * as recordRules from './rules/record-rules.ts'
+import * as topicRules from './rules/topic-rules.ts'
+import * as transactionRules from './rules/transaction-rules.ts'
+import { unrestricted, withRule, type Rule } from './rules/rule.ts'
 
 export function createHandlers(broker: BrokerContext): readonly ApiHandler[] {
-  const handlers: readonly ApiHandler[] = [
-    produceHandler(broker),
-    fetchHandler(broker),
-    listOffsetsHandler(broker),
-    metadataHandler(broker),
-    offsetCommitHandler(broker),
-    offsetFetchHandler(broker),
-    findCoordinatorHandler(broker),
-    joinGroupHandler(broker),
-    heartbeatHandler(broker),
-    leaveGroupHandler(broker),
-    syncGroupHandler(broker),
-    describeGroupsHandler(broker),
-    listGroupsHandler(broker),
-    apiVersionsHandler(() => handlers, broker.features),
-    createTopicsHandler(broker),
-    deleteTopicsHandler(broker),
-    deleteRecordsHandler(broker),
-    initProducerIdHandler(broker),
-    offsetForLeaderEpochHandler(broker),
-    addPartitionsToTxnHandler(broker),
-    addOffsetsToTxnHandler(broker),
-    endTxnHandler(broker),
-    writeTxnMarkersHandler(broker),
-    txnOffsetCommitHandler(broker),
-    describeAclsHandler(),
-    createAclsHandler(),
-    deleteAclsHandler(),
-    describeConfigsHandler(broker),
-    alterConfigsHandler(broker),
-    describeLogDirsHandler(broker),
-    createPartitionsHandler(broker),
-    deleteGroupsHandler(broker),
-    electLeadersHandler(broker),
-    incrementalAlterConfigsHandler(broker),
-    alterPartitionReassignmentsHandler(broker),
-    listPartitionReassignmentsHandler(broker),
-    offsetDeleteHandler(broker),
-    describeClientQuotasHandler(broker),
-    alterClientQuotasHandler(broker),
-    describeUserScramCredentialsHandler(),
-    describeClusterHandler(broker),
-    describeProducersHandler(broker),
-    unregisterBrokerHandler(broker),
-    describeTransactionsHandler(broker),
-    listTransactionsHandler(broker),
-    consumerGroupHeartbeatHandler(broker),
-    consumerGroupDescribeHandler(broker),
-    listConfigResourcesHandler(broker),
-    describeTopicPartitionsHandler(broker),
+  const apis: readonly (readonly [ApiHandler, Rule])[] = [
+    [produceHandler(broker), recordRules.produce],
+    [fetchHandler(broker), recordRules.fetch],
+    [listOffsetsHandler(broker), recordRules.listOffsets],
+    [metadataHandler(broker), topicRules.metadata],
+    [offsetCommitHandler(broker), groupRules.offsetCommit],
+    [offsetFetchHandler(broker), groupRules.offsetFetch],
+    [findCoordinatorHandler(broker), groupRules.findCoordinator],
+    [joinGroupHandler(broker), groupRules.joinGroup],
+    [heartbeatHandler(broker), groupRules.heartbeat],
+    [leaveGroupHandler(broker), groupRules.leaveGroup],
+    [syncGroupHandler(broker), groupRules.syncGroup],
+    [describeGroupsHandler(broker), groupRules.describeGroups],
+    [listGroupsHandler(broker), groupRules.listGroups],
+    [apiVersionsHandler(() => handlers, broker.features), unrestricted],
+    [createTopicsHandler(broker), topicRules.createTopics],
+    [deleteTopicsHandler(broker), topicRules.deleteTopics],
+    [deleteRecordsHandler(broker), recordRules.deleteRecords],
+    [initProducerIdHandler(broker), transactionRules.initProducerId],
+    [offsetForLeaderEpochHandler(broker), recordRules.offsetForLeaderEpoch],
+    [addPartitionsToTxnHandler(broker), transactionRules.addPartitionsToTxn],
+    [addOffsetsToTxnHandler(broker), transactionRules.addOffsetsToTxn],
+    [endTxnHandler(broker), transactionRules.endTxn],
+    [writeTxnMarkersHandler(broker), transactionRules.writeTxnMarkers],
+    [txnOffsetCommitHandler(broker), transactionRules.txnOffsetCommit],
+    [describeAclsHandler(broker), clusterRules.needs('Describe')],
+    [createAclsHandler(broker), clusterRules.securityChange],
+    [deleteAclsHandler(broker), clusterRules.securityChange],
+    [describeConfigsHandler(broker), clusterRules.describeConfigs],
+    [alterConfigsHandler(broker), clusterRules.alterConfigs],
+    [describeLogDirsHandler(broker), clusterRules.describeLogDirs],
+    [createPartitionsHandler(broker), topicRules.createPartitions],
+    [deleteGroupsHandler(broker), groupRules.deleteGroups],
+    [electLeadersHandler(broker), clusterRules.needs('Alter')],
+    [incrementalAlterConfigsHandler(broker), clusterRules.incrementalAlterConfigs],
+    [alterPartitionReassignmentsHandler(broker), clusterRules.needs('Alter')],
+    [listPartitionReassignmentsHandler(broker), clusterRules.needs('Describe')],
+    [offsetDeleteHandler(broker), groupRules.offsetDelete],
+    [describeClientQuotasHandler(broker), clusterRules.needs('DescribeConfigs')],
+    [alterClientQuotasHandler(broker), clusterRules.needs('AlterConfigs')],
+    [describeUserScramCredentialsHandler(broker), clusterRules.needs('Describe')],
+    [alterUserScramCredentialsHandler(broker), clusterRules.securityChange],
+    [describeClusterHandler(broker), clusterRules.describeCluster],
+    [describeProducersHandler(broker), recordRules.describeProducers],
+    [unregisterBrokerHandler(broker), clusterRules.needs('Alter')],
+    [describeTransactionsHandler(broker), transactionRules.describeTransactions],
+    [listTransactionsHandler(broker), transactionRules.listTransactions],
+    [consumerGroupHeartbeatHandler(broker), groupRules.consumerGroupHeartbeat],
+    [consumerGroupDescribeHandler(broker), groupRules.consumerGroupDescribe],
+    [listConfigResourcesHandler(broker), clusterRules.needs('DescribeConfigs')],
+    [describeTopicPartitionsHandler(broker), topicRules.describeTopicPartitions],
   ]
+  const handlers = apis.map(([handler, rule]) => withRule(broker, handler, rule))
   return handlers
 }

@@ -56,6 +56,10 @@ import {
   describeUserScramCredentialsRequest,
   describeUserScramCredentialsResponse,
 } from './messages/50-describe-user-scram-credentials.ts'
+import {
+  alterUserScramCredentialsRequest,
+  alterUserScramCredentialsResponse,
+} from './messages/51-alter-user-scram-credentials.ts'
 import { describeClusterRequest, describeClusterResponse } from './messages/60-describe-cluster.ts'
 import { describeProducersRequest, describeProducersResponse } from './messages/61-describe-producers.ts'
 import { unregisterBrokerRequest, unregisterBrokerResponse } from './messages/64-unregister-broker.ts'
@@ -122,6 +126,7 @@ const apis: ReadonlyMap<number, ApiMessages> = new Map(
     { request: describeClientQuotasRequest, response: describeClientQuotasResponse },
     { request: alterClientQuotasRequest, response: alterClientQuotasResponse },
     { request: describeUserScramCredentialsRequest, response: describeUserScramCredentialsResponse },
+    { request: alterUserScramCredentialsRequest, response: alterUserScramCredentialsResponse },
     { request: describeClusterRequest, response: describeClusterResponse },
     { request: describeProducersRequest, response: describeProducersResponse },
     { request: unregisterBrokerRequest, response: unregisterBrokerResponse },

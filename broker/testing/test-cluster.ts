@@ -17,7 +17,7 @@ import { mainLoopProbe, type HealthProbe } from '../metadata/health-probe.ts'
 import { decodeResponse, encodeRequest } from '../protocol/frame.ts'
 import { createTopicsRequest, createTopicsResponse } from '../protocol/messages/19-create-topics.ts'
 import type { Decoded, Input, Message } from '../protocol/schema.ts'
-import { Broker } from '../broker.ts'
+import { Broker, type BrokerOptions } from '../broker.ts'
 import { RequestMetrics } from '../network/request-metrics.ts'
 import { RequestProcessor } from '../network/request-processor.ts'
 import { TestConnection } from './test-connection.ts'
@@ -33,6 +33,7 @@ export interface TestClusterOptions {
   /** Of all brokers. */
   readonly config?: Readonly<Record<string, string>>
   readonly logger?: Logger
+  readonly security?: BrokerOptions['security']
   /** The health probe of a broker, where the main loop is not enough. */
   readonly probeOf?: (brokerId: number) => HealthProbe
 }
@@ -71,6 +72,7 @@ export class TestCluster {
     brokers: brokerCount = 1,
     config = {},
     logger = silentLogger,
+    security,
     probeOf = () => mainLoopProbe,
   }: TestClusterOptions = {}): Promise<TestCluster> {
     const timers = new TimingWheel(systemClock)
@@ -92,6 +94,7 @@ export class TestCluster {
           clusterId: 'Cluster-0',
           folder: `/data/broker-${brokerId}`,
           version: '0',
+          security,
           interBrokerListener: TEST_LISTENER,
           config: new BrokerConfig({ staticBroker: { 'broker.rack': `rack-${brokerId}`, ...config } }),
         },
@@ -189,10 +192,16 @@ export class TestCluster {
   ): Promise<Buffer | null> {
     const frame = Buffer.concat(encodeRequest(request, version, ++this.#correlationId, 'test', body)).subarray(4)
     const { promise, resolve } = Promise.withResolvers<Buffer | null>()
-    const outcome = processor.process(frame, connection, connection.listener ?? TEST_LISTENER, (buffers, blocks) => {
-      resolve(buffers === null ? null : Buffer.concat(buffers).subarray(4))
-      releaseAll(blocks)
-    })
+    const outcome = processor.process(
+      frame,
+      connection,
+      connection.listener ?? TEST_LISTENER,
+      (buffers, blocks) => {
+        resolve(buffers === null ? null : Buffer.concat(buffers).subarray(4))
+        releaseAll(blocks)
+      },
+      connection.identity,
+    )
     // As on a real connection: the memory of a request is used again as soon as its handler was called.
     frame.fill(0xee)
     if (typeof outcome === 'string') throw new Error(outcome)

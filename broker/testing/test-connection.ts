@@ -1,4 +1,5 @@
 import type { ConnectionInfo } from '../network/request-processor.ts'
+import type { Identity } from '../security/identity.ts'
 
 /** What a client's connection is to the request processor. */
 export class TestConnection implements ConnectionInfo {
@@ -6,6 +7,7 @@ export class TestConnection implements ConnectionInfo {
   readonly #listeners = new Set<() => void>()
   /** Set for a client of another listener than the brokers' own. */
   listener: string | undefined
+  identity: Identity | undefined
   isClosed = false
   failure: string | undefined
   /** Of all throttlings together. */

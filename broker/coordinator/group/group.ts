@@ -10,6 +10,14 @@ export interface GroupClient {
   /** With a slash in front, as Kafka shows it: `/10.0.0.7`. */
   readonly clientHost: string
   readonly apiVersion: number
+  /** Absent: a regular expression may match any topic. */
+  readonly topicAccess?: TopicAccess | undefined
+}
+
+export interface TopicAccess {
+  /** Changes whenever `canDescribe` may answer differently. */
+  readonly version: number
+  readonly canDescribe: (topicName: string) => boolean
 }
 
 export interface OffsetCommitIdentity {

@@ -1,6 +1,6 @@
 /**
- * The bit fields of operations that a client may do (KIP-430). There are no ACLs yet: everybody may do everything, and
- * the sets are those that Kafka gives without an authorizer.
+ * The bit fields of operations that a client may do (KIP-430). These are the sets that Kafka gives without an
+ * authorizer; each API's rule narrows them.
  */
 const READ = 3
 const WRITE = 4

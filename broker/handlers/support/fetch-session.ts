@@ -1,6 +1,6 @@
 /**
  * Incremental fetch sessions (KIP-227): a client names its partitions once, later only what changed, and hears only of
- * partitions that have news. A session belongs to whoever knows its id; its epoch orders the requests.
+ * partitions that have news. A session belongs to the principal that opened it; its epoch orders the requests.
  *
  * The cache is bounded. When it is full, a session that was not used for a while makes room, else the new client goes
  * without one, which it can't tell from a broker that knows no sessions. For a replica any client makes room: without a session
@@ -86,11 +86,11 @@ export class FetchSessionCache {
   }
 
   /** The plan for a request, or the session error that answers it. `isFollower`: a replica fetches, not a client. */
-  plan(request: FetchRequestHead, isFollower = false): FetchPlan | number {
+  plan(request: FetchRequestHead, isFollower = false, user = ''): FetchPlan | number {
     const { sessionId, sessionEpoch } = request
     if (sessionEpoch === FINAL_EPOCH || sessionEpoch === INITIAL_EPOCH) {
-      this.#remove(sessionId)
-      const session = sessionEpoch === INITIAL_EPOCH ? this.#create(request, isFollower) : undefined
+      if (this.#sessions.get(sessionId)?.user === user) this.#remove(sessionId)
+      const session = sessionEpoch === INITIAL_EPOCH ? this.#create(request, isFollower, user) : undefined
       if (session === undefined)
         return { sessionId: NO_SESSION_ID, partitions: request.partitions, shouldTell: () => true }
       const { news } = session
@@ -105,7 +105,7 @@ export class FetchSessionCache {
       }
     }
     const session = this.#sessions.get(sessionId)
-    if (session === undefined || isFollower !== (session.news !== undefined))
+    if (session?.user !== user || isFollower !== (session.news !== undefined))
       return ErrorCode.FETCH_SESSION_ID_NOT_FOUND
     if (session.epoch !== sessionEpoch) return ErrorCode.INVALID_FETCH_SESSION_EPOCH
     if (session.usesTopicIds !== request.usesTopicIds) return ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR
@@ -135,11 +135,11 @@ export class FetchSessionCache {
     this.#remove(sessionId)
   }
 
-  #create({ usesTopicIds, partitions }: FetchRequestHead, isFollower: boolean): FetchSession | undefined {
+  #create({ usesTopicIds, partitions }: FetchRequestHead, isFollower: boolean, user: string): FetchSession | undefined {
     if (!this.#makeRoom({ sessions: 1, partitions: partitions.length }, isFollower)) return undefined
     let id = 0
     while (id === 0 || this.#sessions.has(id)) id = randomInt(this.#random, 1, MAX_INT32)
-    const session = new FetchSession(id, usesTopicIds, this.#clock, isFollower)
+    const session = new FetchSession(id, user, usesTopicIds, this.#clock, isFollower)
     for (const partition of partitions) session.partitions.set(partition.key, partition)
     this.#sessions.set(id, session)
     this.#partitionCount += session.partitions.size
@@ -171,6 +171,7 @@ export class FetchSessionCache {
 
 class FetchSession {
   readonly id: number
+  readonly user: string
   readonly usesTopicIds: boolean
   readonly partitions = new Map<string, SessionPartition>()
   epoch = 1
@@ -178,8 +179,9 @@ class FetchSession {
   /** Of a follower. */
   readonly news: FollowerNews<SessionPartition> | undefined
 
-  constructor(id: number, usesTopicIds: boolean, clock: Clock, isFollower: boolean) {
+  constructor(id: number, user: string, usesTopicIds: boolean, clock: Clock, isFollower: boolean) {
     this.id = id
+    this.user = user
     this.usesTopicIds = usesTopicIds
     this.lastUsedMs = clock.monotonicMs()
     this.news = isFollower ? new FollowerNews(this.partitions, () => clock.monotonicMs()) : undefined

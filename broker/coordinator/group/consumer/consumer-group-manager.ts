@@ -181,6 +181,7 @@ export class ConsumerGroupManager {
     if (!isJoining) checkEpoch(before, request)
 
     const after = this.#toldBy(before, request, client)
+    if (client.topicAccess !== undefined) this.#regexes.restrict(group, after, client.topicAccess)
     const reported = request.topicPartitions
     const reconciled = this.#updater.update(change, { before, after, isNew, reported })
 

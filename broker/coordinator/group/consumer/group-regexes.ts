@@ -8,6 +8,8 @@
 import { KafkaError } from '../../../protocol/error-codes.ts'
 import { noRecords, type CoordinatorResult } from '../../runtime/coordinator-shard.ts'
 import type { GroupShardContext } from '../group-shard-context.ts'
+import type { TopicAccess } from '../group.ts'
+import type { ConsumerGroupMember } from './consumer-group-member.ts'
 import type { GroupRecord } from '../records/group-record.ts'
 import { ConsumerGroup } from './consumer-group.ts'
 import { GroupChange } from './group-change.ts'
@@ -31,6 +33,8 @@ export class GroupRegexes {
   readonly #context: GroupShardContext
   readonly #regexes = new TopicRegexes()
   readonly #running = new Map<string, Running>()
+  /** By regular expression, the member whose ACLs limit its matches. Only with security. */
+  readonly #restrictions = new WeakMap<ConsumerGroup, Map<string, TopicAccess & { readonly memberId: string }>>()
 
   constructor(context: GroupShardContext) {
     this.#context = context
@@ -39,6 +43,27 @@ export class GroupRegexes {
   /** Throws INVALID_REGULAR_EXPRESSION. */
   validate(regex: string): void {
     this.#regexes.compile(regex)
+  }
+
+  /**
+   * Limits the member's regular expression to the topics that it may describe. If several members share one, the first decides
+   * until it leaves, so that different ACLs do not cause a rebalance at every heartbeat.
+   */
+  restrict(
+    group: ConsumerGroup,
+    { memberId, subscription: { regex } }: ConsumerGroupMember,
+    access: TopicAccess,
+  ): void {
+    const restrictions = this.#restrictions.get(group) ?? new Map<string, TopicAccess & { memberId: string }>()
+    this.#restrictions.set(group, restrictions)
+    if (regex === null) return
+    for (const [other, holder] of restrictions) {
+      if (group.member(holder.memberId)?.subscription.regex !== other) restrictions.delete(other)
+    }
+    const known = restrictions.get(regex)
+    if (known?.version === access.version) return
+    restrictions.set(regex, { ...access, memberId, ...known, version: access.version })
+    this.#lookAtAll(group)
   }
 
   onTopicsChanged(group: ConsumerGroup, topicNames: ReadonlySet<string>): void {
@@ -67,7 +92,12 @@ export class GroupRegexes {
     const regexes = isComplete ? [...wanted] : [...wanted].filter((regex) => change.resolvedTopics(regex) === undefined)
     if (regexes.length === 0) return hasChanged
     const { clock, topics } = this.#context
-    const resolution = new RegexResolution(clock, regexes, (regex) => this.#matcherOf(regex), topics.topicNames())
+    const resolution = new RegexResolution(
+      clock,
+      regexes,
+      (regex) => this.#restrictedMatcher(group, regex),
+      topics.topicNames(),
+    )
     const running = { group, resolution, isComplete }
     if (running.resolution.runSlice()) return this.#finish(change, running) || hasChanged
     this.#running.set(group.groupId, running)
@@ -97,7 +127,7 @@ export class GroupRegexes {
     for (const regex of wanted) {
       const known = change.resolvedTopics(regex)
       if (known === undefined) continue
-      const matcher = this.#matcherOf(regex)
+      const matcher = this.#restrictedMatcher(change.group, regex)
       const matched = new Set(known)
       for (const name of changedTopicNames) {
         if (topics.topic(name) !== undefined && matcher.matches(name)) matched.add(name)
@@ -139,6 +169,16 @@ export class GroupRegexes {
     }
     if (isComplete && !hasChanged && change.group === group) group.regexesResolvedAtMs = clock.monotonicMs()
     return hasChanged
+  }
+
+  /** Until one of its members has sent a heartbeat to this coordinator, a regular expression gains no topics. */
+  #restrictedMatcher(group: ConsumerGroup, regex: string): TopicMatcher {
+    const matcher = this.#matcherOf(regex)
+    const restrictions = this.#restrictions.get(group)
+    if (restrictions === undefined) return matcher
+    const isVisible = (name: string): boolean =>
+      restrictions.get(regex)?.canDescribe(name) ?? group.resolvedRegexes.get(regex)?.has(name) ?? false
+    return { matches: (name) => matcher.matches(name) && isVisible(name) }
   }
 
   /** A record may hold one that this program takes for invalid: it matches nothing then. */

@@ -1,0 +1,63 @@
+/** Authorization of the config APIs and of those that concern the whole cluster. */
+import type { AclOperation } from '../../../crds/user.ts'
+import { ConfigResourceType } from '../../admin/config-resources.ts'
+import type { ErrorCode } from '../../protocol/error-codes.ts'
+import type { Access } from '../../security/authorization/access.ts'
+import { describeConfigsRequest, describeConfigsResponse } from '../../protocol/messages/32-describe-configs.ts'
+import { alterConfigsRequest, alterConfigsResponse } from '../../protocol/messages/33-alter-configs.ts'
+import { describeLogDirsRequest, describeLogDirsResponse } from '../../protocol/messages/35-describe-log-dirs.ts'
+import {
+  incrementalAlterConfigsRequest,
+  incrementalAlterConfigsResponse,
+} from '../../protocol/messages/44-incremental-alter-configs.ts'
+import { describeClusterRequest, describeClusterResponse } from '../../protocol/messages/60-describe-cluster.ts'
+import { defineRule, denial, DENIED, handleEach, handleUnless, mapReply, narrowOperations, type Rule } from './rule.ts'
+
+/** The whole request needs one operation on the cluster. */
+export function needs(operation: AclOperation): Rule {
+  return { apply: (request, call) => handleUnless(request, call, denial(call, operation, 'Cluster')) }
+}
+
+/** For changes to ACLs and credentials. */
+export const securityChange: Rule = {
+  apply: (request, call) =>
+    handleUnless(request, call, call.access.allowsSecurityChange() ? undefined : DENIED.Cluster),
+}
+
+export const describeCluster = defineRule([describeClusterRequest, describeClusterResponse], (request, call) =>
+  mapReply(call.handle(request), (response) => ({
+    ...response,
+    clusterAuthorizedOperations: narrowOperations(call, response.clusterAuthorizedOperations, 'Cluster'),
+  })),
+)
+
+/** The handler's error response would name the directory. */
+export const describeLogDirs = defineRule(
+  [describeLogDirsRequest, describeLogDirsResponse],
+  (request, { access, handle }) =>
+    access.allows('Describe', 'Cluster') ? handle(request) : { errorCode: DENIED.Cluster },
+)
+
+export const describeConfigs = defineRule([describeConfigsRequest, describeConfigsResponse], (request, call) =>
+  handleEach(request, call, ['resources', 'results'], (resource) => configDenial(call, 'DescribeConfigs', resource)),
+)
+
+export const alterConfigs = defineRule([alterConfigsRequest, alterConfigsResponse], (request, call) =>
+  handleEach(request, call, ['resources', 'responses'], (resource) => configDenial(call, 'AlterConfigs', resource)),
+)
+
+export const incrementalAlterConfigs = defineRule(
+  [incrementalAlterConfigsRequest, incrementalAlterConfigsResponse],
+  (request, call) =>
+    handleEach(request, call, ['resources', 'responses'], (resource) => configDenial(call, 'AlterConfigs', resource)),
+)
+
+function configDenial(
+  call: { readonly access: Access },
+  operation: AclOperation,
+  { resourceType, resourceName }: { readonly resourceType: number; readonly resourceName: string },
+): ErrorCode | undefined {
+  if (resourceType === ConfigResourceType.Topic) return denial(call, operation, 'Topic', resourceName)
+  if (resourceType === ConfigResourceType.Group) return denial(call, operation, 'Group', resourceName)
+  return denial(call, operation, 'Cluster')
+}

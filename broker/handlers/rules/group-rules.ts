@@ -1,0 +1,172 @@
+/** Authorization of the group coordinator's APIs. */
+import type { ErrorCode } from '../../protocol/error-codes.ts'
+import type { Access } from '../../security/authorization/access.ts'
+import { offsetCommitRequest, offsetCommitResponse } from '../../protocol/messages/08-offset-commit.ts'
+import {
+  offsetFetchRequest,
+  offsetFetchResponse,
+  type OffsetFetchResponseInput,
+} from '../../protocol/messages/09-offset-fetch.ts'
+import { findCoordinatorRequest, findCoordinatorResponse } from '../../protocol/messages/10-find-coordinator.ts'
+import { joinGroupRequest, joinGroupResponse } from '../../protocol/messages/11-join-group.ts'
+import { heartbeatRequest, heartbeatResponse } from '../../protocol/messages/12-heartbeat.ts'
+import { leaveGroupRequest, leaveGroupResponse } from '../../protocol/messages/13-leave-group.ts'
+import { syncGroupRequest, syncGroupResponse } from '../../protocol/messages/14-sync-group.ts'
+import { describeGroupsRequest, describeGroupsResponse } from '../../protocol/messages/15-describe-groups.ts'
+import { listGroupsRequest, listGroupsResponse } from '../../protocol/messages/16-list-groups.ts'
+import { deleteGroupsRequest, deleteGroupsResponse } from '../../protocol/messages/42-delete-groups.ts'
+import { offsetDeleteRequest, offsetDeleteResponse } from '../../protocol/messages/47-offset-delete.ts'
+import {
+  consumerGroupHeartbeatRequest,
+  consumerGroupHeartbeatResponse,
+} from '../../protocol/messages/68-consumer-group-heartbeat.ts'
+import {
+  consumerGroupDescribeRequest,
+  consumerGroupDescribeResponse,
+} from '../../protocol/messages/69-consumer-group-describe.ts'
+import { defineRule, denial, DENIED, handleEach, handleUnless, mapReply, narrowOperations } from './rule.ts'
+
+const FIRST_BATCHED_OFFSET_FETCH_VERSION = 8
+const FIRST_BATCHED_FIND_COORDINATOR_VERSION = 4
+const COORDINATOR_KEY_TYPES = ['Group', 'TransactionalId'] as const
+
+export const findCoordinator = defineRule([findCoordinatorRequest, findCoordinatorResponse], (request, call) => {
+  const type = COORDINATOR_KEY_TYPES[request.keyType]
+  // The handler refuses other types.
+  if (type === undefined) return call.handle(request)
+  const errorOf = (key: string): ErrorCode | undefined => denial(call, 'Describe', type, key)
+  if (call.context.apiVersion < FIRST_BATCHED_FIND_COORDINATOR_VERSION)
+    return handleUnless(request, call, errorOf(request.key))
+  return handleEach(request, call, ['coordinatorKeys', 'coordinators'], errorOf)
+})
+
+export const joinGroup = defineRule([joinGroupRequest, joinGroupResponse], (request, call) =>
+  handleUnless(request, call, denial(call, 'Read', 'Group', request.groupId)),
+)
+
+export const heartbeat = defineRule([heartbeatRequest, heartbeatResponse], (request, call) =>
+  handleUnless(request, call, denial(call, 'Read', 'Group', request.groupId)),
+)
+
+export const leaveGroup = defineRule([leaveGroupRequest, leaveGroupResponse], (request, call) =>
+  handleUnless(request, call, denial(call, 'Read', 'Group', request.groupId)),
+)
+
+export const syncGroup = defineRule([syncGroupRequest, syncGroupResponse], (request, call) =>
+  handleUnless(request, call, denial(call, 'Read', 'Group', request.groupId)),
+)
+
+/** The coordinator filters what a regular expression matches. */
+export const consumerGroupHeartbeat = defineRule(
+  [consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse],
+  (request, call) => {
+    let errorCode = denial(call, 'Read', 'Group', request.groupId)
+    for (const name of request.subscribedTopicNames ?? []) errorCode ??= denial(call, 'Describe', 'Topic', name)
+    return handleUnless(request, call, errorCode)
+  },
+)
+
+export const offsetCommit = defineRule([offsetCommitRequest, offsetCommitResponse], (request, call) => {
+  if (!call.access.allows('Read', 'Group', request.groupId)) return call.refuse(request, DENIED.Group)
+  return handleEach(request, call, ['topics', 'topics'], ({ name }) => denial(call, 'Read', 'Topic', name))
+})
+
+export const offsetDelete = defineRule([offsetDeleteRequest, offsetDeleteResponse], (request, call) => {
+  if (!call.access.allows('Delete', 'Group', request.groupId)) return call.refuse(request, DENIED.Group)
+  const refuse: typeof call.refuse = ({ topics }, errorCode) => ({
+    topics: topics.map(({ name, partitions }) => ({
+      name,
+      partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode })),
+    })),
+  })
+  return handleEach(request, { ...call, refuse }, ['topics', 'topics'], ({ name }) =>
+    denial(call, 'Read', 'Topic', name),
+  )
+})
+
+export const offsetFetch = defineRule([offsetFetchRequest, offsetFetchResponse], (request, call) => {
+  const { access, context } = call
+  if (context.apiVersion < FIRST_BATCHED_OFFSET_FETCH_VERSION) {
+    if (!access.allows('Describe', 'Group', request.groupId)) return call.refuse(request, DENIED.Group)
+    const named = new Set(request.topics?.map(({ name }) => name))
+    return mapReply(call.handle(request), (response) => ({
+      ...response,
+      topics: visibleOffsets(access, response.topics, named),
+    }))
+  }
+  const named = new Map(
+    request.groups.map(({ groupId, topics }) => [groupId, new Set(topics?.map(({ name }) => name))]),
+  )
+  const reply = handleEach(request, call, ['groups', 'groups'], ({ groupId }) =>
+    denial(call, 'Describe', 'Group', groupId),
+  )
+  return mapReply(reply, (response) => ({
+    ...response,
+    groups: response.groups?.map((group) => ({
+      ...group,
+      topics: visibleOffsets(access, group.topics, named.get(group.groupId ?? '')),
+    })),
+  }))
+})
+
+type TopicOffsets = OffsetFetchResponseInput['topics']
+
+/** A forbidden topic gets an error if the request named it, and is left out otherwise. */
+function visibleOffsets(access: Access, topics: TopicOffsets, named: ReadonlySet<string> | undefined): TopicOffsets {
+  return topics?.flatMap((topic) => {
+    const { name = '', partitions = [] } = topic
+    if (named?.has(name) !== true) return access.sees('Describe', 'Topic', name) ? topic : []
+    if (access.allows('Describe', 'Topic', name)) return topic
+    const refusal = { committedOffset: -1, metadata: '', errorCode: DENIED.Topic }
+    return { name, partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, ...refusal })) }
+  })
+}
+
+export const describeGroups = defineRule([describeGroupsRequest, describeGroupsResponse], (request, call) => {
+  const reply = handleEach(request, call, ['groups', 'groups'], (groupId) => denial(call, 'Describe', 'Group', groupId))
+  return mapReply(reply, (response) => ({
+    ...response,
+    groups: response.groups?.map((group) => ({
+      ...group,
+      authorizedOperations: narrowOperations(call, group.authorizedOperations, 'Group', group.groupId),
+    })),
+  }))
+})
+
+export const consumerGroupDescribe = defineRule(
+  [consumerGroupDescribeRequest, consumerGroupDescribeResponse],
+  (request, call) => {
+    const reply = handleEach(request, call, ['groupIds', 'groups'], (groupId) =>
+      denial(call, 'Describe', 'Group', groupId),
+    )
+    return mapReply(reply, (response) => ({
+      ...response,
+      groups: response.groups?.map((group) => {
+        const { groupId, members = [], authorizedOperations } = group
+        const assigned = members
+          .flatMap(({ assignment, targetAssignment }) => [assignment, targetAssignment])
+          .flatMap((assignment) => assignment?.topicPartitions ?? [])
+        if (assigned.every(({ topicName = '' }) => call.access.allows('Describe', 'Topic', topicName))) {
+          return { ...group, authorizedOperations: narrowOperations(call, authorizedOperations, 'Group', groupId) }
+        }
+        return {
+          groupId,
+          errorCode: DENIED.Topic,
+          errorMessage: 'The group is assigned topics that the client may not describe.',
+        }
+      }),
+    }))
+  },
+)
+
+export const listGroups = defineRule([listGroupsRequest, listGroupsResponse], (request, { access, handle }) => {
+  if (access.sees('Describe', 'Cluster')) return handle(request)
+  return mapReply(handle(request), (response) => ({
+    ...response,
+    groups: response.groups?.filter(({ groupId = '' }) => access.sees('Describe', 'Group', groupId)),
+  }))
+})
+
+export const deleteGroups = defineRule([deleteGroupsRequest, deleteGroupsResponse], (request, call) =>
+  handleEach(request, call, ['groupsNames', 'results'], (groupId) => denial(call, 'Delete', 'Group', groupId)),
+)

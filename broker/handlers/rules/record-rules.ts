@@ -1,0 +1,45 @@
+/** Authorization of the APIs that read and write partitions. */
+import { produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts'
+import { fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts'
+import { listOffsetsRequest, listOffsetsResponse } from '../../protocol/messages/02-list-offsets.ts'
+import { deleteRecordsRequest, deleteRecordsResponse } from '../../protocol/messages/21-delete-records.ts'
+import {
+  offsetForLeaderEpochRequest,
+  offsetForLeaderEpochResponse,
+} from '../../protocol/messages/23-offset-for-leader-epoch.ts'
+import { describeProducersRequest, describeProducersResponse } from '../../protocol/messages/61-describe-producers.ts'
+import { defineRule, denial, DENIED, handleEach, handleUnless } from './rule.ts'
+
+export const produce = defineRule([produceRequest, produceResponse], (request, call) => {
+  const { transactionalId } = request
+  const errorCode = transactionalId === null ? undefined : denial(call, 'Write', 'TransactionalId', transactionalId)
+  if (errorCode !== undefined) return call.refuse(request, errorCode)
+  return handleEach(request, call, ['topicData', 'responses'], ({ name }) => denial(call, 'Write', 'Topic', name))
+})
+
+/** The handler checks Read on each topic: a request does not name the partitions of its session. */
+export const fetch = defineRule([fetchRequest, fetchResponse], (request, call) => {
+  const isOfReplica = request.replicaId >= 0 || request.replicaState.replicaId >= 0
+  return handleUnless(request, call, isOfReplica && !call.context.isPeer ? DENIED.Cluster : undefined)
+})
+
+export const listOffsets = defineRule([listOffsetsRequest, listOffsetsResponse], (request, call) => {
+  if (call.context.isPeer) return call.handle(request)
+  return handleEach(request, call, ['topics', 'topics'], ({ name }) => denial(call, 'Describe', 'Topic', name))
+})
+
+export const offsetForLeaderEpoch = defineRule(
+  [offsetForLeaderEpochRequest, offsetForLeaderEpochResponse],
+  (request, call) => {
+    if (call.context.isPeer || call.access.isGranted('ClusterAction', 'Cluster')) return call.handle(request)
+    return handleEach(request, call, ['topics', 'topics'], ({ topic }) => denial(call, 'Describe', 'Topic', topic))
+  },
+)
+
+export const deleteRecords = defineRule([deleteRecordsRequest, deleteRecordsResponse], (request, call) =>
+  handleEach(request, call, ['topics', 'topics'], ({ name }) => denial(call, 'Delete', 'Topic', name)),
+)
+
+export const describeProducers = defineRule([describeProducersRequest, describeProducersResponse], (request, call) =>
+  handleEach(request, call, ['topics', 'topics'], ({ name }) => denial(call, 'Read', 'Topic', name)),
+)

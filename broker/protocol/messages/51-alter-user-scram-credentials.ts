@@ -1,0 +1,33 @@
+/** AlterUserScramCredentials (API key 51): sets and deletes SCRAM credentials (KIP-554). */
+import { array, bytes, int16, int32, int8, request, response, string, type Decoded } from '../schema.ts'
+
+export const alterUserScramCredentialsRequest = request(51, {
+  name: 'AlterUserScramCredentialsRequest',
+  versions: '0',
+  flexible: '0+',
+  fields: {
+    deletions: array('0+', { name: string('0+'), mechanism: int8('0+') }),
+    upsertions: array('0+', {
+      name: string('0+'),
+      mechanism: int8('0+', { about: '1: SCRAM-SHA-256; 2: SCRAM-SHA-512.' }),
+      iterations: int32('0+'),
+      salt: bytes('0+'),
+      saltedPassword: bytes('0+'),
+    }),
+  },
+})
+export type AlterUserScramCredentialsRequest = Decoded<typeof alterUserScramCredentialsRequest>
+
+export const alterUserScramCredentialsResponse = response(51, {
+  name: 'AlterUserScramCredentialsResponse',
+  versions: '0',
+  flexible: '0+',
+  fields: {
+    throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
+    results: array('0+', {
+      user: string('0+'),
+      errorCode: int16('0+'),
+      errorMessage: string('0+', { nullable: true }),
+    }),
+  },
+})
