@@ -35,6 +35,37 @@ describe('the store on the Kubernetes API', () => {
     await fails('Conflict', store.patch('Topic', ref, [{ op: 'add', path: '/metadata/resourceVersion', value: '7' }]))
   })
 
+  it('shows the Users of namespaces with users: true in the first sync, and again when the grant changes', async () => {
+    answer = (path) => {
+      const namespace = path.split('/').at(-2) ?? ''
+      const items = ['kafka', 'elsewhere'].map((name) => ({
+        kind: 'User',
+        metadata: { namespace, name, uid: `${namespace}/${name}`, resourceVersion: '1' },
+        spec: { clusterNamespace: name },
+      }))
+      return [200, { metadata: { resourceVersion: '1' }, items }]
+    }
+    assert.deepEqual(
+      (await store.list('User')).map(({ metadata }) => metadata.uid),
+      ['kafka/kafka'],
+    )
+    store.setTopicNamespaces([{ namespace: 'team', topicPrefix: 'team.', users: true }])
+    const events: string[] = []
+    await new Promise<void>((resolve) => {
+      store.watch('User', (event) => {
+        for (const { metadata } of event.type === 'sync' ? event.items : [event.object]) {
+          if (metadata.namespace === 'team') events.push(`${event.type} ${metadata.uid}`)
+        }
+        resolve()
+      })
+    })
+    for (const users of [true, false]) {
+      store.setTopicNamespaces([{ namespace: 'team', topicPrefix: 'team.narrower.', users }])
+      await Promise.resolve()
+    }
+    assert.deepEqual(events, ['sync team/kafka', 'put team/kafka', 'delete team/kafka'])
+  })
+
   it('sees the Leases of brokers alone', async () => {
     answer = () => [200, { metadata: { resourceVersion: '1' }, items: null }]
     assert.deepEqual(await store.list('Lease'), [])

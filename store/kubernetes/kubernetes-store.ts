@@ -16,7 +16,7 @@ import { RESOURCES } from '../../crds/schemas/definitions.ts'
 import { topicNameOf } from '../../crds/topic.ts'
 import type { ApiClient, ApiKind, Selection } from './api-client.ts'
 import { ApiError } from './api-error.ts'
-import { TopicWatch } from './topic-watch.ts'
+import { NamespacesWatch } from './namespaces-watch.ts'
 import { watchObjects, type WatchObjectsOptions } from './watch-objects.ts'
 
 /**
@@ -24,7 +24,7 @@ import { watchObjects, type WatchObjectsOptions } from './watch-objects.ts'
  * Topics that other namespaces may have in the cluster.
  *
  * A Topic of another namespace is shown only while the cluster grants it: the namespace is in `topicNamespaces`, the Topic
- * names this cluster's namespace, and its name has the granted prefix.
+ * names this cluster's namespace, and its name has the granted prefix. A User needs `users: true` in the grant.
  */
 export interface KubernetesStoreOptions {
   /** Not closed with the store. */
@@ -52,6 +52,8 @@ const LEASE_SELECTOR = Object.entries(LEASE_LABELS)
 
 /** There may be many thousands of them. The server itself gives up after so long. */
 const TOPICS_TIMEOUT_MS = 60_000
+/** A starting broker waits this long for the Users of other namespaces: clients do not retry a refused login. */
+const USERS_GRACE_MS = 5000
 
 /**
  * What brokers obey, and what elections rest on. Of a Topic, brokers only read its configs, and the operator reads it again before
@@ -68,7 +70,7 @@ class ApiStore implements KubernetesStore {
   readonly #options: KubernetesStoreOptions
   readonly #client: ApiClient
   #topicNamespaces: readonly TopicNamespace[]
-  readonly #topicWatches = new Set<TopicWatch>()
+  readonly #grantFollowers = new Map<Watch, () => void>()
   readonly #watches = new Set<Watch>()
   #isClosed = false
 
@@ -91,7 +93,7 @@ class ApiStore implements KubernetesStore {
 
   async list<K extends Kind>(kind: K): Promise<readonly Kinds[K][]> {
     this.#checkOpen()
-    const namespaces = kind === 'Topic' ? this.#namespaces() : [this.namespace]
+    const namespaces = this.#namespaces(kind)
     const lists = await Promise.all(namespaces.map((namespace) => this.#listIn(kind, namespace)))
     return lists.flat().filter((object) => this.#isShown(object))
   }
@@ -135,15 +137,16 @@ class ApiStore implements KubernetesStore {
 
   watch<K extends Kind>(kind: K, listener: (event: WatchEvent<K>) => void): Watch {
     this.#checkOpen()
-    if (kind !== 'Topic') return this.#kept(this.#watchIn(kind, this.namespace, listener))
-    const watch = new TopicWatch({
-      // `kind` is Topic.
-      listener: listener as unknown as (event: WatchEvent<'Topic'>) => void,
-      open: (namespace, each) => this.#watchIn('Topic', namespace, each),
-      isShown: (topic) => this.#isShown(topic),
+    if (kind !== 'Topic' && kind !== 'User') return this.#kept(this.#watchIn(kind, this.namespace, listener))
+    const watch = new NamespacesWatch<Kinds[K]>({
+      listener,
+      open: (namespace, each) => this.#watchIn(kind, namespace, each),
+      isShown: (object) => this.#isShown(object),
+      ...(kind === 'User' && { syncGraceMs: USERS_GRACE_MS, repeatsOnFollow: true }),
     })
-    this.#topicWatches.add(watch)
-    watch.follow(this.#namespaces())
+    const follow = (): void => watch.follow(this.#namespaces(kind))
+    this.#grantFollowers.set(watch, follow)
+    follow()
     return this.#kept(watch)
   }
 
@@ -151,7 +154,7 @@ class ApiStore implements KubernetesStore {
     this.#topicNamespaces = namespaces
     // No listener is called from within a call.
     queueMicrotask(() => {
-      for (const watch of this.#topicWatches) watch.follow(this.#namespaces())
+      for (const follow of this.#grantFollowers.values()) follow()
     })
   }
 
@@ -159,7 +162,7 @@ class ApiStore implements KubernetesStore {
     this.#isClosed = true
     for (const watch of this.#watches) watch.close()
     this.#watches.clear()
-    this.#topicWatches.clear()
+    this.#grantFollowers.clear()
   }
 
   #checkOpen(): void {
@@ -172,14 +175,15 @@ class ApiStore implements KubernetesStore {
       close: () => {
         watch.close()
         this.#watches.delete(watch)
-        if (watch instanceof TopicWatch) this.#topicWatches.delete(watch)
+        this.#grantFollowers.delete(watch)
       },
     }
   }
 
-  /** All that may have Topics of the cluster, its own first. */
-  #namespaces(): readonly string[] {
-    return [...new Set([this.namespace, ...this.#topicNamespaces.map(({ namespace }) => namespace)])]
+  /** All that may have objects of that kind for the cluster, its own first. */
+  #namespaces(kind: Kind): readonly string[] {
+    const grants = this.#topicNamespaces.filter(({ users }) => kind === 'Topic' || (kind === 'User' && users === true))
+    return [...new Set([this.namespace, ...grants.map(({ namespace }) => namespace)])]
   }
 
   #selection(kind: Kind, namespace: string): Selection {
@@ -194,7 +198,7 @@ class ApiStore implements KubernetesStore {
     } catch (error) {
       // Rights that are missing elsewhere must not hold up the cluster.
       if (namespace === this.namespace || !(error instanceof ApiError) || error.status !== 403) throw error
-      this.#options.logger.warn({ err: error, namespace }, "topics of a namespace can't be read")
+      this.#options.logger.warn({ err: error, kind, namespace }, "objects of a namespace can't be read")
       return []
     }
   }
@@ -208,10 +212,11 @@ class ApiStore implements KubernetesStore {
 
   /** Whether an object belongs to the cluster. */
   #isShown(object: Kinds[Kind]): boolean {
-    if (object.kind !== 'Topic') return true
+    if (object.kind !== 'Topic' && object.kind !== 'User') return true
     const { namespace } = object.metadata
     const { clusterNamespace = namespace } = object.spec
     if (clusterNamespace !== this.namespace) return false
+    if (object.kind === 'User') return this.#namespaces('User').includes(namespace)
     const name = topicNameOf(object)
     const isGranted = (grant: TopicNamespace): boolean =>
       grant.namespace === namespace && name.startsWith(grant.topicPrefix)

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { WatchEvent } from '../resource-store.ts'
 import type { Topic } from '../../crds/topic.ts'
-import { TopicWatch } from './topic-watch.ts'
+import { NamespacesWatch } from './namespaces-watch.ts'
 
 describe('the Topics of several namespaces', () => {
   const topic = (namespace: string, name: string): Topic => ({
@@ -23,14 +23,14 @@ describe('the Topics of several namespaces', () => {
   let events: string[]
   let open: Map<string, (event: WatchEvent<'Topic'>) => void>
   let shown: Set<Topic>
-  let watch: TopicWatch
+  let watch: NamespacesWatch<Topic>
   const send = (namespace: string, event: WatchEvent<'Topic'>): void => open.get(namespace)?.(event)
 
   beforeEach(() => {
     events = []
     open = new Map()
     shown = new Set([own, granted])
-    watch = new TopicWatch({
+    watch = new NamespacesWatch<Topic>({
       listener: (event) => {
         const names = (event.type === 'sync' ? event.items : [event.object]).map(({ metadata }) => metadata.name)
         events.push(`${event.type} ${names.join()}`)
