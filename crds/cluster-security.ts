@@ -36,7 +36,9 @@ export interface CertificateAuthoritySettings {
 export interface ListenerTls {
   /** Default: a certificate from the cluster CA. */
   readonly secretName?: string
-  /** Default: the clients CA. */
+  /** More DNS names or IP addresses for a certificate from the cluster CA. */
+  readonly alternativeNames?: readonly string[]
+  /** Trusted besides the clients CA. */
   readonly clientCaSecretName?: string
 }
 
@@ -44,4 +46,12 @@ export interface ListenerTls {
 export interface SecurityState {
   readonly plaintext: PlaintextMode
   readonly authorization: AuthorizationMode
+  readonly caGeneration?: number
+}
+
+/** With the value `true` on the ClusterState, the operator applies one spec that is weaker than its {@link SecurityState}. */
+export const ALLOW_DOWNGRADE_ANNOTATION = 'ottla.dev/allow-security-downgrade'
+
+export function securityLevel({ plaintext = 'Enabled', authorization = 'Disabled' }: ClusterSecurity): SecurityState {
+  return { plaintext, authorization }
 }

@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: ab3ce2b19dae2efe
+    ottla.dev/definition: 96bd39205b80b03a
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -128,8 +128,17 @@ spec:
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             minLength: 1
                             maxLength: 253
+                          alternativeNames:
+                            description: More DNS names or IP addresses for a certificate from the cluster CA.
+                            type: array
+                            x-kubernetes-list-type: set
+                            maxItems: 100
+                            items:
+                              type: string
+                              pattern: ^[-A-Za-z0-9.:]+$
+                              maxLength: 253
                           clientCaSecretName:
-                            description: 'A Secret whose `ca.crt` verifies MTLS clients. Default: the clients CA.'
+                            description: A Secret whose `ca.crt` verifies MTLS clients, besides the clients CA.
                             type: string
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             minLength: 1

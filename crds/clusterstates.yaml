@@ -5,7 +5,7 @@ metadata:
   name: clusterstates.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 95bea8122e3b7cd9
+    ottla.dev/definition: c9d4cebc8e1f747d
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -99,6 +99,12 @@ spec:
                         - Disabled
                         - Audit
                         - Enforce
+                    caGeneration:
+                      description: The generation of the newest CAs.
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 2147483647
                 deletions:
                   description: 'Written by the operator: deleted topics that not every broker has erased yet.'
                   type: object

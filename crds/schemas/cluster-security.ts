@@ -18,7 +18,14 @@ const secretName = (description: string) =>
 
 export const listenerTls = object<ListenerTls>('Enables TLS. Requires `spec.security` and an explicit `port`.', {
   secretName: secretName('A Secret with `tls.crt` and `tls.key`. Default: a certificate from the cluster CA.'),
-  clientCaSecretName: secretName('A Secret whose `ca.crt` verifies MTLS clients. Default: the clients CA.'),
+  alternativeNames: optional(
+    list(
+      'More DNS names or IP addresses for a certificate from the cluster CA.',
+      text(undefined, { maxSize: 253, pattern: /^[-A-Za-z0-9.:]+$/ }),
+      { maxSize: 100, isSet: true },
+    ),
+  ),
+  clientCaSecretName: secretName('A Secret whose `ca.crt` verifies MTLS clients, besides the clients CA.'),
 })
 
 export const listenerAuthentication = list(
@@ -72,4 +79,5 @@ export const clusterSecurity = object<ClusterSecurity>(
 export const securityState = object<SecurityState>('The security level reached. A weaker Cluster spec is refused.', {
   plaintext: oneOf('Whether plaintext listeners are allowed.', PLAINTEXT_MODES),
   authorization: oneOf('The authorization mode.', AUTHORIZATION_MODES),
+  caGeneration: optional(integer('The generation of the newest CAs.', { min: 0, max: MAX_INT })),
 })

@@ -6,11 +6,18 @@ import { apiPath, type ApiClient } from '../../store/kubernetes/api-client.ts'
 import { refOf } from '../../crds/resource.ts'
 import { StoreError, type PatchOperation, type ResourceStore } from '../../store/resource-store.ts'
 import { canonicalText } from '../resources/hash.ts'
-import { advertisedPortOf, isPort, listenersOf, type PlacedListener } from '../resources/listeners.ts'
+import {
+  advertisedPortOf,
+  externalListenersOf,
+  isPort,
+  listenersOf,
+  type PlacedListener,
+} from '../resources/listeners.ts'
 import { KAFKA_PORT } from '../resources/names.ts'
 import { externalServiceName } from '../resources/services.ts'
-import { NODE, SERVICE, type Node, type Service } from './api.ts'
+import { NODE, SERVICE, type Node, type Pod, type Service } from './api.ts'
 import type { ClusterView } from './cluster-view.ts'
+import { mayAdvertise, type BrokerSecrets } from './security/broker-secrets.ts'
 
 const ZONE_LABEL = 'topology.kubernetes.io/zone'
 /** Labels and addresses of nodes hardly ever change; but clouds give a node that they replace the same name. */
@@ -33,20 +40,22 @@ export class BrokerAddresses {
   }
 
   /** `isRefused`: the spec is not carried out, and neither changes a listener nor takes it away. Errors: StoreError. */
-  async update({ cluster, brokers, pods }: ClusterView, isRefused: boolean): Promise<void> {
+  async update({ cluster, brokers, pods }: ClusterView, isRefused: boolean, secrets?: BrokerSecrets): Promise<void> {
     for (const [brokerId, broker] of brokers) {
       const nodeName = pods.get(brokerId)?.spec.nodeName
       const node = nodeName === undefined ? undefined : await this.#node(nodeName)
       if (node === undefined) continue
       const rack = node.metadata.labels?.[cluster.spec.rack?.topologyKey ?? ZONE_LABEL]
       const endpoints: Record<string, Endpoint> = isRefused ? { ...broker.spec.endpoints } : {}
-      for (const listener of listenersOf(cluster)) {
+      for (const listener of externalListenersOf(cluster)) {
         const known = broker.spec.endpoints?.[listener.name]
         const endpoint =
           isRefused && known !== undefined
             ? onNode(listener, known, node)
             : ((await this.#endpoints(cluster, listener, brokerId, [node]))[0] ?? known)
-        if (endpoint !== undefined) endpoints[listener.name] = endpoint
+        const isHeld = endpoint && secrets && !mayAdvertise(secrets, broker, listener, endpoint.host)
+        const advertised = isHeld ? known : endpoint
+        if (advertised !== undefined) endpoints[listener.name] = advertised
       }
       await this.#write(broker, { rack, endpoints: Object.keys(endpoints).length > 0 ? endpoints : undefined })
     }
@@ -55,19 +64,51 @@ export class BrokerAddresses {
   /** Where clients find the cluster first, by listener. Errors: StoreError. */
   async bootstrapServers({ cluster, pods }: ClusterView): Promise<{ name: string; bootstrapServers: string }[]> {
     const host = serviceHost(cluster.metadata, cluster.spec.clusterDomain)
-    const found = [{ name: 'PLAINTEXT', bootstrapServers: `${host}:${KAFKA_PORT}` }]
-    const nodeNames = new Set([...pods.values()].flatMap(({ spec }) => spec.nodeName ?? []))
-    const nodes = (await Promise.all([...nodeNames].map((each) => this.#node(each)))).filter(
-      (node) => node !== undefined,
-    )
+    const found =
+      cluster.spec.security?.plaintext === 'Disabled'
+        ? []
+        : [{ name: 'PLAINTEXT', bootstrapServers: `${host}:${KAFKA_PORT}` }]
+    const nodes = await this.#nodesOf([...pods.values()])
     for (const listener of listenersOf(cluster)) {
-      const plain: PlacedListener = { name: listener.name, type: listener.type, port: listener.port }
-      // Through all nodes with a broker, as any of them may be down.
-      const endpoints = await this.#endpoints(cluster, plain, undefined, nodes)
+      const endpoints =
+        listener.type === 'Internal'
+          ? [{ host, port: listener.port }]
+          : await this.#bootstrapEndpoints(cluster, listener, nodes)
       const bootstrapServers = [...new Set(endpoints.map(authority))].join(',')
       if (bootstrapServers !== '') found.push({ name: listener.name, bootstrapServers })
     }
     return found
+  }
+
+  /** For each external TLS listener, the hosts that clients are or will be given. Errors: StoreError. */
+  async externalHosts({ cluster, brokers, pods }: ClusterView): Promise<Map<string, string[]>> {
+    const hosts = new Map<string, string[]>()
+    for (const listener of externalListenersOf(cluster).filter(({ tls }) => tls !== undefined)) {
+      const endpoints = await this.#bootstrapEndpoints(cluster, listener, await this.#nodesOf([...pods.values()]))
+      for (const [brokerId, pod] of pods) {
+        endpoints.push(...(await this.#endpoints(cluster, listener, brokerId, await this.#nodesOf([pod]))))
+      }
+      endpoints.push(...[...brokers.values()].flatMap(({ spec }) => spec.endpoints?.[listener.name] ?? []))
+      hosts.set(
+        listener.name,
+        endpoints.map(({ host }) => host),
+      )
+    }
+    return hosts
+  }
+
+  /** Through all nodes with a broker, as any of them may be down. */
+  #bootstrapEndpoints(
+    cluster: Cluster,
+    { name, type, port }: PlacedListener,
+    nodes: readonly Node[],
+  ): Promise<Endpoint[]> {
+    return this.#endpoints(cluster, { name, type, port }, undefined, nodes)
+  }
+
+  async #nodesOf(pods: readonly Pod[]): Promise<Node[]> {
+    const names = new Set(pods.flatMap(({ spec }) => spec.nodeName ?? []))
+    return (await Promise.all([...names].map((each) => this.#node(each)))).filter((node) => node !== undefined)
   }
 
   async #node(name: string): Promise<Node | undefined> {

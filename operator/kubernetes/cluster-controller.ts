@@ -1,6 +1,7 @@
 import type { Clock } from '../../common/clock.ts'
 import { randomUuid, type Random } from '../../common/random.ts'
 import type { Cluster } from '../../crds/cluster.ts'
+import { securityLevel } from '../../crds/cluster-security.ts'
 import { clusterStateRef, type ClusterState } from '../../crds/cluster-state.ts'
 import type { ApiClient, ApiKind } from '../../store/kubernetes/api-client.ts'
 import { ApiError } from '../../store/kubernetes/api-error.ts'
@@ -27,6 +28,9 @@ import { findIncidents, type Incident } from './incidents.ts'
 import { deferToLimitRanges } from './limit-ranges.ts'
 import { applyObject, RefusedObjectError, removeOthers } from './object-applier.ts'
 import { refreshConfigFiles, setBootstrapLabels, setReadinessGates } from './pod-marks.ts'
+import { reconcileBrokerSecrets, type BrokerSecrets } from './security/broker-secrets.ts'
+import { clientAccess, type ClientAccess } from './security/client-access.ts'
+import { downgradeProblem, recordSecurity, securityStage, type SecurityStage } from './security/migration.ts'
 import { warnOfSharedNodes } from './shared-nodes.ts'
 import { namespacesBeyondReach, removeGrants, withinReach } from './topic-grants.ts'
 import { protectVolumes } from './volume-protection.ts'
@@ -39,7 +43,7 @@ import { growVolumes, makeWay, withFeasibleClaims } from './volumes.ts'
  *  1. The ClusterState, with the cluster id, comes before the first broker. What is left of a deleted Cluster goes before that.
  *  2. The readiness gates and bootstrap labels come before all that can fail: without them no pod gets ready, or clients.
  *  3. How many brokers there are to be now (`planner/cluster-size.ts`), and who is drained.
- *  4. The objects of the cluster, by server-side apply, where they differ.
+ *  4. The objects of the cluster, by server-side apply, where they differ. A secured cluster's Secrets come first.
  *  5. One step of a rolling restart, if pods are due (`planner/rolling.ts`).
  *  6. What brokers and pods are told: racks, addresses, that their config has changed.
  * A spec that can't be carried out stops steps 3 to 5 and leaves everything that runs as it is.
@@ -59,6 +63,8 @@ export interface ClusterControllerOptions {
   readonly installation?: Installation | undefined
 }
 
+type Steps = Pick<ClusterFindings, 'size' | 'roll' | 'problem' | 'secrets'>
+
 /** Of these, objects are removed that a Cluster wants no more. */
 const PRUNED_TYPES: readonly ApiKind<LiveObject>[] = [
   SERVICE,
@@ -70,6 +76,7 @@ export class ClusterController {
   readonly #size: BrokerSize
   readonly #addresses: BrokerAddresses
   #incidents: readonly Incident[] = []
+  #clientAccess: ClientAccess | undefined
 
   constructor(options: ClusterControllerOptions) {
     this.#options = options
@@ -80,6 +87,11 @@ export class ClusterController {
   /** As the last reconcile found them. */
   get incidents(): readonly Incident[] {
     return this.#incidents
+  }
+
+  /** As of the last secured spec that was applied. */
+  get clientAccess(): ClientAccess | undefined {
+    return this.#clientAccess
   }
 
   /** One look; `waiting`: something is under way, and is to be looked at again soon. Errors: StoreError. */
@@ -93,17 +105,21 @@ export class ClusterController {
     const state = await this.#ensureState(cluster)
     if (isOfDeleted(state, cluster) && (await removeDeletedData(api, store.namespace))) return 'waiting'
     await noteDeletionPolicy(api, cluster, state)
-    const view = await readCluster(api, store, cluster)
+    const requested = await readCluster(api, store, cluster)
+    const stage = securityStage(requested, state)
+    const view = { ...requested, cluster: stage.cluster }
     await setReadinessGates(api, view, clock)
     await setBootstrapLabels(api, view)
     warnOfSharedNodes(this.#options.events, view)
-    const steps = await this.#carryOut(view, state)
+    const problem = clusterProblem(cluster) ?? downgradeProblem(requested, state)
+    const steps = problem === undefined ? await this.#carryOut(view, state, stage) : this.#refused(cluster, problem)
     const isRefused = steps.size === undefined
-    await this.#addresses.update(view, isRefused)
+    await this.#addresses.update(view, isRefused, steps.secrets)
     // A kubelet that looks before the ConfigMap has changed would see the change much later.
-    if (!isRefused) await refreshConfigFiles(api, view)
+    if (!isRefused) await refreshConfigFiles(api, view, steps.secrets?.hash)
     await this.#ensureSize(state, steps.size)
     const listeners = isRefused ? cluster.status?.listeners : await this.#addresses.bootstrapServers(view)
+    if (steps.secrets !== undefined) this.#clientAccess = clientAccess(cluster, steps.secrets, listeners)
     const incidents = await this.#reportIncidents(view)
     await this.#writeStatus(cluster, { view, incidents, clusterId: state.spec.clusterId, listeners, ...steps })
     await protectVolumes(api, cluster)
@@ -130,10 +146,8 @@ export class ClusterController {
   }
 
   /** Steps 3 to 5. */
-  async #carryOut(view: ClusterView, state: ClusterState): Promise<Pick<ClusterFindings, 'size' | 'roll' | 'problem'>> {
+  async #carryOut(view: ClusterView, state: ClusterState, stage: SecurityStage): Promise<Steps> {
     const { cluster } = view
-    const problem = clusterProblem(cluster)
-    if (problem !== undefined) return this.#refused(cluster, problem)
     const recovering = recoveryProblem(state)
     let size = await this.#size.plan(view)
     if (recovering === undefined) {
@@ -142,18 +156,48 @@ export class ClusterController {
       await this.#size.announce(view, size)
     } else size = await sizeDuringRecovery(this.#options.api, cluster, state, size)
     try {
+      const secrets = await this.#secure(view, state, stage, size)
+      if (secrets !== undefined && 'reason' in secrets) return this.#refused(cluster, secrets)
       const { isSettled, problem: hindrance } = await this.#apply(view, size)
       // New pods are made from what the StatefulSet's controller has seen: a change of it comes first.
       const roll = isSettled ? await this.#roll(view) : undefined
       await this.#size.removeGone(view, size)
-      return { size, roll, problem: hindrance ?? recovering }
+      return { size, roll, secrets, problem: hindrance ?? recovering ?? stage.problem ?? secrets?.problem }
     } catch (error) {
       if (!(error instanceof RefusedObjectError)) throw error
       return this.#refused(cluster, { reason: error.reason, message: error.message })
     }
   }
 
-  #refused(cluster: Cluster, problem: ClusterProblem): Pick<ClusterFindings, 'size' | 'roll' | 'problem'> {
+  /** Undefined without `spec.security`. Errors: StoreError, RefusedObjectError. */
+  async #secure(
+    view: ClusterView,
+    state: ClusterState,
+    { isMigrating }: SecurityStage,
+    size: ClusterSize,
+  ): Promise<BrokerSecrets | ClusterProblem | undefined> {
+    const { api, store, events, clock } = this.#options
+    const { security } = view.cluster.spec
+    if (security === undefined) return undefined
+    const externalHosts = await this.#addresses.externalHosts(view)
+    const secrets = await reconcileBrokerSecrets({
+      api,
+      events,
+      view,
+      state,
+      isMigrating,
+      externalHosts,
+      brokerCount: size.brokers,
+      nowMs: clock.wallMs(),
+    })
+    if ('reason' in secrets) return secrets
+    if (secrets.problem !== undefined) events.tell(view.cluster, { type: 'Warning', ...secrets.problem })
+    const caGeneration = secrets.authorities?.generation ?? state.spec.security?.caGeneration ?? 0
+    await recordSecurity(store, state, { ...securityLevel(security), caGeneration }, isMigrating)
+    return secrets
+  }
+
+  #refused(cluster: Cluster, problem: ClusterProblem): Steps {
     this.#options.events.tell(cluster, { type: 'Warning', ...problem })
     return { size: undefined, roll: { type: 'done' }, problem }
   }

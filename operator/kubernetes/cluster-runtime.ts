@@ -23,6 +23,8 @@ import { concernOf } from './cluster-view.ts'
 import type { Events } from './events.ts'
 import type { Incident } from './incidents.ts'
 import { BrokerConnections, endedIn, hasBrokenOff } from './process-end.ts'
+import type { ClientAccess } from './security/client-access.ts'
+import { isDowngradeAllowed } from './security/migration.ts'
 import { teardownCheck } from './teardown.ts'
 
 /** The store of a cluster, on the Kubernetes API. */
@@ -46,6 +48,7 @@ export interface RuntimeOptions {
   readonly namespaces: readonly string[] | undefined
   readonly defaultImage: string
   readonly installation?: Installation
+  readonly onClientAccessChange?: () => void
 }
 
 /** Changes that come together are looked at together. */
@@ -135,7 +138,8 @@ export class ClusterRuntime {
       watchObjects(api, POD, (event) => this.#onPods(event), { selection, logger, random }),
       watchObjects(api, STATEFUL_SET, look, { selection, logger, random }),
       store.watch('ClusterState', (event) => {
-        if (event.type === 'put' && event.object.spec.recovery !== undefined) look()
+        if (event.type === 'put' && (event.object.spec.recovery !== undefined || isDowngradeAllowed(event.object)))
+          look()
       }),
       store.watch('Broker', (event) => this.#onBrokers(event)),
       store.watch('PartitionSlice', (event) => this.#onSlices(event)),
@@ -161,6 +165,10 @@ export class ClusterRuntime {
 
   get incidents(): readonly Incident[] {
     return this.#controller.incidents
+  }
+
+  get clientAccess(): ClientAccess | undefined {
+    return this.#controller.clientAccess
   }
 
   /** As it was seen last. */
@@ -200,7 +208,9 @@ export class ClusterRuntime {
 
   async #process(): Promise<ReadonlyMap<string, Outcome>> {
     this.#timerDueMs = Infinity
+    const access = canonicalText(this.clientAccess)
     const outcome = await this.#reconcile()
+    if (canonicalText(this.clientAccess) !== access) this.#options.onClientAccessChange?.()
     const waitingMs = ++this.#looksSinceChange > QUICK_LOOKS ? LONG_WAITING_MS : WAITING_MS
     this.#lookWithin(outcome === 'waiting' ? waitingMs : RECHECK_MS)
     return new Map([[LOOK, outcome === 'again' ? 'again' : 'done']])

@@ -13,6 +13,8 @@ import { namesOf } from './cluster-roll.ts'
 import type { ClusterView } from './cluster-view.ts'
 import { brokerFinding, type Incident } from './incidents.ts'
 import { orphanedData } from './orphaned-data.ts'
+import { rotationCondition } from './security/authority-secret.ts'
+import type { BrokerSecrets } from './security/broker-secrets.ts'
 
 /** Of what kubelets say: an image's name is within. */
 const MAX_QUOTE_LENGTH = 200
@@ -29,18 +31,21 @@ export interface ClusterFindings {
   readonly problem: ClusterProblem | undefined
   /** The most severe first. */
   readonly incidents?: readonly Incident[]
+  /** Of a secured cluster whose spec is applied. */
+  readonly secrets?: BrokerSecrets | undefined
   readonly clusterId: string | undefined
   readonly listeners: ClusterStatus['listeners']
 }
 
 /** The status that a Cluster should have; the very object that it has when nothing differs. Pure. */
 export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock: Clock): ClusterStatus {
-  const { view, clusterId, listeners } = findings
+  const { view, clusterId, listeners, secrets } = findings
   const { generation } = cluster.metadata
   const told: readonly (readonly [string, Told])[] = [
     ['Ready', readiness(cluster, findings)],
     ['Progressing', progress(cluster, findings)],
     ['Degraded', degradation(findings)],
+    ...(secrets ? [['RotatingCa', rotationCondition(cluster, secrets.authorities)] as const] : []),
     ['OrphanedData', orphanedData([...(view?.brokers.values() ?? [])])],
   ]
   let { conditions } = cluster.status ?? {}

@@ -13,6 +13,7 @@ import { CLUSTER, CLUSTER_STATE, unlessEnding } from './api.ts'
 import { removeDeletedData } from './cluster-data.ts'
 import { ClusterRuntime, type RuntimeOptions } from './cluster-runtime.ts'
 import type { Counted } from './metrics.ts'
+import { UserController } from './security/user-controller.ts'
 import { removeGrants, removeLostGrants, withinReach } from './topic-grants.ts'
 import { UnclaimedTopics } from './unclaimed-topics.ts'
 
@@ -36,6 +37,7 @@ export class Operator {
   readonly #runtimes = new Map<string, ClusterRuntime>()
   readonly #queue: WorkQueue
   readonly #unclaimed: UnclaimedTopics
+  readonly #users: UserController
   readonly #watches: { close(): void }[] = []
   readonly #unsynced: Set<string | undefined>
   /** By namespace that has Clusters: the one that has its data; undefined where that is of one that is gone. */
@@ -61,6 +63,11 @@ export class Operator {
       observer,
     })
     this.#unclaimed = new UnclaimedTopics({ ...options, clusterOf: (namespace) => this.#clusterOf(namespace) })
+    this.#users = new UserController({
+      ...options,
+      clusterOf: (namespace) => this.#clusterOf(namespace),
+      accessOf: (namespace) => this.#runtimes.get(namespace)?.clientAccess,
+    })
   }
 
   /** Begins to follow. */
@@ -79,7 +86,7 @@ export class Operator {
     for (const runtime of this.#runtimes.values()) runtime.lead()
     for (const { metadata } of this.#clusters.values()) this.#queue.add(metadata.namespace)
     this.#queue.add(LEFT_BEHIND)
-    if (this.#unsynced.size === 0) this.#unclaimed.start()
+    if (this.#unsynced.size === 0) this.#startControllers()
   }
 
   /** Stops, and waits for what is under way. */
@@ -87,7 +94,7 @@ export class Operator {
     this.#isClosed = true
     for (const watch of this.#watches) watch.close()
     for (const timer of this.#rechecks.values()) timer.cancel()
-    await Promise.all([this.#queue.close(), this.#unclaimed.close()])
+    await Promise.all([this.#queue.close(), this.#unclaimed.close(), this.#users.close()])
     await Promise.all([...this.#runtimes.values()].map((runtime) => runtime.close()))
     this.#runtimes.clear()
   }
@@ -121,7 +128,12 @@ export class Operator {
     const hasBrokers = [...this.#clusters.values()].some(({ status }) => (status?.readyBrokers ?? 0) > 0)
     this.#readyMs = this.#options.clock.monotonicMs() + (hasBrokers ? FOLLOWED_MS : 0)
     // What Topics are without, is known only when all Clusters are.
-    if (this.#isLeading) this.#unclaimed.start()
+    if (this.#isLeading) this.#startControllers()
+  }
+
+  #startControllers(): void {
+    this.#unclaimed.start()
+    this.#users.start()
   }
 
   #clusterOf(namespace: string): Cluster | undefined | 'unknown' {
@@ -164,7 +176,9 @@ export class Operator {
     const isSame = this.#owners.has(namespace) && grantsText(this.#owners.get(namespace)) === grantsText(owner)
     if (this.#livingIn(namespace).length > 0) this.#owners.set(namespace, owner)
     else this.#owners.delete(namespace)
-    if (!isSame && this.#isLeading) this.#unclaimed.lookAgain()
+    if (isSame || !this.#isLeading) return
+    this.#unclaimed.lookAgain()
+    this.#users.clusterChanged(namespace)
   }
 
   #lookLater(namespace: string): void {
@@ -177,7 +191,8 @@ export class Operator {
   }
 
   #run(cluster: Cluster): void {
-    const runtime = new ClusterRuntime(this.#options, cluster)
+    const onClientAccessChange = (): void => this.#users.clusterChanged(cluster.metadata.namespace)
+    const runtime = new ClusterRuntime({ ...this.#options, onClientAccessChange }, cluster)
     this.#runtimes.set(cluster.metadata.namespace, runtime)
     if (this.#isLeading) runtime.lead()
   }

@@ -9,9 +9,13 @@ const OWN = ['get', 'list', 'create', 'patch', 'delete'] as const
  * (`resources/access.ts`) has to be part of it.
  */
 export const OPERATOR_RULES: readonly PolicyRule[] = [
-  { apiGroups: [API_GROUP], resources: ['clusters'], verbs: READ },
+  { apiGroups: [API_GROUP], resources: ['clusters', 'users'], verbs: READ },
   { apiGroups: [API_GROUP], resources: ['clusters/finalizers'], verbs: ['update'] },
-  { apiGroups: [API_GROUP], resources: ['clusters/status', 'topics/status', 'brokers/status'], verbs: ['patch'] },
+  {
+    apiGroups: [API_GROUP],
+    resources: ['clusters/status', 'topics/status', 'brokers/status', 'users/status'],
+    verbs: ['patch'],
+  },
   {
     apiGroups: [API_GROUP],
     resources: ['topics', 'brokers', 'partitionslices', 'clusterstates'],

@@ -39,8 +39,11 @@ export async function setBootstrapLabels(api: ApiClient, view: ClusterView): Pro
 }
 
 /** Marks the pods with the hash of the config file, since a kubelet refreshes the files of a pod that changes. Errors: StoreError. */
-export async function refreshConfigFiles(api: ApiClient, view: ClusterView): Promise<void> {
-  const hash = configHash(view.cluster)
+export async function refreshConfigFiles(
+  api: ApiClient,
+  view: ClusterView,
+  hash = configHash(view.cluster),
+): Promise<void> {
   await onEachPod(view, async (pod) => {
     const { uid, annotations } = pod.metadata
     if (annotations?.[CONFIG_HASH_ANNOTATION] === hash) return

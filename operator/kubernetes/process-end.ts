@@ -6,6 +6,7 @@ import { connect, type Socket } from 'node:net'
 import type { Logger } from '../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { Broker, BrokerStatus } from '../../crds/broker.ts'
+import { REPLICATION_LISTENER } from '../../crds/security-settings.ts'
 import { BROKER_CONTAINER, KAFKA_PORT } from '../resources/names.ts'
 import type { Pod } from './api.ts'
 
@@ -35,6 +36,7 @@ export interface BrokerConnectionsOptions {
 interface Held {
   readonly incarnation: string
   readonly host: string
+  readonly port: number
   socket: Socket | undefined
   timer: TimerHandle | undefined
 }
@@ -53,20 +55,22 @@ export class BrokerConnections {
 
   /** Follows these brokers, and no others: by id, with the pods that they run in. */
   follow(brokers: ReadonlyMap<number, Broker>, pods: ReadonlyMap<number, Pod>): void {
-    const wanted = new Map<number, { incarnation: string; host: string }>()
+    const wanted = new Map<number, { incarnation: string; host: string; port: number }>()
     for (const [brokerId, pod] of pods) {
       const status = brokers.get(brokerId)?.status
       const host = pod.status?.podIP
       const incarnation = status?.acknowledged?.incarnation
       if (incarnation === undefined || incarnation !== status?.incarnation) continue
-      if (host !== undefined && status.podUid === pod.metadata.uid) wanted.set(brokerId, { incarnation, host })
+      // A secured broker may have no plaintext port. It closes this one at each handshake timeout, and we reconnect.
+      const port = status.endpoints?.[REPLICATION_LISTENER]?.port ?? KAFKA_PORT
+      if (host !== undefined && status.podUid === pod.metadata.uid) wanted.set(brokerId, { incarnation, host, port })
     }
     for (const [brokerId, held] of this.#held) {
       if (wanted.get(brokerId)?.incarnation !== held.incarnation) this.#drop(brokerId, held)
     }
-    for (const [brokerId, { incarnation, host }] of wanted) {
+    for (const [brokerId, { incarnation, host, port }] of wanted) {
       if (this.#held.has(brokerId)) continue
-      const held: Held = { incarnation, host, socket: undefined, timer: undefined }
+      const held: Held = { incarnation, host, port, socket: undefined, timer: undefined }
       this.#held.set(brokerId, held)
       this.#connect(brokerId, held, false)
     }
@@ -86,7 +90,7 @@ export class BrokerConnections {
   #connect(brokerId: number, held: Held, wasOpen: boolean): void {
     let openedMs: number | undefined
     let refusal: string | undefined
-    const socket = connect({ host: held.host, port: this.#options.port ?? KAFKA_PORT, noDelay: true, keepAlive: true })
+    const socket = connect({ host: held.host, port: this.#options.port ?? held.port, noDelay: true, keepAlive: true })
     held.socket = socket
     socket.on('connect', () => {
       openedMs = performance.now()

@@ -1,11 +1,14 @@
 import type { V1PolicyRule, V1Role, V1RoleBinding, V1ServiceAccount } from '@kubernetes/client-node'
 import type { Cluster } from '../../crds/cluster.ts'
 import { API_GROUP } from '../../crds/resource.ts'
+import { verifierSecretName } from '../../store/verifiers/secret-verifier-store.ts'
 import { withPruneProtection } from './argo-cd.ts'
 import type { Json, KubernetesObject, OwnerReference } from './kubernetes-object.ts'
 import { brokerAccountName, CLUSTER_NAMESPACE_LABEL, labelsOf, ownerOf } from './names.ts'
 
-export type PolicyRule = Json<Required<Pick<V1PolicyRule, 'apiGroups' | 'resources' | 'verbs'>>>
+export type PolicyRule = Json<
+  Required<Pick<V1PolicyRule, 'apiGroups' | 'resources' | 'verbs'>> & Pick<V1PolicyRule, 'resourceNames'>
+>
 
 const READ = ['get', 'list', 'watch'] as const
 
@@ -31,6 +34,22 @@ export const TOPIC_NAMESPACE_RULES: readonly PolicyRule[] = [
   { apiGroups: [API_GROUP], resources: ['topics'], verbs: READ },
 ]
 
+/** What a secured broker may also do in its own namespace, for kafka-acls and kafka-configs. */
+export function securityRules({ metadata, spec }: Cluster): PolicyRule[] {
+  if (spec.security === undefined) return []
+  return [
+    { apiGroups: [API_GROUP], resources: ['users'], verbs: [...READ, 'create', 'patch', 'delete'] },
+    {
+      apiGroups: [''],
+      resources: ['secrets'],
+      resourceNames: [verifierSecretName(metadata.name)],
+      verbs: ['get', 'patch'],
+    },
+  ]
+}
+
+const READ_USERS: PolicyRule = { apiGroups: [API_GROUP], resources: ['users'], verbs: READ }
+
 const RBAC = 'rbac.authorization.k8s.io/v1'
 
 /**
@@ -46,7 +65,7 @@ export function access(cluster: Cluster, pods: readonly OwnerReference[]): Kuber
   }
   return [
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata } satisfies KubernetesObject<V1ServiceAccount>,
-    role(metadata, BROKER_RULES),
+    role(metadata, [...BROKER_RULES, ...securityRules(cluster)]),
     binding(cluster, metadata),
   ]
 }
@@ -63,7 +82,8 @@ export function topicNamespaceAccess(cluster: Cluster): KubernetesObject[] {
       labels: { ...labelsOf(cluster), [CLUSTER_NAMESPACE_LABEL]: own },
       annotations: withPruneProtection(),
     }
-    return [role(metadata, TOPIC_NAMESPACE_RULES), binding(cluster, metadata)]
+    const hasUsers = cluster.spec.topicNamespaces?.some((grant) => grant.namespace === namespace && grant.users)
+    return [role(metadata, [...TOPIC_NAMESPACE_RULES, ...(hasUsers ? [READ_USERS] : [])]), binding(cluster, metadata)]
   })
 }
 

@@ -16,7 +16,8 @@ export function clusterObjects(
   return [
     ...access(cluster, pods),
     ...topicNamespaceAccess(cluster),
-    configMap(cluster),
+    // Secured brokers read a Secret instead: see `security/objects.ts`.
+    ...(cluster.spec.security === undefined ? [configMap(cluster)] : []),
     ...services(cluster, brokers),
     disruptionBudget(cluster, brokers),
     ...(cluster.spec.networkPolicy?.enabled === false ? [] : [networkPolicy(cluster)]),

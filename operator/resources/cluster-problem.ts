@@ -1,8 +1,11 @@
 import type { Cluster, TopicNamespace } from '../../crds/cluster.ts'
 import { validateBrokerConfig } from '../../crds/config/broker-configs.ts'
 import { ConfigError } from '../../crds/config/config-def.ts'
+import { REPLICATION_LISTENER, REPLICATION_PORT } from '../../crds/security-settings.ts'
 import { advertisedPortOf, isPort, listenersOf } from './listeners.ts'
 import { HTTP_PORT, KAFKA_PORT, listenerSlug } from './names.ts'
+import { HTTPS_PORT } from './security/names.ts'
+import { securitySpecProblem } from './security/spec-problem.ts'
 
 /** Why a Cluster is not what its user wants: the reason of a condition, and what to do about it. */
 export interface ClusterProblem {
@@ -12,7 +15,18 @@ export interface ClusterProblem {
 
 /** What is wrong with a Cluster's spec that its schema lets through; undefined if nothing is. Pure. */
 export function clusterProblem(cluster: Cluster): ClusterProblem | undefined {
-  return configProblem(cluster) ?? listenerProblem(cluster) ?? portProblem(cluster) ?? grantProblem(cluster)
+  return (
+    configProblem(cluster) ??
+    listenerProblem(cluster) ??
+    portProblem(cluster) ??
+    grantProblem(cluster) ??
+    securityProblem(cluster)
+  )
+}
+
+function securityProblem(cluster: Cluster): ClusterProblem | undefined {
+  const message = securitySpecProblem(cluster)
+  return message === undefined ? undefined : { reason: 'InvalidSecurity', message }
 }
 
 function configProblem({ spec }: Cluster): ClusterProblem | undefined {
@@ -35,7 +49,15 @@ function listenerProblem(cluster: Cluster): ClusterProblem | undefined {
     // As the Service of all pods is called.
     ['brokers', 'that of a Service of the brokers'],
   ])
-  for (const { name, port } of listenersOf(cluster)) {
+  if (cluster.spec.security !== undefined) {
+    ports.set(REPLICATION_PORT, 'the replication listener').set(HTTPS_PORT, 'the HTTPS port')
+    names.set('replication', REPLICATION_LISTENER).set('https', 'HTTPS')
+  }
+  for (const { name, port, type, tls, authentication, networkPolicyPeers, ...ofServices } of listenersOf(cluster)) {
+    if (type === 'Internal' && Object.keys(ofServices).length > 0) {
+      const message = `spec.listeners: ${name}: an Internal listener has no Services of its own: remove ${Object.keys(ofServices).join(', ')}`
+      return { reason: 'InvalidListener', message }
+    }
     const taken = ports.get(port)
     const same = names.get(listenerSlug(name))
     const clash =

@@ -6,14 +6,21 @@ import { hashOf } from './hash.ts'
 import type { KubernetesObject } from './kubernetes-object.ts'
 import { listenersOf } from './listeners.ts'
 import { labelsOf, ownerOf } from './names.ts'
+import { listenerSecurity, securitySettings } from './security/broker-settings.ts'
 
 export const CONFIG_FILE = 'broker.yaml'
 
 /** What `broker.yaml` says; the broker reads it again when it changes. */
 export function brokerFile(cluster: Cluster): Record<string, unknown> {
-  const { topicNamespaces = [], config = {} } = cluster.spec
+  const { security, topicNamespaces = [], config = {} } = cluster.spec
   return {
-    listeners: listenersOf(cluster).map(({ name, port }) => ({ name, port })),
+    listeners: listenersOf(cluster).map((listener) => ({
+      name: listener.name,
+      port: listener.port,
+      ...(listener.type === 'Internal' && { internal: true }),
+      ...listenerSecurity(listener),
+    })),
+    ...(security && { security: securitySettings(cluster, security) }),
     topicNamespaces,
     config,
   }
@@ -42,8 +49,10 @@ export function startConfig({ spec }: Cluster): Record<string, string> {
   return Object.fromEntries(config)
 }
 
-/** Changes with what a running broker can't take over: its listeners, and its {@link startConfig}. */
+/** Changes with what a running broker can't take over: its listeners, its token issuers, and its {@link startConfig}. */
 export function startConfigHash(cluster: Cluster): string {
   const { listeners } = brokerFile(cluster)
-  return hashOf({ listeners, config: startConfig(cluster) })
+  const { security } = cluster.spec
+  const { plaintext, oidc } = (security && securitySettings(cluster, security)) ?? {}
+  return hashOf({ listeners, plaintext, oidc, config: startConfig(cluster) })
 }

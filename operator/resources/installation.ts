@@ -1,4 +1,5 @@
 import type { Cluster, ClusterNetworkPolicy, PodTemplate } from '../../crds/cluster.ts'
+import type { NetworkPeer } from '../../crds/network-peer.ts'
 
 /** What applies to all Clusters of one operator. */
 export interface Installation {
@@ -6,6 +7,10 @@ export interface Installation {
   readonly namespace: string | undefined
   /** `platform`: pods name no user or group ids, because admission assigns them, as on OpenShift. */
   readonly userIds: 'fixed' | 'platform'
+}
+
+export interface InstalledNetworkPolicy extends ClusterNetworkPolicy {
+  readonly replicationPeers?: readonly NetworkPeer[]
 }
 
 /** The Cluster with what the installation adds to its spec. Pure. */
@@ -29,10 +34,11 @@ function withoutDefaultIds(template: PodTemplate = {}): PodTemplate {
 }
 
 /** The operator holds a connection to each broker, to notice at once when its process ends. */
-function withOperatorPeer(namespace: string, policy: ClusterNetworkPolicy = {}): ClusterNetworkPolicy {
+function withOperatorPeer(namespace: string, policy: ClusterNetworkPolicy = {}): InstalledNetworkPolicy {
   const operator = {
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
     podSelector: { matchLabels: { 'app.kubernetes.io/name': 'ottla', 'app.kubernetes.io/component': 'operator' } },
   }
-  return policy.kafkaPeers === undefined ? policy : { ...policy, kafkaPeers: [...policy.kafkaPeers, operator] }
+  const { kafkaPeers } = policy
+  return { ...policy, replicationPeers: [operator], ...(kafkaPeers && { kafkaPeers: [...kafkaPeers, operator] }) }
 }

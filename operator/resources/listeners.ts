@@ -18,7 +18,12 @@ export function isPort(value: number): boolean {
   return Number.isInteger(value) && value >= 1 && value <= 65_535
 }
 
-/** The external listeners with their ports in the pod. */
+/** Those that have Services of their own. */
+export function externalListenersOf(cluster: Cluster): PlacedListener[] {
+  return listenersOf(cluster).filter(({ type }) => type !== 'Internal')
+}
+
+/** The listeners of the spec with their ports in the pod. */
 export function listenersOf({ spec }: Cluster): PlacedListener[] {
   return (spec.listeners ?? []).map((listener, index) => ({
     ...listener,

@@ -12,6 +12,7 @@ export const HTTP_PORT = 8080
 export const FIRST_EXTERNAL_PORT = 9094
 export const BROKER_CONTAINER = 'broker'
 export const DATA_VOLUME = 'data'
+export const CONFIG_DIR = '/etc/ottla'
 
 /** The readiness gate of the brokers' pods; see `planner/stop-gate.ts`. */
 export const IN_SYNC_GATE = `${API_GROUP}/in-sync`

@@ -4,24 +4,23 @@ import { withPruneProtection } from './argo-cd.ts'
 import { CONFIG_FILE, startConfigHash } from './config-map.ts'
 import { hashOf } from './hash.ts'
 import type { Json } from './kubernetes-object.ts'
-import { listenersOf } from './listeners.ts'
 import { isNamedList, merged } from './merge.ts'
 import {
   BROKER_CONTAINER,
   brokerAccountName,
+  CONFIG_DIR,
   DATA_VOLUME,
-  HTTP_PORT,
   IN_SYNC_GATE,
-  KAFKA_PORT,
   labelsOf,
   POD_HASH_ANNOTATION,
   selectorLabels,
   START_CONFIG_ANNOTATION,
 } from './names.ts'
 import { quantityValue } from './quantity.ts'
+import { brokerPorts } from './ports.ts'
+import { brokerSecretName } from './security/names.ts'
 
 const DATA_DIR = '/var/lib/ottla'
-const CONFIG_DIR = '/etc/ottla'
 const USER_ID = 65_532
 /** Others take over within seconds; the rest is for disks that are slow to write everything out. */
 const GRACE_PERIOD_SECONDS = 120
@@ -109,7 +108,9 @@ function podSpec(cluster: Cluster, image: string): Json<V1PodSpec> {
     },
     containers: [container(cluster, image)],
     volumes: [
-      { name: 'config', configMap: { name: cluster.metadata.name } },
+      cluster.spec.security === undefined
+        ? { name: 'config', configMap: { name: cluster.metadata.name } }
+        : { name: 'config', secret: { secretName: brokerSecretName(cluster) } },
       { name: 'tmp', emptyDir: {} },
     ],
   }
@@ -118,11 +119,7 @@ function podSpec(cluster: Cluster, image: string): Json<V1PodSpec> {
 function container(cluster: Cluster, image: string): Json<V1Container> {
   const { resources } = cluster.spec
   const { clusterDomain } = cluster.spec
-  const ports = [
-    { name: 'kafka', containerPort: KAFKA_PORT },
-    { name: 'http', containerPort: HTTP_PORT },
-    ...listenersOf(cluster).map(({ port }) => ({ name: `listener-${port}`, containerPort: port })),
-  ]
+  const ports = brokerPorts(cluster).map(({ name, port }) => ({ name, containerPort: port }))
   return {
     name: BROKER_CONTAINER,
     image,

@@ -2,8 +2,8 @@ import type { V1NetworkPolicy, V1NetworkPolicyIngressRule, V1PodDisruptionBudget
 import type { Cluster } from '../../crds/cluster.ts'
 import type { NetworkPeer } from '../../crds/network-peer.ts'
 import type { Json, KubernetesObject } from './kubernetes-object.ts'
-import { listenersOf } from './listeners.ts'
-import { HTTP_PORT, KAFKA_PORT, labelsOf, ownerOf, selectorLabels } from './names.ts'
+import { labelsOf, ownerOf, selectorLabels } from './names.ts'
+import { brokerPorts } from './ports.ts'
 
 /**
  * One broker at a time may be evicted, and none while another isn't ready: `kubectl drain` waits for that. That holds for unready
@@ -24,7 +24,6 @@ export function disruptionBudget(cluster: Cluster, brokers: number): KubernetesO
 
 /** Admits to each port of the brokers its listed peers, or every source where there is no list. */
 export function networkPolicy(cluster: Cluster): KubernetesObject<V1NetworkPolicy> {
-  const { kafkaPeers, httpPeers } = cluster.spec.networkPolicy ?? {}
   const podSelector = { matchLabels: selectorLabels(cluster) }
   // With the brokers in it, `from` is never empty, which would admit every source.
   const rule = (port: number, peers: readonly NetworkPeer[] | undefined): Json<V1NetworkPolicyIngressRule> => ({
@@ -38,11 +37,7 @@ export function networkPolicy(cluster: Cluster): KubernetesObject<V1NetworkPolic
     spec: {
       podSelector,
       policyTypes: ['Ingress'],
-      ingress: [
-        rule(KAFKA_PORT, kafkaPeers),
-        rule(HTTP_PORT, httpPeers),
-        ...listenersOf(cluster).map(({ port, networkPolicyPeers }) => rule(port, networkPolicyPeers)),
-      ],
+      ingress: brokerPorts(cluster).map(({ port, peers }) => rule(port, peers)),
     },
   }
 }

@@ -1,36 +1,34 @@
 import type { V1Service, V1ServiceSpec } from '@kubernetes/client-node'
 import type { Cluster } from '../../crds/cluster.ts'
 import type { Json, KubernetesObject } from './kubernetes-object.ts'
-import { listenersOf, type PlacedListener } from './listeners.ts'
+import { externalListenersOf, type PlacedListener } from './listeners.ts'
 import {
   BOOTSTRAP_LABEL,
   brokersServiceName,
-  HTTP_PORT,
-  KAFKA_PORT,
   labelsOf,
   listenerSlug,
   ownerOf,
   podName,
   selectorLabels,
 } from './names.ts'
+import { brokerPorts } from './ports.ts'
 
 /** No Service goes by readiness, since an unready broker may lead partitions. Bootstrap Services go by {@link BOOTSTRAP_LABEL}. */
 export function services(cluster: Cluster, brokers: number): KubernetesObject<V1Service>[] {
   const ordinals = Array.from({ length: brokers }, (_, ordinal) => ordinal)
+  // By name, so that during a roll a new port is routed only to the pods that have it.
+  const ports = brokerPorts(cluster)
+    .filter(({ isExternal }) => isExternal !== true)
+    .map(({ name, port }) => ({ name, port, targetPort: name, protocol: 'TCP' }))
   return [
-    service(cluster, brokersServiceName(cluster), { clusterIP: 'None', ports: INTERNAL_PORTS }),
-    service(
-      cluster,
-      cluster.metadata.name,
-      { type: 'ClusterIP', ports: INTERNAL_PORTS },
-      { selector: BOOTSTRAP_SELECTOR },
-    ),
+    service(cluster, brokersServiceName(cluster), { clusterIP: 'None', ports }),
+    service(cluster, cluster.metadata.name, { type: 'ClusterIP', ports }, { selector: BOOTSTRAP_SELECTOR }),
     // Clients keep the address of a name for half a minute: that of a pod would be a dead one after each restart.
     ...ordinals.map((ordinal) => {
-      const spec = { type: 'ClusterIP', ports: INTERNAL_PORTS }
+      const spec = { type: 'ClusterIP', ports }
       return service(cluster, podName(cluster, ordinal), spec, { selector: podSelector(cluster, ordinal) })
     }),
-    ...listenersOf(cluster).flatMap((listener) => [
+    ...externalListenersOf(cluster).flatMap((listener) => [
       external(cluster, listener, undefined),
       ...ordinals.map((ordinal) => external(cluster, listener, ordinal)),
     ]),
@@ -44,11 +42,6 @@ export function externalServiceName(cluster: Cluster, listener: string, ordinal:
 }
 
 const BOOTSTRAP_SELECTOR = { [BOOTSTRAP_LABEL]: 'true' }
-
-const INTERNAL_PORTS = [
-  { name: 'kafka', port: KAFKA_PORT, targetPort: 'kafka', protocol: 'TCP' },
-  { name: 'http', port: HTTP_PORT, targetPort: 'http', protocol: 'TCP' },
-] as const
 
 function external(
   cluster: Cluster,

@@ -17,10 +17,10 @@ rules:
     resources: [clusters/finalizers]
     verbs: [update]
   - apiGroups: [ottla.dev]
-    resources: [topics, brokers, partitionslices, clusterstates, clientquotas, groupconfigs, volumereports]
+    resources: [topics, brokers, partitionslices, clusterstates, clientquotas, groupconfigs, volumereports, users]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [ottla.dev]
-    resources: [clusters/status, topics/status, brokers/status]
+    resources: [clusters/status, topics/status, brokers/status, users/status]
     verbs: [patch]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -58,6 +58,11 @@ rules:
   - apiGroups: ['', events.k8s.io]
     resources: [events]
     verbs: [create, patch]
+{{- if or .Values.operator.manageSecrets (kindIs "map" .Values.cluster.security) }}
+  - apiGroups: ['']
+    resources: [secrets]
+    verbs: [get, create, patch]
+{{- end }}
 {{- if $namespaces }}
 {{- range splitList "," $namespaces }}
 ---

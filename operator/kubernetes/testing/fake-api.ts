@@ -15,6 +15,7 @@ import type { ObjectMeta, ObjectRef } from '../../../crds/resource.ts'
 import type { PatchOperation } from '../../../store/resource-store.ts'
 import { canonicalText } from '../../resources/hash.ts'
 import { POD } from '../api.ts'
+import { SECRET } from '../security/secrets.ts'
 
 interface Stored {
   readonly metadata: ObjectMeta
@@ -127,8 +128,8 @@ export class FakeApi implements ApiClient {
     this.#put(kind, object as Stored)
   }
 
-  /** Evictions, and objects without a namespace. */
-  async request({ method, path }: ApiRequest): Promise<unknown> {
+  /** Evictions, merge patches of a Secret's data, and objects without a namespace. */
+  async request({ method, path, body }: ApiRequest): Promise<unknown> {
     const [, namespace = '', name = ''] = /namespaces\/([^/]+)\/pods\/([^/]+)\/eviction$/.exec(path) ?? []
     if (method === 'POST') {
       if (!this.mayEvict(name)) throw new ApiError('Unavailable', 'the budget does not allow it', 429)
@@ -139,7 +140,9 @@ export class FakeApi implements ApiClient {
     const slash = path.lastIndexOf('/')
     const found = this.#objects.get(path.slice(0, slash))?.get(path.slice(slash + 1))
     if (found === undefined) throw new ApiError('NotFound', path, 404)
-    return found
+    if (method !== 'PATCH') return found
+    const data = Object.entries((merged(found, body) as { data: object }).data).filter(([, value]) => value !== null)
+    return this.#change(SECRET, found, { ...found, data: Object.fromEntries(data) }, undefined)
   }
 
   async stream({ path }: ApiRequest, signal: AbortSignal, onLine: (line: string) => void): Promise<void> {

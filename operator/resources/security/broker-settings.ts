@@ -1,0 +1,51 @@
+/** The security parts of `broker.yaml`. Pure. */
+import type { Cluster, ExternalListener } from '../../../crds/cluster.ts'
+import { securityLevel, type ClusterSecurity } from '../../../crds/cluster-security.ts'
+import {
+  REPLICATION_PORT,
+  type KeyPairFiles,
+  type ListenerSecurity,
+  type SecuritySettings,
+} from '../../../crds/security-settings.ts'
+import { CONFIG_DIR } from '../names.ts'
+import {
+  clientCaFile,
+  CLIENTS_CA_FILE,
+  CLUSTER_CA_FILE,
+  HTTPS_PORT,
+  listenerStem,
+  oidcCaFile,
+  REPLICATION_STEM,
+  tokenAudience,
+  WEB_STEM,
+} from './names.ts'
+
+export function securitySettings(cluster: Cluster, security: ClusterSecurity): SecuritySettings {
+  return {
+    ...securityLevel(security),
+    superUsers: security.superUsers ?? [],
+    oidc: (security.oidc ?? []).map(({ caSecretName, ...provider }) => ({
+      ...provider,
+      ...(caSecretName !== undefined && { caFile: pathOf(oidcCaFile(provider)) }),
+    })),
+    serviceAccountAudience: tokenAudience(cluster),
+    replication: { port: REPLICATION_PORT, ...keyPair(REPLICATION_STEM), caFile: pathOf(CLUSTER_CA_FILE) },
+    clientsCaFile: pathOf(CLIENTS_CA_FILE),
+    web: { port: HTTPS_PORT, ...keyPair(WEB_STEM) },
+  }
+}
+
+/** The paths do not depend on where a certificate comes from, so changing `secretName` needs no restart. */
+export function listenerSecurity({ name, tls, authentication }: ExternalListener): ListenerSecurity {
+  if (tls === undefined) return {}
+  const clientCa = tls.clientCaSecretName !== undefined && { clientCaFile: pathOf(clientCaFile(name)) }
+  return { tls: { ...keyPair(listenerStem(name)), ...clientCa }, ...(authentication && { authentication }) }
+}
+
+function keyPair(stem: string): KeyPairFiles {
+  return { certFile: pathOf(`${stem}.crt`), keyFile: pathOf(`${stem}.key`) }
+}
+
+function pathOf(file: string): string {
+  return `${CONFIG_DIR}/${file}`
+}

@@ -1,0 +1,40 @@
+/** What is wrong with a Cluster's security fields that their schema lets through. Pure. */
+import type { Cluster, ExternalListener } from '../../../crds/cluster.ts'
+import type { ClusterSecurity } from '../../../crds/cluster-security.ts'
+import { isNamespacedPrincipal } from '../../../crds/user.ts'
+
+export function securitySpecProblem({ spec: { security, listeners = [] } }: Cluster): string | undefined {
+  for (const listener of listeners) {
+    const problem = listenerProblem(listener, security)
+    if (problem !== undefined) return `spec.listeners: ${listener.name}: ${problem}`
+  }
+  const { plaintext, superUsers = [], oidc = [] } = security ?? {}
+  if (plaintext === 'Disabled' && listeners.length === 0) {
+    return 'spec.security.plaintext: Disabled leaves clients no listener. Add one with tls to spec.listeners'
+  }
+  const namespaced = superUsers.find((each) => isNamespacedPrincipal(each.replace(/^User:/, '')))
+  if (namespaced !== undefined) {
+    return `spec.security.superUsers: ${namespaced} belongs to a namespace and cannot be a super user. Give it ACLs`
+  }
+  const shared = oidc.find((a) => oidc.some((b) => a !== b && a.principalPrefix.startsWith(b.principalPrefix)))
+  return shared && `spec.security.oidc: the principalPrefix of ${shared.issuer} starts with that of another issuer`
+}
+
+function listenerProblem(
+  { tls, authentication, port }: ExternalListener,
+  security: ClusterSecurity | undefined,
+): string | undefined {
+  if (tls === undefined) {
+    if (authentication !== undefined) return 'authentication requires tls'
+    return security?.plaintext === 'Disabled' ? 'it has no tls, but plaintext is Disabled. Remove it' : undefined
+  }
+  if (security === undefined) return 'tls requires spec.security'
+  if (port === undefined) return 'tls requires an explicit port'
+  const isMutual = authentication?.includes('MTLS') === true
+  if (isMutual && authentication.length > 1) return 'MTLS cannot be combined with SASL. Add a second listener'
+  if (!isMutual && tls.clientCaSecretName !== undefined) return 'tls.clientCaSecretName requires authentication: [MTLS]'
+  if (tls.secretName !== undefined && tls.alternativeNames !== undefined) {
+    return 'tls.alternativeNames has no effect on the certificate in tls.secretName'
+  }
+  return undefined
+}
