@@ -31,6 +31,7 @@ import { refreshConfigFiles, setBootstrapLabels, setReadinessGates } from './pod
 import { reconcileBrokerSecrets, type BrokerSecrets } from './security/broker-secrets.ts'
 import { clientAccess, type ClientAccess } from './security/client-access.ts'
 import { downgradeProblem, recordSecurity, securityStage, type SecurityStage } from './security/migration.ts'
+import { warnOfIgnoredConfigs } from './ignored-configs.ts'
 import { warnOfSharedNodes } from './shared-nodes.ts'
 import { namespacesBeyondReach, removeGrants, withinReach } from './topic-grants.ts'
 import { protectVolumes } from './volume-protection.ts'
@@ -110,6 +111,7 @@ export class ClusterController {
     const view = { ...requested, cluster: stage.cluster }
     await setReadinessGates(api, view, clock)
     await setBootstrapLabels(api, view)
+    warnOfIgnoredConfigs(this.#options.events, cluster)
     warnOfSharedNodes(this.#options.events, view)
     const problem = clusterProblem(cluster) ?? downgradeProblem(requested, state)
     const steps = problem === undefined ? await this.#carryOut(view, state, stage) : this.#refused(cluster, problem)

@@ -4,8 +4,7 @@ import type { Random } from '../../common/random.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import { isFenced, isShuttingDown, type Broker, type BrokerStatus } from '../../crds/broker.ts'
 import type { Cluster, TopicNamespace } from '../../crds/cluster.ts'
-import { parseBrokerConfig } from '../../crds/config/broker-configs.ts'
-import { ConfigError } from '../../crds/config/config-def.ts'
+import { checkStaticConfig } from '../../crds/config/static-config.ts'
 import { BrokerConfig } from '../../crds/config/resolve.ts'
 import type { ApiClient } from '../../store/kubernetes/api-client.ts'
 import { watchObjects, type ObjectEvent } from '../../store/kubernetes/watch-objects.ts'
@@ -189,7 +188,7 @@ export class ClusterRuntime {
     if (clusterProblem(cluster) === undefined) {
       this.#granting = cluster
       this.#store.grant(cluster.spec.topicNamespaces ?? [])
-      this.#controllers.configure(cluster.spec.config ?? {})
+      this.#controllers.configure(checkStaticConfig(cluster.spec.config).config)
     }
     // A status is most often what the last look wrote: with one that tells of progress, each would set off the next.
     if (!isOfSpec) this.#onChange(WAITING_MS)
@@ -322,16 +321,5 @@ const CHANGED: ReadonlySet<string> = new Set(['Conflict', 'Invalid', 'NotFound',
 
 /** What the controllers go by. Of a config that is wrong the Cluster controller tells; here it counts as not set. */
 function configOf(cluster: Cluster): BrokerConfig {
-  const isRight = ([name, text]: readonly [string, string]): boolean => {
-    try {
-      parseBrokerConfig(name, text)
-      return true
-    } catch (error) {
-      if (!(error instanceof ConfigError)) throw error
-      return false
-    }
-  }
-  return new BrokerConfig({
-    staticBroker: Object.fromEntries(Object.entries(cluster.spec.config ?? {}).filter(isRight)),
-  })
+  return new BrokerConfig({ staticBroker: checkStaticConfig(cluster.spec.config).config })
 }

@@ -1,6 +1,5 @@
 import type { Cluster, TopicNamespace } from '../../crds/cluster.ts'
-import { validateBrokerConfig } from '../../crds/config/broker-configs.ts'
-import { ConfigError } from '../../crds/config/config-def.ts'
+import { checkStaticConfig, listProblems } from '../../crds/config/static-config.ts'
 import { REPLICATION_LISTENER, REPLICATION_PORT } from '../../crds/security-settings.ts'
 import { advertisedPortOf, isPort, listenersOf } from './listeners.ts'
 import { HTTP_PORT, KAFKA_PORT, listenerSlug } from './names.ts'
@@ -30,13 +29,9 @@ function securityProblem(cluster: Cluster): ClusterProblem | undefined {
 }
 
 function configProblem({ spec }: Cluster): ClusterProblem | undefined {
-  try {
-    validateBrokerConfig(spec.config ?? {})
-    return undefined
-  } catch (error) {
-    if (!(error instanceof ConfigError)) throw error
-    return { reason: 'InvalidConfig', message: `spec.config: ${error.message}` }
-  }
+  const messages = checkStaticConfig(spec.config).problems.map(({ message }) => message)
+  if (messages.length === 0) return undefined
+  return { reason: 'InvalidConfig', message: `spec.config: ${listProblems(messages, '; ')}` }
 }
 
 function listenerProblem(cluster: Cluster): ClusterProblem | undefined {

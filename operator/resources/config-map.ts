@@ -2,6 +2,7 @@ import type { V1ConfigMap } from '@kubernetes/client-node'
 import { stringify } from 'yaml'
 import type { Cluster } from '../../crds/cluster.ts'
 import { brokerConfigDef, isBrokerConfigName } from '../../crds/config/broker-configs.ts'
+import { checkStaticConfig } from '../../crds/config/static-config.ts'
 import { hashOf } from './hash.ts'
 import type { KubernetesObject } from './kubernetes-object.ts'
 import { listenersOf } from './listeners.ts'
@@ -12,7 +13,9 @@ export const CONFIG_FILE = 'broker.yaml'
 
 /** What `broker.yaml` says; the broker reads it again when it changes. */
 export function brokerFile(cluster: Cluster): Record<string, unknown> {
-  const { security, topicNamespaces = [], config = {} } = cluster.spec
+  const { security, topicNamespaces = [] } = cluster.spec
+  // Brokers of earlier releases refuse ignored configs and other letter case.
+  const { config } = checkStaticConfig(cluster.spec.config)
   return {
     listeners: listenersOf(cluster).map((listener) => ({
       name: listener.name,
@@ -43,8 +46,8 @@ export function configHash(cluster: Cluster): string {
 
 /** The configs that are read at the start only. */
 export function startConfig({ spec }: Cluster): Record<string, string> {
-  const config = Object.entries(spec.config ?? {}).filter(([name]) => {
-    return !isBrokerConfigName(name) || brokerConfigDef(name).update === 'read-only'
+  const config = Object.entries(checkStaticConfig(spec.config).config).filter(([name]) => {
+    return isBrokerConfigName(name) && brokerConfigDef(name).update === 'read-only'
   })
   return Object.fromEntries(config)
 }
