@@ -13,3 +13,4 @@ COPY --from=build /usr/local/LICENSE /usr/share/doc/node/LICENSE
 USER 65532:65532
 WORKDIR /opt/ottla
 ENTRYPOINT ["/usr/local/bin/node", "/opt/ottla/dist/cli/main.js"]
+CMD ["start", "--container"]

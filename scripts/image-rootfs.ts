@@ -6,7 +6,7 @@
  * these load. No shell, no package manager.
  */
 import { execFileSync } from 'node:child_process'
-import { copyFileSync, cpSync, existsSync, mkdirSync, rmSync } from 'node:fs'
+import { chmodSync, copyFileSync, cpSync, existsSync, mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { recordDebianPackages } from './debian-packages.ts'
 import { filesIn, RootFileSystem } from './root-file-system.ts'
@@ -24,6 +24,10 @@ const npm = (args: readonly string[], cwd: string): void => {
 }
 
 const image = new RootFileSystem(folder)
+// The data directory of `start --container`. A new Docker volume inherits its mode, so any user can write there.
+const data = image.path('/var/lib/kafka/data')
+mkdirSync(data, { recursive: true })
+chmodSync(data, 0o1777)
 const app = image.path('/opt/ottla')
 mkdirSync(app, { recursive: true })
 npm(['run', 'build'], root)

@@ -42,11 +42,18 @@ describe('the image of the Dockerfile', () => {
 
   it('round-trips records with its entrypoint, as its unprivileged user', async () => {
     const image = JSON.parse(await buildah('inspect', '--type', 'image', 'ottla')) as {
-      OCIv1: { config: { User: string; Entrypoint: string[] } }
+      OCIv1: { config: { User: string; Entrypoint: string[]; Cmd: string[] } }
     }
-    const { User, Entrypoint } = image.OCIv1.config
+    const { User, Entrypoint, Cmd } = image.OCIv1.config
     assert.equal(User, '65532:65532')
     await assertRoundTrip('chroot', [`--userspec=${User}`, root, ...Entrypoint, 'start', '--data-dir', '/tmp/data'])
+    const command = ['chroot', `--userspec=${User}`, root, ...Entrypoint, ...Cmd, '--host', '127.0.0.1']
+    await assertRoundTrip('env', [
+      'KAFKA_PROCESS_ROLES=broker,controller',
+      'KAFKA_LISTENERS=PLAINTEXT://:9092',
+      ...command,
+    ])
+    assert.ok(existsSync(join(root, 'var/lib/kafka/data/broker-0/events-0')))
   })
 
   it('has license notices and package records for scanners, and no shell', () => {

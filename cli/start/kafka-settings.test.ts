@@ -1,0 +1,167 @@
+import assert from 'node:assert/strict'
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { hostname, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { parse } from 'yaml'
+import { authority } from '../../crds/authority.ts'
+import { anyAddress } from '../any-address.ts'
+import type { Environment } from './kafka-environment.ts'
+import { listenersOfBroker, localPeerAddress } from './listeners.ts'
+import { parseStartOptions, type StartOptions } from './start-options.ts'
+
+const TWO = '--set listener.security.protocol.map=A:PLAINTEXT,b:plaintext --set listeners=a://x:10,B://y:11'
+const ANY = anyAddress()
+
+async function optionsOf(line: string, environment: Environment = {}): Promise<StartOptions> {
+  return (await parseStartOptions(line.split(' '), environment)) ?? assert.fail('no options')
+}
+
+function addressesOf({ listeners }: StartOptions): string[] {
+  return listenersOfBroker(
+    listeners,
+    0,
+    listeners.map(({ port }) => port),
+  ).map(({ name, host, port, advertised }) => `${name} ${host} ${port} ${authority(advertised)}`)
+}
+
+describe("Kafka's settings in ottla start", () => {
+  let directory: string
+  beforeEach(() => {
+    directory = mkdtempSync(join(tmpdir(), 'ottla-settings-'))
+  })
+  afterEach(() => rmSync(directory, { recursive: true }))
+
+  function write(name: string, content: string | Buffer): string {
+    writeFileSync(join(directory, name), content)
+    return join(directory, name)
+  }
+
+  const properties = '# é\nlog.dirs = /srv/é \ncompression.type: ZSTD\nlog.cleanup.policy=\\\n  Compact,\\\n  delete\n'
+  const yaml =
+    'dataDir: /srv/é\nlogLevel: INFO\nconfig:\n  compression.type: Zstd\n  log.cleanup.policy: [COMPACT, delete]\n'
+  for (const [name, text] of Object.entries({
+    'server.properties': properties,
+    'kafka.conf': properties,
+    'a.yaml': yaml,
+  })) {
+    it(`reads ${name} with any line ending, byte order mark and letter case`, async () => {
+      const expected = await optionsOf(
+        '--data-dir /srv/é --set compression.type=zstd --set log.cleanup.policy=compact,delete',
+      )
+      const windows = `\uFEFF${text.replaceAll('\n', '\r\n')}`
+      for (const content of [
+        text,
+        windows,
+        Buffer.from(windows, 'utf16le'),
+        Buffer.from(windows, 'utf16le').swap16(),
+      ]) {
+        assert.deepEqual(await optionsOf(write(name, content)), expected)
+      }
+    })
+  }
+
+  it('reports all problems, each with its origin', async () => {
+    const path = write('server.properties', '# a\n\nnum.partition=1\nlog.dirs=/a,/b\n')
+    await assert.rejects(optionsOf(`${path} --container --port x`, { KAFKA_NUM_PARTITIONS: 'y' }), {
+      message: [
+        '4 problems in the configuration:',
+        "--port must be a whole number from 0 to 65535, not 'x'",
+        `${path}:4: log.dirs must name one directory; several are not supported`,
+        `${path}:3: Unknown broker config name: num.partition (did you mean num.partitions?)`,
+        'KAFKA_NUM_PARTITIONS: Invalid value y for configuration num.partitions: Not a number of type INT',
+      ].join('\n  '),
+    })
+    await assert.rejects(
+      optionsOf(write('a.yaml', 'logLevel: loud\ndata-dir: x')),
+      /mean dataDir\?\)\n.*a\.yaml: logLevel must/,
+    )
+  })
+
+  it("refuses Kafka's own data, a huge file and an unknown encoding", async () => {
+    write('meta.properties', 'version=1')
+    await assert.rejects(optionsOf(`--set log.dirs=${directory}`), /is a Kafka log directory/)
+    await assert.rejects(optionsOf(write('a.yaml', '#'.repeat(2 ** 20 + 1))), /larger than 1 MiB/)
+    await assert.rejects(
+      optionsOf(write('a.properties', Buffer.from(properties, 'latin1'))),
+      /:2: log.dirs is not UTF-8/,
+    )
+  })
+
+  for (const [line, ...expected] of [
+    ['--advertised-host k:19092', 'PLAINTEXT 127.0.0.1 9092 k:19092'],
+    ['--advertised-host [::1]:5', 'PLAINTEXT 127.0.0.1 9092 [::1]:5'],
+    ['--advertised-host fd00::1:5', 'PLAINTEXT 127.0.0.1 9092 [fd00::1:5]:9092'],
+    ['--port 5 --set advertised.listeners=PLAINTEXT://k:9092', 'PLAINTEXT 127.0.0.1 5 k:9092'],
+    ['--set listeners=PLAINTEXT://:5', `PLAINTEXT ${ANY} 5 ${hostname()}:5`],
+    ['--container', `PLAINTEXT ${ANY} 9092 localhost:9092`],
+    [`${TWO} --set advertised.listeners=B://k:7`, 'A x 10 x:10', 'B y 11 k:7'],
+  ] as const) {
+    it(`binds and advertises ${line}`, async () => assert.deepEqual(addressesOf(await optionsOf(line)), expected))
+  }
+
+  for (const [line, message] of [
+    ['--advertised-host k:99999', /HOST:PORT to connect to/],
+    ['--set listeners=localhost:9092', /takes NAME:\/\/HOST:PORT/],
+    ['--set listeners=SASL_SSL://:1', /docs\/security\.md/],
+    ['--set listener.security.protocol.map=PLAINTEXT:SSL', /docs\/security\.md/],
+    ['--set listeners=SECURE://:1', /SECURE without a protocol/],
+    ['--set listeners=PLAINTEXT://0.0.0.0:1', /would advertise 0\.0\.0\.0/],
+    ['--set advertised.listeners=SSL://k:1', /names SSL, but listeners has only PLAINTEXT/],
+    ['--set listeners=C://:1 --set controller.listener.names=c', /no listener for clients/],
+    ['--set controller.quorum.voters=1@a:1,2@b:1', /separate cluster/],
+    ['--set log.dirs=/a --data-dir /b', /set only one/],
+    [`${TWO} --port 5`, /set only one/],
+    [`${TWO},A://x:20`, /name A twice/],
+    [`${TWO},PLAINTEXT://x:12 --brokers 3`, /at least 3 apart/],
+  ] as const) {
+    it(`refuses ${line}`, () => assert.rejects(optionsOf(line), message))
+  }
+
+  it('takes flags over variables over the file', async () => {
+    const path = write(
+      's.properties',
+      'listeners=PLAINTEXT://x:1\nadvertised.listeners=PLAINTEXT://k:1\nlog.dirs=/a\nnum.partitions=1',
+    )
+    const options = await optionsOf(`${path} --container --host y --port 2 --data-dir /c`, {
+      KAFKA_LOG_DIRS: '/b',
+      KAFKA_NUM_PARTITIONS: '2',
+    })
+    assert.deepEqual(
+      [addressesOf(options), options.dataDir, options.config],
+      [['PLAINTEXT y 2 k:2'], '/c', { 'num.partitions': '2' }],
+    )
+  })
+
+  it('replicates over bound ports when others are advertised', async () => {
+    const { listeners } = await optionsOf('--brokers 3 --advertised-host k:19092')
+    const advertised = listenersOfBroker(listeners, 2, [9094])[0]?.advertised
+    assert.deepEqual(advertised, { host: 'k', port: 19094 })
+    assert.deepEqual(localPeerAddress(listeners, advertised), { host: '127.0.0.1', port: 9094 })
+  })
+
+  it('takes the environment of the example compose file, only with --container', async () => {
+    const text = readFileSync(new URL('../../examples/compose/compose.yml', import.meta.url), 'utf8')
+    const { environment } = (parse(text) as { services: { kafka: { environment: Environment } } }).services.kafka
+    const options = await optionsOf('--container', {
+      ...environment,
+      KAFKA_HEAP_OPTS: '-Xmx1G',
+      KAFKA_LOG4J_ROOT_LOGLEVEL: 'WARN',
+    })
+    assert.deepEqual(addressesOf(options), [`DOCKER ${ANY} 19092 kafka:19092`, `HOST ${ANY} 9092 localhost:9092`])
+    assert.deepEqual([options.logLevel, options.config], ['warn', { 'group.initial.rebalance.delay.ms': '0' }])
+    assert.match(options.warning ?? '', /KAFKA_HEAP_OPTS.*node\.id.*process\.roles/)
+    assert.deepEqual(await optionsOf('--brokers 1', environment), await optionsOf('--brokers 1'))
+  })
+
+  it('skips the variables of Kubernetes Services, and refuses typos and security configs', async () => {
+    const links = {
+      KAFKA_PORT: 'tcp://192.0.2.1:9092',
+      KAFKA_PORT_9092_TCP_ADDR: '192.0.2.1',
+      KAFKA_SERVICE_HOST: '192.0.2.1',
+      KAFKA_SSL_SERVICE_PORT_CLIENTS: '9093',
+    }
+    assert.deepEqual(await optionsOf('--container', links), await optionsOf('--container'))
+    await assert.rejects(optionsOf('--container', { KAFKA_NUM_PARTITION: '1' }), /did you mean num\.partitions/)
+    await assert.rejects(optionsOf('--container', { KAFKA_SSL_KEYSTORE_FILENAME: 'a' }), /docs\/security\.md/)
+  })
+})
