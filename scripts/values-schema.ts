@@ -47,6 +47,7 @@ export function valuesSchema(clusterSpec: JsonSchema): JsonSchema {
       aggregatedRoles: fields({ enabled: truth }),
       operator: fields({
         replicas: count,
+        manageSecrets: truth,
         apiWriteTimeoutMs: { type: 'integer', minimum: 1000, maximum: 60_000 },
         resources: open,
         priorityClassName: text,

@@ -54,59 +54,72 @@ const serviceOverride = {
   nodePort: optional(integer('A fixed node port. Default: Kubernetes assigns one.', { min: 1, max: 65_535 })),
 }
 
-const listener = object<ExternalListener>('', {
-  name: text('The listener name, such as EXTERNAL. Used in lower case in Service names.', {
-    minSize: 1,
-    maxSize: 15,
-    pattern: /^[A-Za-z]([-A-Za-z0-9]*[A-Za-z0-9])?$/,
-    rules: [{ cel: "!(self.upperAscii() in ['PLAINTEXT', 'HTTP'])", message: 'the brokers have a port of this name' }],
-  }),
-  type: oneOf(
-    'Internal adds a port to the existing Services. The other types add a Service for each broker and one for bootstrap.',
-    ['Internal', 'NodePort', 'LoadBalancer'],
-  ),
-  port: optional(
-    integer('The container port. Default: assigned from 9094 in list order.', {
-      min: 1024,
-      max: 65_535,
-      rules: [{ cel: '!(self in [8080, 9092])', message: 'the brokers use this port themselves' }],
+const FIXED_PROTOCOL = {
+  cel: 'has(self.tls) == has(oldSelf.tls) && has(self.authentication) == has(oldSelf.authentication)',
+  message: 'tls and authentication cannot be added or removed: add another listener',
+}
+
+const listener = object<ExternalListener>(
+  '',
+  {
+    name: text('The listener name, such as EXTERNAL. Used in lower case in Service names.', {
+      minSize: 1,
+      maxSize: 15,
+      pattern: /^[A-Za-z]([-A-Za-z0-9]*[A-Za-z0-9])?$/,
+      rules: [
+        { cel: "!(self.upperAscii() in ['PLAINTEXT', 'HTTP'])", message: 'the brokers have a port of this name' },
+      ],
     }),
-  ),
-  tls: optional(listenerTls),
-  authentication: optional(listenerAuthentication),
-  advertisedHost: optional(
-    text(
-      'The host advertised to clients. {ordinal} expands to the broker id and {node} to its node name. Default: the address of the node or load balancer.',
-      { minSize: 1, maxSize: 253, pattern: /^([-A-Za-z0-9.:]|\{ordinal\}|\{node\})+$/ },
+    type: oneOf(
+      'Internal adds a port to the existing Services. The other types add a Service for each broker and one for bootstrap.',
+      ['Internal', 'NodePort', 'LoadBalancer'],
     ),
-  ),
-  advertisedPort: optional(
-    integerOrText(
-      "The port advertised to clients. A number is a base to which each broker adds its id. A string is used as is, with {ordinal} expanded. Default: the Service's port.",
-      { maxSize: 32 },
-    ),
-  ),
-  annotations: optional(texts("Annotations for the listener's Services, such as load balancer settings.")),
-  bootstrap: optional(object<ServiceOverride>('Settings for the bootstrap Service.', serviceOverride)),
-  brokers: optional(
-    list(
-      'Settings for the Services of single brokers.',
-      object<BrokerServiceOverride>('', {
-        broker: integer('The broker id.', { min: 0, max: MAX_BROKERS - 1 }),
-        ...serviceOverride,
+    port: optional(
+      integer('The container port. Default: assigned from 9094 in list order.', {
+        min: 1024,
+        max: 65_535,
+        rules: [{ cel: '!(self in [8080, 9092])', message: 'the brokers use this port themselves' }],
       }),
-      { maxSize: MAX_BROKERS, uniqueBy: 'broker' },
     ),
-  ),
-  externalTrafficPolicy: optional(
-    oneOf("As in a Service. Local preserves the client's address.", ['Cluster', 'Local']),
-  ),
-  loadBalancerClass: optional(
-    text('As in a Service, where it is immutable. LoadBalancer only.', { minSize: 1, maxSize: 317 }),
-  ),
-  loadBalancerSourceRanges: optional(cidrs('The client address ranges that load balancers admit. LoadBalancer only.')),
-  networkPolicyPeers: optional(networkPeers("Who may reach this listener's port, besides brokers.")),
-})
+    tls: optional(listenerTls),
+    authentication: optional(listenerAuthentication),
+    advertisedHost: optional(
+      text(
+        'The host advertised to clients. {ordinal} expands to the broker id and {node} to its node name. Default: the address of the node or load balancer.',
+        { minSize: 1, maxSize: 253, pattern: /^([-A-Za-z0-9.:]|\{ordinal\}|\{node\})+$/ },
+      ),
+    ),
+    advertisedPort: optional(
+      integerOrText(
+        "The port advertised to clients. A number is a base to which each broker adds its id. A string is used as is, with {ordinal} expanded. Default: the Service's port.",
+        { maxSize: 32 },
+      ),
+    ),
+    annotations: optional(texts("Annotations for the listener's Services, such as load balancer settings.")),
+    bootstrap: optional(object<ServiceOverride>('Settings for the bootstrap Service.', serviceOverride)),
+    brokers: optional(
+      list(
+        'Settings for the Services of single brokers.',
+        object<BrokerServiceOverride>('', {
+          broker: integer('The broker id.', { min: 0, max: MAX_BROKERS - 1 }),
+          ...serviceOverride,
+        }),
+        { maxSize: MAX_BROKERS, uniqueBy: 'broker' },
+      ),
+    ),
+    externalTrafficPolicy: optional(
+      oneOf("As in a Service. Local preserves the client's address.", ['Cluster', 'Local']),
+    ),
+    loadBalancerClass: optional(
+      text('As in a Service, where it is immutable. LoadBalancer only.', { minSize: 1, maxSize: 317 }),
+    ),
+    loadBalancerSourceRanges: optional(
+      cidrs('The client address ranges that load balancers admit. LoadBalancer only.'),
+    ),
+    networkPolicyPeers: optional(networkPeers("Who may reach this listener's port, besides brokers.")),
+  },
+  { rules: [FIXED_PROTOCOL] },
+)
 
 const resources = (description: string) =>
   map(description, integerOrText(undefined, { maxSize: 32, writtenAs: ['string', 'number'] }), { maxSize: 20 })
@@ -197,8 +210,14 @@ const spec = object<ClusterSpec>('The desired state of the cluster.', {
   networkPolicy: optional(
     object<ClusterNetworkPolicy>('Who can reach the brokers.', {
       enabled: optional(truth('Whether the operator creates a NetworkPolicy. Default: true.')),
-      kafkaPeers: optional(networkPeers('Who may reach port 9092, besides brokers and the operator.')),
-      httpPeers: optional(networkPeers('Who may reach port 8080 (metrics and the console), besides brokers.')),
+      kafkaPeers: optional(
+        networkPeers(
+          'Who may reach port 9092 and Internal listeners without peers of their own, besides brokers and the operator.',
+        ),
+      ),
+      httpPeers: optional(
+        networkPeers('Who may reach ports 8080 and 8443 (metrics and the console), besides brokers.'),
+      ),
     }),
   ),
 })

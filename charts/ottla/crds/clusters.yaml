@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 96bd39205b80b03a
+    ottla.dev/definition: 8c7e57a2773b8bfd
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -347,6 +347,9 @@ spec:
                                     type: string
                                     minLength: 1
                                     maxLength: 49
+                    x-kubernetes-validations:
+                      - rule: has(self.tls) == has(oldSelf.tls) && has(self.authentication) == has(oldSelf.authentication)
+                        message: 'tls and authentication cannot be added or removed: add another listener'
                   x-kubernetes-validations:
                     - rule: self.all(a, self.exists_one(b, a.name.lowerAscii() == b.name.lowerAscii()))
                       message: the names must differ by more than upper and lower case
@@ -537,7 +540,7 @@ spec:
                       description: 'Whether the operator creates a NetworkPolicy. Default: true.'
                       type: boolean
                     kafkaPeers:
-                      description: 'Who may reach port 9092, besides brokers and the operator. Unset: every source. Empty: none.'
+                      description: 'Who may reach port 9092 and Internal listeners without peers of their own, besides brokers and the operator. Unset: every source. Empty: none.'
                       type: array
                       maxItems: 100
                       items:
@@ -643,7 +646,7 @@ spec:
                                   minLength: 1
                                   maxLength: 49
                     httpPeers:
-                      description: 'Who may reach port 8080 (metrics and the console), besides brokers. Unset: every source. Empty: none.'
+                      description: 'Who may reach ports 8080 and 8443 (metrics and the console), besides brokers. Unset: every source. Empty: none.'
                       type: array
                       maxItems: 100
                       items:

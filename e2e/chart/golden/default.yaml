@@ -56,10 +56,10 @@ rules:
     resources: [clusters/finalizers]
     verbs: [update]
   - apiGroups: [ottla.dev]
-    resources: [topics, brokers, partitionslices, clusterstates, clientquotas, groupconfigs, volumereports]
+    resources: [topics, brokers, partitionslices, clusterstates, clientquotas, groupconfigs, volumereports, users]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [ottla.dev]
-    resources: [clusters/status, topics/status, brokers/status]
+    resources: [clusters/status, topics/status, brokers/status, users/status]
     verbs: [patch]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -130,7 +130,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
   - apiGroups: [ottla.dev]
-    resources: [clusters, topics, brokers, partitionslices, clusterstates, volumereports, clientquotas, groupconfigs]
+    resources: [clusters, topics, brokers, partitionslices, clusterstates, volumereports, clientquotas, groupconfigs, users]
     verbs: [get, list, watch]
 ---
 # Source: ottla/templates/user-roles.yaml
@@ -145,7 +145,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-edit: 'true'
 rules:
   - apiGroups: [ottla.dev]
-    resources: [topics, clientquotas, groupconfigs]
+    resources: [topics, clientquotas, groupconfigs, users]
     verbs: [create, update, patch, delete]
 ---
 # Source: ottla/templates/rbac.yaml
@@ -488,6 +488,7 @@ data:
   groupconfigs.ottla.dev.yaml: ...
   partitionslices.ottla.dev.yaml: ...
   topics.ottla.dev.yaml: ...
+  users.ottla.dev.yaml: ...
   volumereports.ottla.dev.yaml: ...
 ---
 # Source: ottla/templates/hooks.yaml
@@ -535,6 +536,7 @@ rules:
       - groupconfigs.ottla.dev
       - partitionslices.ottla.dev
       - topics.ottla.dev
+      - users.ottla.dev
       - volumereports.ottla.dev
     verbs: [get, patch]
 ---

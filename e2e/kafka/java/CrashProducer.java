@@ -25,7 +25,7 @@ public class CrashProducer {
     public static void main(String[] args) throws Exception {
         String name = args[1];
         boolean idempotent = Boolean.parseBoolean(args[2]);
-        Properties p = new Properties();
+        Properties p = ClientConfig.load();
         p.put("bootstrap.servers", args[0]);
         p.put("client.id", name);
         p.put("key.serializer", ByteArraySerializer.class.getName());

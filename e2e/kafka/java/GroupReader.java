@@ -30,7 +30,7 @@ public class GroupReader {
     private static final long MIN_DELAY_MS = 100;
 
     public static void main(String[] args) throws Exception {
-        Properties p = new Properties();
+        Properties p = ClientConfig.load();
         p.put("bootstrap.servers", args[0]);
         p.put("group.id", args[1]);
         p.put("group.protocol", args[2]);

@@ -25,7 +25,7 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
  */
 public class LogReader {
     public static void main(String[] args) throws Exception {
-        Properties p = new Properties();
+        Properties p = ClientConfig.load();
         p.put("bootstrap.servers", args[0]);
         p.put("key.deserializer", ByteArrayDeserializer.class.getName());
         p.put("value.deserializer", ByteArrayDeserializer.class.getName());

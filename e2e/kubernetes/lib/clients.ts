@@ -8,6 +8,13 @@ import { IMAGE_JAVA, IMAGE_TOOLS } from './images.ts'
 import { isReady, type Manifest, type Objects, type Pod } from './objects.ts'
 
 const FOREVER = '2147483647'
+const USER_MOUNT = {
+  volumeMounts: [{ name: 'user', mountPath: '/etc/kafka-user' }],
+  env: [
+    { name: 'CLIENT_CONFIG', value: '/etc/kafka-user/client.properties' },
+    { name: 'JAVA_TOOL_OPTIONS', value: '-Dorg.apache.kafka.sasl.oauthbearer.allowed.urls=file:/etc/kafka-user/token' },
+  ],
+}
 
 export interface ClientPodOptions {
   readonly name: string
@@ -16,6 +23,8 @@ export interface ClientPodOptions {
   readonly nodeName?: string
   /** Default: it waits for {@link ClientPod.run}. */
   readonly command?: readonly string[]
+  /** Sources of a projected volume with a User's Secret. The suites' own programs then log in with it. */
+  readonly userSources?: readonly object[]
 }
 
 export class ClientPod {
@@ -76,7 +85,7 @@ export function toolCommand(tool: ToolName, args: readonly string[]): string {
   return quoted.join(' ')
 }
 
-function podOf({ name, image, nodeName, command = ['/bin/sleep', FOREVER] }: ClientPodOptions): Manifest {
+function podOf({ name, image, nodeName, userSources, command = ['/bin/sleep', FOREVER] }: ClientPodOptions): Manifest {
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -85,6 +94,7 @@ function podOf({ name, image, nodeName, command = ['/bin/sleep', FOREVER] }: Cli
       ...(nodeName !== undefined && { nodeSelector: { 'kubernetes.io/hostname': nodeName } }),
       terminationGracePeriodSeconds: 1,
       restartPolicy: 'Never',
+      ...(userSources && { volumes: [{ name: 'user', projected: { sources: userSources } }] }),
       securityContext: { runAsNonRoot: true, runAsUser: 65_532, seccompProfile: { type: 'RuntimeDefault' } },
       containers: [
         {
@@ -92,6 +102,7 @@ function podOf({ name, image, nodeName, command = ['/bin/sleep', FOREVER] }: Cli
           image,
           imagePullPolicy: 'IfNotPresent',
           command,
+          ...(userSources && USER_MOUNT),
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
         },
       ],

@@ -74,6 +74,11 @@ export class KubernetesCluster {
     await this.#control('node-start', String(index))
   }
 
+  /** Pods run on, and get new ServiceAccount tokens. */
+  async restartKubelet(index: number): Promise<void> {
+    await this.#control('node-kubelet', String(index))
+  }
+
   /** Cuts the node off, fully or from some, or connects it again; its processes run on. */
   async setLink(index: number, state: LinkState): Promise<void> {
     await this.#control('link', String(index), state)

@@ -4,7 +4,7 @@ import type { Cluster } from '../../../crds/cluster.ts'
 import type { PartitionSlice } from '../../../crds/partition-slice.ts'
 import type { Topic } from '../../../crds/topic.ts'
 import { waitFor } from '../../lib/wait.ts'
-import { PodLoad, type Span } from './load.ts'
+import { PodLoad, type LoadOptions, type Span } from './load.ts'
 import { POLL_MS } from './objects.ts'
 import { CLUSTER_NAME, isTrue, type World } from './world.ts'
 
@@ -42,7 +42,7 @@ export class Drill {
     this.#load = load
   }
 
-  static async begin(world: World, topic: string): Promise<Drill> {
+  static async begin(world: World, topic: string, options: Partial<LoadOptions> = {}): Promise<Drill> {
     const partitions = 6
     // What an earlier load wrote is none of this one's.
     await world.objects.kubectl(['delete', 'topic.ottla.dev', topic, '--ignore-not-found'])
@@ -60,6 +60,7 @@ export class Drill {
       bootstrap: world.bootstrap,
       topics: [{ topic, partitions }],
       recordsPerSecond: 100,
+      ...options,
     })
     await untilWhole(world)
     return new Drill(world, topic, load)

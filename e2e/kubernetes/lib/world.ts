@@ -22,6 +22,8 @@ export interface WorldOptions {
   readonly spec?: Readonly<Record<string, unknown>>
   /** Installs the released version's chart and image; {@link upgradeTo} moves on to this checkout's chart. */
   readonly isReleased?: boolean
+  /** A values file of the chart, under the test's own values. */
+  readonly valuesFile?: string
 }
 
 export interface World {
@@ -92,7 +94,7 @@ export async function openWorld(options: WorldOptions): Promise<World> {
   }
   const install = async (): Promise<number> => {
     const startedMs = performance.now()
-    await helm({ kubernetes, system, objects }, 'install', values, chart)
+    await helm({ kubernetes, system, objects }, 'install', values, chart, options.valuesFile)
     await objects.until<Cluster>('cluster.ottla.dev', CLUSTER_NAME, isTrue('Ready'), INSTALL_TIMEOUT_MS)
     return performance.now() - startedMs
   }
@@ -123,8 +125,10 @@ async function helm(
   command: 'install' | 'upgrade',
   values: Readonly<Record<string, unknown>>,
   chart = CHART,
+  valuesFile?: string,
 ): Promise<void> {
   const more = command === 'install' ? ['--create-namespace'] : ['--reset-then-reuse-values']
+  if (valuesFile !== undefined) more.push('--values', join(chart, valuesFile))
   const args = [command, objects.namespace, chart, '--namespace', system.namespace, ...more, '--values', '-']
   await kubernetes.run('helm', args, { input: JSON.stringify(values), timeoutMs: INSTALL_TIMEOUT_MS })
 }
@@ -132,6 +136,11 @@ async function helm(
 /** Upgrades the operator and the brokers to another image. */
 export async function upgradeTo(world: World, image: string): Promise<void> {
   await helm(world, 'upgrade', { image: imageValues(image) })
+}
+
+/** Merges values into those of the release. */
+export async function upgradeValues(world: World, values: Readonly<Record<string, unknown>>): Promise<void> {
+  await helm(world, 'upgrade', values)
 }
 
 /** For {@link Objects.until}: whether a condition of the object is True, and of its present spec. */
