@@ -45,7 +45,7 @@ export async function createAuthority(request: AuthorityRequest): Promise<Certif
 /** A new key and its certificate. */
 export async function issueCertificate(authority: CertifiedKey, request: CertificateRequest): Promise<CertifiedKey> {
   const x509 = await loadLibrary()
-  const names = (request.hosts ?? []).map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }) as const)
+  const names = (request.hosts ?? []).map(alternativeName)
   return await sign(authority, { lifetimeMs: LEAF_LIFETIME_MS, ...request }, [
     new x509.BasicConstraintsExtension(false, undefined, true),
     new x509.KeyUsagesExtension(x509.KeyUsageFlags.digitalSignature, true),
@@ -103,6 +103,12 @@ export function keyPairProblem({ cert, key }: CertifiedKey): string | undefined 
   } catch {
     return problem
   }
+}
+
+/** The library misreads the dotted tail of an address such as `::ffff:10.0.0.1`; a URL writes it in hexadecimal. */
+function alternativeName(host: string): X509.JsonGeneralName {
+  if (isIP(host) === 0) return { type: 'dns', value: host }
+  return { type: 'ip', value: URL.parse(`http://[${host}]`)?.hostname.slice(1, -1) ?? host }
 }
 
 async function sign(

@@ -45,7 +45,7 @@ describe('the chart on different platforms', () => {
       'watchNamespaces=["kafka"]',
     ]
     for (const policy of ['{"kafkaPeers":[{"podSelector":{}}],"httpPeers":[]}', '{"enabled":false}']) {
-      assert.doesNotMatch(await notes(...confined, `cluster.networkPolicy=${policy}`), /WARNING|NOTE/)
+      assert.doesNotMatch(await notes(...confined, `cluster.networkPolicy=${policy}`), /WARNING(?!: ACLs)|NOTE/)
     }
   })
 

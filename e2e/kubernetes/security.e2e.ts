@@ -108,7 +108,7 @@ describe('a cluster with the production values', () => {
     await shell(app, script.join('\n'))
     await until('the first record', async () => (await count('^a ')) > 0)
     if (isOwn) await world.kubernetes.restartKubelet(1)
-    const tokensUsed = "grep -o 'Expiring credential expires: .*' /tmp/out | sort -u | wc -l"
+    const tokensUsed = "grep -o 'Expiring credential valid from .*' /tmp/out | sort -u | wc -l"
     await until('a second token', async () => Number(await shell(app, tokensUsed)) > 1)
     const target = (await count('^a ')) + (2 * REAUTHENTICATION_MS * RECORDS_PER_SECOND) / 1000
     await until('records after reauthentication', async () => (await count('^a ')) > target)

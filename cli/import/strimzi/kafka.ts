@@ -5,6 +5,7 @@ import { checkStaticConfig } from '../../../crds/config/static-config.ts'
 import type { SourceField } from '../source-field.ts'
 import { convertListeners } from './listeners.ts'
 import { belongsTo, convertConfig, copyFields, unlessEmpty, type Converted, type Related } from './resource.ts'
+import { convertAuthorization } from './security.ts'
 import { convertStorage } from './storage.ts'
 
 const NO_QUORUM = 'not needed: Ottla keeps its metadata in the Kubernetes API'
@@ -24,7 +25,6 @@ export function convertKafka(source: SourceField, related: Related): Converted {
   const pools = brokerPools(source, related)
   source.at('spec', 'zookeeper').skip(NO_QUORUM)
   source.at('spec', 'entityOperator').skip('not needed: the Ottla operator does this work')
-  kafka.at('authorization').skip('not converted: WARNING: the Cluster allows every client every operation')
   /** A pool's field overrides the Kafka's. */
   const fromPools = (path: readonly string[], convert: (field: SourceField) => unknown): unknown => {
     const values = pools.map((pool) => convert((pool.at(...path).isPresent ? pool : kafka).at(...path)))
@@ -42,7 +42,7 @@ export function convertKafka(source: SourceField, related: Related): Converted {
       storage: convertStorage(pools.map((pool) => pool.at('storage'))),
       resources: fromPools(['resources'], convertResources),
       rack: unlessEmpty(copyFields(kafka.at('rack'), 'topologyKey')),
-      ...convertListeners(kafka.at('listeners')),
+      ...convertListeners(kafka.at('listeners'), convertAuthorization(kafka.at('authorization'))),
       config: unlessEmpty(convertBrokerConfig(kafka.at('config'))),
       template: fromPools(['template', 'pod'], convertPod),
     },

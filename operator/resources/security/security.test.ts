@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict'
+import type { Cluster, ClusterSpec, ExternalListener } from '../../../crds/cluster.ts'
+import { clusterObjects } from '../cluster-objects.ts'
+import { clusterProblem } from '../cluster-problem.ts'
+import { hashOf } from '../hash.ts'
+import { withInstallation } from '../installation.ts'
+import { networkPolicy } from '../protection.ts'
+import { testCluster } from '../testing/test-cluster.ts'
+import { clientFiles } from './client-files.ts'
+
+const PLAIN: ExternalListener = { name: 'A', type: 'Internal' }
+const TLS: ExternalListener = { ...PLAIN, port: 9093, tls: {} }
+const installed = (spec: Partial<ClusterSpec>): Cluster =>
+  withInstallation(testCluster(spec), { namespace: 'system', userIds: 'fixed' })
+
+describe('security in the objects of a cluster', () => {
+  it('leaves those of an unsecured cluster as they were released', () => {
+    const cluster = installed({
+      listeners: [{ name: 'OUT', type: 'NodePort' }],
+      topicNamespaces: [{ namespace: 'shop', topicPrefix: 'shop.' }],
+      networkPolicy: { kafkaPeers: [] },
+    })
+    assert.equal(hashOf(clusterObjects(cluster, 'ottla:1', 3, [])), 'eb123137683bbdb7')
+  })
+
+  it('admits only brokers and the operator to the replication port, and kafkaPeers to an Internal listener', () => {
+    const sources = (port: number, spec: Partial<ClusterSpec>): unknown =>
+      networkPolicy(installed({ security: {}, listeners: [TLS], ...spec }))
+        .spec?.ingress?.find(({ ports }) => ports?.[0]?.port === port)
+        ?.from?.map(({ podSelector }) => podSelector?.matchLabels?.['app.kubernetes.io/component'])
+    const kafkaPeers = [{ podSelector: { matchLabels: { 'app.kubernetes.io/component': 'app' } } }]
+    assert.deepEqual(sources(9091, {}), ['broker', 'operator'])
+    assert.deepEqual(sources(9091, { networkPolicy: { kafkaPeers } }), ['broker', 'operator'])
+    assert.deepEqual(sources(9093, { networkPolicy: { kafkaPeers } }), ['broker', 'app', 'operator'])
+  })
+
+  it('refuses contradictory settings', () => {
+    const oidc = ['a:', 'a:b:'].map((principalPrefix, index) => ({
+      issuer: `https://issuer-${index}.example`,
+      audience: 'x',
+      principalPrefix,
+    }))
+    const cases: readonly (readonly [Partial<ClusterSpec>, RegExp])[] = [
+      [{ listeners: [TLS] }, /tls requires spec.security/],
+      [{ listeners: [{ ...PLAIN, authentication: ['PLAIN'] }] }, /authentication requires tls/],
+      [{ listeners: [{ ...PLAIN, advertisedHost: 'a' }] }, /remove advertisedHost/],
+      [{ security: {}, listeners: [{ ...PLAIN, tls: {} }] }, /explicit port/],
+      [{ security: {}, listeners: [{ ...TLS, port: 9091 }] }, /taken by the replication listener/],
+      [{ security: {}, listeners: [{ ...TLS, authentication: ['MTLS', 'PLAIN'] }] }, /cannot be combined/],
+      [{ security: {}, listeners: [{ ...TLS, tls: { clientCaSecretName: 'a' } }] }, /requires authentication/],
+      [{ security: { plaintext: 'Disabled' }, listeners: [PLAIN] }, /has no tls/],
+      [{ security: { plaintext: 'Disabled' } }, /no listener/],
+      [{ security: { superUsers: ['User:shop/app'] } }, /cannot be a super user/],
+      [{ security: { oidc } }, /principalPrefix/],
+    ]
+    for (const [spec, expected] of cases) assert.match(clusterProblem(testCluster(spec))?.message ?? '', expected)
+    assert.equal(
+      clusterProblem(testCluster({ listeners: [{ name: 'REPLICATION', type: 'NodePort', port: 9091 }] })),
+      undefined,
+    )
+  })
+
+  it('escapes a principal in client configs', () => {
+    const listener = { bootstrapServers: 'a:1', authentication: ['PLAIN'], ca: '' } as const
+    const files = clientFiles({ type: 'password', username: 'é"\\\nacks=0', password: 'p' }, [listener])
+    assert.ok(files['client.properties']?.endsWith(String.raw`username="\u00e9\\"\\\\\\nacks=0" password="p";` + '\n'))
+    assert.doesNotMatch(files['librdkafka.properties'] ?? '', /acks/)
+  })
+})
