@@ -12,6 +12,7 @@ import { BrokerConfig } from '../crds/config/resolve.ts'
 import { openLocalStore } from '../store/local/local-store.ts'
 import { LOCAL_NAMESPACE } from '../crds/resource.ts'
 import { BrokerServer, defaultListener } from '../broker/broker-server.ts'
+import { tlsMetrics } from '../broker/metrics/tls-metrics.ts'
 import { freePort } from '../e2e/lib/net.ts'
 import { startControllers } from '../operator/controllers/controller-manager.ts'
 import { OperatorMetrics } from '../operator/kubernetes/metrics.ts'
@@ -80,7 +81,8 @@ async function brokerMetrics(): Promise<ReadonlySet<string>> {
     await server.join()
     server.serve()
     const text = await (await fetch(`http://${HOST}:${port + 1}/metrics`)).text()
-    return new Set([...text.matchAll(/^# TYPE (\S+) /gm)].map(([, name = '']) => name))
+    const withTls = [text, ...tlsMetrics(new Map())].join('')
+    return new Set([...withTls.matchAll(/^# TYPE (\S+) /gm)].map(([, name = '']) => name))
   } finally {
     await server.close()
     await controllers.close()

@@ -55,3 +55,19 @@ export const ALLOW_DOWNGRADE_ANNOTATION = 'ottla.dev/allow-security-downgrade'
 export function securityLevel({ plaintext = 'Enabled', authorization = 'Disabled' }: ClusterSecurity): SecurityState {
   return { plaintext, authorization }
 }
+
+/** The protection that `next` gives up, if any. */
+export function weakenedSetting(reached: SecurityState | undefined, next: SecurityState): string | undefined {
+  if (reached?.plaintext === 'Disabled' && next.plaintext !== 'Disabled') return 'plaintext: Disabled'
+  if (reached?.authorization === 'Enforce' && next.authorization !== 'Enforce') return 'authorization: Enforce'
+  return undefined
+}
+
+/** `stored`, with the protections that the volumes recorded. */
+export function recoveredSecurity(stored: SecurityState | undefined, saved: SecurityState): SecurityState {
+  return {
+    ...(stored ?? securityLevel(saved)),
+    ...(saved.plaintext === 'Disabled' && { plaintext: saved.plaintext }),
+    ...(saved.authorization === 'Enforce' && { authorization: saved.authorization }),
+  }
+}

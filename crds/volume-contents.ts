@@ -1,6 +1,7 @@
 /** What a broker's volume knows about the cluster. See docs/design/recovery.md. */
 import type { BrokerSpec } from './broker.ts'
 import type { ClientQuotaSpec } from './client-quota.ts'
+import type { SecurityState } from './cluster-security.ts'
 import type { GroupConfigSpec } from './group-config.ts'
 import type { PartitionEntry } from './partition-slice.ts'
 import type { ObjectMeta } from './resource.ts'
@@ -37,6 +38,7 @@ export interface MetadataSnapshot {
   /** The cluster's defaults of the topic configs that delete records. */
   readonly retentionDefaults: Readonly<Record<string, string>>
   readonly brokers: readonly Pick<BrokerSpec, 'brokerId' | 'cordoned' | 'config'>[]
+  readonly security?: SecurityState
   readonly quotas: readonly ClientQuotaSpec[]
   readonly groupConfigs: readonly GroupConfigSpec[]
   readonly topics: readonly SavedTopic[]

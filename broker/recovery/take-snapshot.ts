@@ -42,6 +42,8 @@ export function takeSnapshot(sources: SnapshotSources): MetadataSnapshot {
     topics.set(image.name, { ...savedTopic(image, namesake, metadata), ...(isRestored && { restoredAtMs: savedAtMs }) })
   }
   const sliceNames = [...metadata.keys()].flatMap((key) => metadata.sliceOf(key) ?? [])
+  // The CRDs of an earlier release drop the field.
+  const security = state.spec.security ?? previous?.security
   const defaults = sources.config.topic({})
   return {
     savedAtMs,
@@ -58,6 +60,7 @@ export function takeSnapshot(sources: SnapshotSources): MetadataSnapshot {
       const { cordoned, config } = metadata.brokerResource(brokerId)?.spec ?? {}
       return { brokerId, ...(cordoned !== undefined && { cordoned }), ...(config !== undefined && { config }) }
     }),
+    ...(security && { security }),
     quotas: [...metadata.clientQuotas()].map(({ spec }) => spec),
     groupConfigs: metadata.configuredGroups().map((groupId) => ({ groupId, config: metadata.groupConfig(groupId) })),
     topics: [...topics.values()].filter(({ topicId }) => !deleted.has(topicId)),

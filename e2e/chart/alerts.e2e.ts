@@ -57,6 +57,15 @@ const CASES: readonly Case[] = [
     silent: [9, 16],
   },
   {
+    alert: 'OttlaCertificateExpiring',
+    // Seven days are left at minute 10, and it is renewed at minute 40.
+    series: {
+      [`ottla_tls_certificate_expiry_timestamp_seconds{${OF_BROKER},listener="SECURE"}`]: '605400x39 7776000x20',
+    },
+    fires: [27, 39],
+    silent: [24, 41],
+  },
+  {
     alert: 'OttlaBrokerRestarts',
     series: { [`process_start_time_seconds{${OF_BROKER}}`]: '1x9 2x9 3x9 4x40' },
     fires: [31],

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { randomInt } from '../../common/random.ts'
+import { clusterStateRef } from '../../crds/cluster-state.ts'
 import { refOf } from '../../crds/resource.ts'
 import { EPOCH_GAP } from '../../operator/planner/rebuild/rebuilt-entry.ts'
 import { CLUSTER_ID } from '../broker-node.ts'
@@ -50,6 +51,24 @@ describe('a restore of an outdated backup', function () {
         await drill.until('Ready', async () => (await drill.readyReason('replaced')) === 'Placed')
       }))
   }
+
+  it('keeps the security level that the cluster reached after the backup', () =>
+    RecoveryDrill.run(3, async (drill) => {
+      const record = (value: object): Promise<unknown> =>
+        drill.store.patch('ClusterState', clusterStateRef(drill.store.namespace), [
+          { op: 'add', path: '/spec/security', value },
+        ])
+      const closed = { plaintext: 'Disabled', authorization: 'Enforce' }
+      await drill.createTopic('orders')
+      await record({ plaintext: 'Enabled', authorization: 'Audit' })
+      const backup = await drill.backUp()
+      await record(closed)
+      await drill.loseKubernetes()
+      await drill.restore(backup)
+      await drill.install()
+      await drill.verify()
+      assert.deepEqual((await drill.state()).security, closed)
+    }))
 
   for (let seed = 1; seed <= SEEDS; seed++) {
     const script = async (drill: RecoveryDrill): Promise<void> => {

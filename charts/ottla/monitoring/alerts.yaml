@@ -262,6 +262,16 @@ groups:
             Its expansion failed or is stuck. See kubectl describe pvc -n {{ $labels.namespace }} data-{{ $labels.broker_pod }}.
           runbook: docs/monitoring.md#ottlavolumenotexpanded
 
+      - alert: OttlaCertificateExpiring
+        expr: min by (namespace, ottla_cluster, listener) (ottla_tls_certificate_expiry_timestamp_seconds) - time() < 7 * 86400
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The certificate of listener {{ $labels.listener }} in {{ $labels.namespace }} expires within 7 days'
+          description: >-
+            It was not renewed, and connections will fail. See kubectl describe clusters -n {{ $labels.namespace }}.
+          runbook: docs/monitoring.md#ottlacertificateexpiring
+
       - alert: OttlaNotReady
         expr: >-
           sum by (namespace) (ottla_operator_clusters{ready="false"}) > 0

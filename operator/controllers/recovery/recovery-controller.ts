@@ -11,6 +11,7 @@
  */
 import type { Clock } from '../../../common/clock.ts'
 import type { Logger } from '../../../common/logger.ts'
+import { recoveredSecurity } from '../../../crds/cluster-security.ts'
 import { clusterStateRef, type ClusterState, type ClusterStateSpec } from '../../../crds/cluster-state.ts'
 import { LiveConfig } from '../../../crds/config/live-config.ts'
 import type { BrokerConfig } from '../../../crds/config/resolve.ts'
@@ -159,6 +160,7 @@ function recoveredState({ recovery, ...stored }: ClusterStateSpec, id: string, s
     brokers: brokerCount,
     config: snapshots[0]?.config ?? stored.config,
     nextProducerId: Math.max(stored.nextProducerId, ...snapshots.map((each) => each.nextProducerId)) + PRODUCER_ID_GAP,
+    ...(snapshots[0]?.security && { security: recoveredSecurity(stored.security, snapshots[0].security) }),
     lastRecoveryId: id,
   }
 }

@@ -78,6 +78,16 @@ describe('securing a cluster', () => {
     })
   }
 
+  it('does not pass through plaintext when a recovery finds that it was closed', async () => {
+    await start()
+    await world.store.patch('ClusterState', ref('ottla'), [
+      { op: 'add', path: '/spec/security', value: SECURED.security },
+    ])
+    await world.change(SECURED)
+    await world.controller.reconcile()
+    assert.match(await world.file('broker.yaml'), /plaintext: Disabled/)
+  })
+
   it('applies a weaker spec once per confirmation, and changes authorization without a restart', async () => {
     await start(SECURED)
     const set = async (security: object): Promise<unknown> => {

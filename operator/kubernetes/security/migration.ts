@@ -1,6 +1,11 @@
 /** Moves a running cluster toward its `spec.security`, and never back (docs/design/security.md, S1 and S2). */
 import type { Cluster } from '../../../crds/cluster.ts'
-import { ALLOW_DOWNGRADE_ANNOTATION, securityLevel, type SecurityState } from '../../../crds/cluster-security.ts'
+import {
+  ALLOW_DOWNGRADE_ANNOTATION,
+  securityLevel,
+  weakenedSetting,
+  type SecurityState,
+} from '../../../crds/cluster-security.ts'
 import type { ClusterState } from '../../../crds/cluster-state.ts'
 import { highestLevels, SECURITY_VERSION, type FeatureLevels } from '../../../crds/features.ts'
 import { refOf } from '../../../crds/resource.ts'
@@ -24,7 +29,8 @@ export interface SecurityStage {
 export function securityStage(view: ClusterView, state: ClusterState): SecurityStage {
   const { cluster, pods, brokers } = view
   const { security } = cluster.spec
-  const isMigrating = !hasSecurity(state.spec.features) && securedPods(view).includes(false)
+  const isComplete = hasSecurity(state.spec.features) || state.spec.security?.plaintext === 'Disabled'
+  const isMigrating = !isComplete && securedPods(view).includes(false)
   if (security === undefined || !isMigrating) return { cluster, isMigrating: false }
   const outdated = [...pods.keys()].find((brokerId) => {
     const status = brokers.get(brokerId)?.status
@@ -91,12 +97,6 @@ export async function recordSecurity(
   if (operations.length === 0) return
   const test = { op: 'test', path: '/metadata/resourceVersion', value: metadata.resourceVersion } as const
   await store.patch('ClusterState', refOf(state), [test, ...operations])
-}
-
-function weakenedSetting(reached: SecurityState | undefined, next: SecurityState): string | undefined {
-  if (reached?.plaintext === 'Disabled' && next.plaintext !== 'Disabled') return 'plaintext: Disabled'
-  if (reached?.authorization === 'Enforce' && next.authorization !== 'Enforce') return 'authorization: Enforce'
-  return undefined
 }
 
 /** Any one trace is enough, since the others may be lost. */
