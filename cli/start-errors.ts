@@ -1,6 +1,7 @@
 /** What ends a start, as the user is told. */
 import { isNoSpace } from '../common/disk.ts'
 import { JournalCorruptError } from '../store/local/journal.ts'
+import { SecuritySettingsError } from '../broker/security/settings-error.ts'
 import { DataDirError } from '../broker/storage/log-dir.ts'
 import { UsageError } from './errors.ts'
 import type { StartOptions } from './start/start-options.ts'
@@ -12,7 +13,7 @@ export function asUsageError(error: unknown, { host, dataDir }: Pick<StartOption
     return new UsageError(`there is no room on the disk of the data folder ${dataDir}: free some and start again`, {
       cause: error,
     })
-  if (error instanceof DataDirError || error instanceof JournalCorruptError)
+  if (error instanceof DataDirError || error instanceof SecuritySettingsError || error instanceof JournalCorruptError)
     return new UsageError(error.message, { cause: error })
   const { code, port, path, message } = error as { code?: string; port?: number; path?: string; message?: string }
   // A listener may have a host of its own.

@@ -10,6 +10,7 @@ import {
   type Environment,
 } from '../../store/kubernetes/connection.ts'
 import { createKubernetesStore } from '../../store/kubernetes/kubernetes-store.ts'
+import { SecretVerifierStore, verifierSecretName } from '../../store/verifiers/secret-verifier-store.ts'
 import { anyAddress } from '../any-address.ts'
 import { loadKubeconfig, parseWriteTimeoutMs } from '../api-access.ts'
 import { BROKER_USAGE, parseBrokerOptions } from './broker-options.ts'
@@ -54,8 +55,10 @@ function storeOpener(client: ApiClient): OpenBrokerStore {
     // Pods are called after their StatefulSet, and that after its Cluster.
     const cluster = { namespace, name: name.slice(0, name.lastIndexOf('-')) }
     const store = createKubernetesStore({ client, namespace, topicNamespaces, logger })
+    const verifiers = new SecretVerifierStore(client, { namespace, name: verifierSecretName(cluster.name) }, logger)
     return {
       store,
+      security: { verifiers, kubernetes: client },
       grant: (namespaces) => store.setTopicNamespaces(namespaces),
       close: async () => {
         store.close()

@@ -3,19 +3,21 @@ import { parseArgs } from 'node:util'
 import type { LogLevel } from '../../common/logger.ts'
 import type { TopicNamespace } from '../../crds/cluster.ts'
 import { checkStaticConfig, ignoredWarning, listProblems } from '../../crds/config/static-config.ts'
+import type { SecuritySettings } from '../../crds/security-settings.ts'
 import { INTERNAL_LISTENER } from '../../broker/broker-server.ts'
 import type { Listener } from '../../broker/network/socket-server.ts'
 import { WEB_ENDPOINT } from '../../broker/web/web-endpoint.ts'
 import { UsageError } from '../errors.ts'
 import { parseLogLevel } from '../log-level.ts'
 import { isMap, parseYamlMap, scalar, scalarMap } from '../yaml-file.ts'
+import { parseListenerSecurity, parseSecurity } from './broker-security-options.ts'
 
 export const BROKER_USAGE = `Usage: ottla broker --config FILE --data-dir FOLDER [options]
 
 Runs one broker of a cluster on Kubernetes. The operator starts it in a pod of a StatefulSet, whose ordinal is the broker's
 id, with POD_NAME, POD_NAMESPACE and POD_UID in the environment. With OTTLA_CLUSTER_DOMAIN it advertises a fully qualified name.
 
-  --config FILE      YAML: listeners, topicNamespaces and config; read again when it changes
+  --config FILE      YAML: listeners, security, topicNamespaces and config; read again when it changes
   --data-dir FOLDER  where the logs are kept
   --log-level LEVEL  debug, info, warn or error (default info); logs go to standard error, a JSON object a line
   --help             this text
@@ -31,8 +33,9 @@ export interface BrokerCommandOptions {
 }
 
 export interface BrokerFile {
-  /** Besides the internal one. */
-  readonly listeners: readonly Listener[]
+  /** Besides the default one. An internal listener is advertised under the broker's own host name. */
+  readonly listeners: readonly (Listener & { readonly isInternal?: boolean })[]
+  readonly security?: SecuritySettings
   readonly topicNamespaces: readonly TopicNamespace[]
   /** Broker configs, checked: dotted key to text. */
   readonly config: Readonly<Record<string, string>>
@@ -74,18 +77,31 @@ export function parseBrokerOptions(
 
 /** `path`: for the messages. Errors: {@link UsageError}. */
 export async function parseBrokerFile(path: string, text: string): Promise<BrokerFile> {
-  const { listeners = [], topicNamespaces = [], config = {}, ...others } = await parseYamlMap(path, text)
+  const {
+    listeners = [],
+    topicNamespaces = [],
+    config = {},
+    security: given,
+    ...others
+  } = await parseYamlMap(path, text)
   const [unknown] = Object.keys(others)
   if (unknown !== undefined) {
     throw new UsageError(
-      `the config file ${path} has an unknown key '${unknown}'; known are listeners, topicNamespaces and config`,
+      `the config file ${path} has an unknown key '${unknown}'; known are listeners, security, topicNamespaces and config`,
     )
   }
+  const security = given === undefined ? undefined : parseSecurity(path, given)
   return {
-    listeners: maps(path, 'listeners', listeners).map((each) => listenerOf(path, each)),
-    topicNamespaces: maps(path, 'topicNamespaces', topicNamespaces).map(({ namespace, topicPrefix }) => ({
+    ...(security && { security }),
+    listeners: maps(path, 'listeners', listeners).map((each) => ({
+      ...listenerOf(path, each),
+      ...parseListenerSecurity(path, each, security),
+      ...(each['internal'] === true && { isInternal: true }),
+    })),
+    topicNamespaces: maps(path, 'topicNamespaces', topicNamespaces).map(({ namespace, topicPrefix, users }) => ({
       namespace: scalar(path, 'namespace', namespace),
       topicPrefix: scalar(path, 'topicPrefix', topicPrefix),
+      ...(users === true && { users }),
     })),
     ...brokerConfigOf(path, config),
   }

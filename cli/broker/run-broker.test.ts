@@ -21,6 +21,7 @@ import { metadataRequest, metadataResponse } from '../../broker/protocol/message
 import { BrokerServer, defaultListener } from '../../broker/broker-server.ts'
 import { PeerClient } from '../../broker/network/peer-client.ts'
 import { startControllers, type Controllers } from '../../operator/controllers/controller-manager.ts'
+import { MemoryVerifierStore } from '../../store/testing/memory-verifier-store.ts'
 import { runBroker } from './run-broker.ts'
 import type { Closer } from '../service.ts'
 
@@ -77,7 +78,12 @@ describe('a broker in its pod', () => {
       },
       (_pod, topicNamespaces) => {
         granted.push(topicNamespaces)
-        return { store, grant: (next) => granted.push(next), close: () => undefined }
+        return {
+          store,
+          security: { verifiers: new MemoryVerifierStore() },
+          grant: (next) => granted.push(next),
+          close: () => undefined,
+        }
       },
       logger,
       closers,

@@ -17,11 +17,18 @@ import type { LiveConfig } from '../../crds/config/live-config.ts'
 import { BrokerConfig } from '../../crds/config/resolve.ts'
 import type { ResourceStore } from '../../store/resource-store.ts'
 import { awaitMetadata } from '../../broker/recovery/await-metadata.ts'
-import { BrokerServer, defaultListener } from '../../broker/broker-server.ts'
+import {
+  BrokerServer,
+  defaultListener,
+  replicationListener,
+  type ServerListener,
+  type ServerSecurity,
+} from '../../broker/broker-server.ts'
 import { DiskCanary } from '../../broker/lifecycle/disk-canary.ts'
 import { WebServer } from '../../broker/web/web-server.ts'
 import { parseBrokerFile, type BrokerCommandOptions, type BrokerFile } from './broker-options.ts'
 import { takeDataDir } from '../data-dir.ts'
+import { UsageError } from '../errors.ts'
 import type { Closer } from '../service.ts'
 import { memoryLimitBytes } from '../memory-limit.ts'
 import { VERSION } from '../version.ts'
@@ -36,6 +43,8 @@ export interface RunOptions extends BrokerCommandOptions {
 /** A store whose Topics come from other namespaces, too. */
 export interface BrokerStore {
   readonly store: ResourceStore
+  /** Used only with security settings. */
+  readonly security: Pick<ServerSecurity, 'verifiers' | 'kubernetes' | 'writeAuditLine'>
   /** From now on, these are granted. */
   grant(topicNamespaces: readonly TopicNamespace[]): void
   close(): Promise<void> | void
@@ -81,7 +90,8 @@ export async function runBroker(
   const server = new BrokerServer(
     {
       ...{ brokerId, clusterId, folder, host, advertisedHost, httpPort, version: VERSION, config },
-      listeners: [defaultListener(port, advertisedHost), ...file.listeners],
+      listeners: listenersOf(file, port, advertisedHost),
+      security: file.security && { ...file.security, ...opened.security },
       pod: { podUid: pod.uid, startedAt },
     },
     { disk, clock: systemClock, timers, random: systemRandom, logger, store, probe: new DiskCanary(folder) },
@@ -93,6 +103,8 @@ export async function runBroker(
   await server.listen()
   await server.join()
   const apply = (now: BrokerFile): void => {
+    if (now.security) server.broker.access?.configure(now.security)
+    else if (file.security) throw new UsageError('security cannot be removed from a secured broker')
     opened.grant(now.topicNamespaces)
     takeConfig(server.broker.configs, now, logger)
   }
@@ -100,6 +112,17 @@ export async function runBroker(
   server.serve()
   logger.info({ broker: brokerId, version: VERSION, advertisedHost, port: server.port }, 'the broker serves')
   return server
+}
+
+function listenersOf({ listeners, security }: BrokerFile, port: number, host: string): ServerListener[] {
+  return [
+    ...(security?.plaintext === 'Disabled' ? [] : [defaultListener(port, host)]),
+    ...listeners.map(({ isInternal, ...listener }) => ({
+      ...listener,
+      ...(isInternal && { advertised: { host, port: 0 } }),
+    })),
+    ...(security ? [replicationListener(security, host)] : []),
+  ]
 }
 
 /** A file with a mistake changes nothing: what was in force stays. */

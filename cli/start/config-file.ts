@@ -6,7 +6,7 @@ import { isMap, parseYamlMap, scalar, unreadable } from '../yaml-file.ts'
 import { OPTION_NAMES, Precedence, type Settings } from './settings.ts'
 
 const MAX_FILE_BYTES = 1024 * 1024
-const YAML_KEYS = [...OPTION_NAMES, 'config']
+const YAML_KEYS = [...OPTION_NAMES, 'config', 'security', 'listeners', 'users']
 
 /** Errors: UsageError if the file cannot be read or parsed. */
 export async function readConfigFile(path: string, settings: Settings): Promise<void> {
@@ -49,7 +49,9 @@ async function readProperties(path: string, text: string, settings: Settings): P
 }
 
 function readYaml(path: string, document: Readonly<Record<string, unknown>>, settings: Settings): void {
-  const { config, ...options } = document
+  const { config, security, listeners, users, ...options } = document
+  if ([security, listeners, users].some((each) => each !== undefined))
+    settings.securityKeys = { path, security, listeners, users }
   const precedence = Precedence.file
   for (const [key, item] of Object.entries(options)) {
     const name = OPTION_NAMES.find((each) => each === key)

@@ -25,12 +25,21 @@ export interface Setting {
   readonly precedence: number
 }
 
+/** Unchecked parts of the YAML file. */
+export interface SecurityKeys {
+  readonly path: string
+  readonly security: unknown
+  readonly listeners: unknown
+  readonly users: unknown
+}
+
 /** Filled in order of precedence. Readers add to `problems` and go on, so that all are reported at once. */
 export class Settings {
   readonly options: Partial<Record<OptionName, Setting>> = {}
   readonly configs = new Map<string, Setting>()
   readonly ignored: IgnoredConfig[] = []
   readonly problems: string[] = []
+  securityKeys: SecurityKeys | undefined
 
   /** Removes a Kafka config that `ottla start` applies itself. A blank value counts as unset. */
   takeConfig(name: string): Setting | undefined {

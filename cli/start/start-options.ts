@@ -9,6 +9,7 @@ import { parseLogLevel } from '../log-level.ts'
 import { resolveAddresses, type Addresses } from './addresses.ts'
 import { readConfigFile } from './config-file.ts'
 import { readKafkaEnvironment, type Environment } from './kafka-environment.ts'
+import type { StartSecurity } from './security/options.ts'
 import { listItems, OPTION_FLAGS, OPTION_NAMES, overrides, Precedence, Settings } from './settings.ts'
 
 export interface StartOptions extends Addresses {
@@ -19,6 +20,7 @@ export interface StartOptions extends Addresses {
   readonly config: Readonly<Record<string, string>>
   /** Lists the ignored Kafka settings. */
   readonly warning?: string
+  readonly security?: StartSecurity
 }
 
 export const START_USAGE = `Usage: ottla start [FILE] [options]
@@ -35,7 +37,7 @@ stops and starts each by itself.
                        at least for acks=all (default.replication.factor, min.insync.replicas)
   --set KEY=VALUE      a broker config by Kafka's name, such as log.retention.hours=24; may be repeated (or --override)
   --config FILE        same as FILE: Kafka's server.properties, or YAML with host, advertisedHost, port, httpPort,
-                       dataDir, brokers, logLevel, and config (a map)
+                       dataDir, brokers, logLevel, config (a map), and security, listeners and users (docs/security.md)
   --container          act like the apache/kafka image: read KAFKA_* variables, listen on all addresses, and keep data
                        in /var/lib/kafka/data
   --log-level LEVEL    debug, info, warn or error (default info); logs go to standard error, a JSON object a line
@@ -62,13 +64,22 @@ export async function parseStartOptions(
   const logLevel = settings.attempt(() => parseLogLevel(value, origin)) ?? 'info'
   checkSingleNode(settings)
   const config = resolveBrokerConfig(settings)
+  const security = await resolveSecurity(settings, addresses, brokers)
   const { problems } = settings
   if (problems.length > 0) {
     const heading = problems.length > 1 ? `${problems.length} problems in the configuration:\n  ` : ''
     throw new UsageError(heading + listProblems(problems, '\n  '))
   }
   const warning = ignoredWarning(settings.ignored)
-  return { ...addresses, dataDir, brokers, logLevel, config, ...(warning !== undefined && { warning }) }
+  return {
+    ...addresses,
+    dataDir,
+    brokers,
+    logLevel,
+    config,
+    ...(security && { security }),
+    ...(warning !== undefined && { warning }),
+  }
 }
 
 function parseFlags(args: readonly string[]) {
@@ -123,6 +134,17 @@ async function readSettings(
     }
   }
   return settings
+}
+
+async function resolveSecurity(
+  settings: Settings,
+  { listeners }: Addresses,
+  brokers: number,
+): Promise<StartSecurity | undefined> {
+  const { securityKeys } = settings
+  if (securityKeys === undefined) return undefined
+  const { parseStartSecurity } = await import('./security/options.ts')
+  return settings.attempt(() => parseStartSecurity(securityKeys, listeners, brokers))
 }
 
 function resolveDataDir(settings: Settings, defaultDir: string): string {

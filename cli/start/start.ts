@@ -73,13 +73,20 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
   // Read again: a recovery takes the cluster id from the brokers' directories.
   const cluster = await ensureCluster(store, brokerCount, storedBrokers)
 
+  const security =
+    options.security &&
+    (await (
+      await import('./security/standalone-security.ts')
+    ).startSecurity(options.security, options, { ...dependencies, store }))
+  closers.push(() => security?.close())
+  const { listeners } = security ?? options
   const brokers = new Standalone({
     brokerCount,
     host,
     advertisedHost,
     webHosts: config.get('ottla.web.hosts'),
     portsOf: (brokerId) => ({
-      listenerPorts: options.listeners.map(({ port }) => portOfBroker(port, brokerId)),
+      listenerPorts: listeners.map(({ port }) => portOfBroker(port, brokerId)),
       httpPort: portOfBroker(options.httpPort, brokerId),
     }),
     makeServer: (brokerId, { listenerPorts, httpPort }, shared) => {
@@ -88,8 +95,9 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
       return new BrokerServer(
         {
           ...{ brokerId, clusterId, folder, host, advertisedHost, httpPort, version: VERSION, config },
-          listeners: listenersOfBroker(options.listeners, brokerId, listenerPorts),
-          resolvePeer: (peer) => localPeerAddress(options.listeners, peer),
+          listeners: listenersOfBroker(listeners, brokerId, listenerPorts),
+          resolvePeer: (peer) => security?.resolvePeer(peer) ?? localPeerAddress(listeners, peer),
+          security: security?.settingsOf(brokerId),
         },
         { ...dependencies, store, probe: new DiskCanary(folder) },
         shared,
@@ -108,7 +116,7 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
   brokers.serve()
   const { ports } = brokers
   const addressOf = (port: number): string => authority({ host: advertisedHost, port })
-  const addresses = bootstrapAddresses(options.listeners, ports)
+  const addresses = bootstrapAddresses(security ? listeners.slice(0, -1) : listeners, ports)
   process.stdout.write(
     `Ottla ${VERSION} is ready: Kafka clients at ${addresses}, data in ${dataDir}, web at http://${addressOf(ports[0]?.httpPort ?? 0)}\n`,
   )

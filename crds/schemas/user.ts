@@ -18,7 +18,7 @@ import { integer, list, object, oneOf, optional, text } from './schema.ts'
 const OBJECT_NAME = { minSize: 1, maxSize: 253, pattern: /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/ }
 const VERIFIER_ID = { maxSize: 32, pattern: /^[0-9a-f]{32}$/ }
 
-const aclRule = object<AclRule>(
+export const aclRule = object<AclRule>(
   '',
   {
     resourceType: oneOf('The type of the resource.', ACL_RESOURCE_TYPES),
@@ -57,10 +57,13 @@ const password = object<UserPassword>(
   'A password for SCRAM and PLAIN. With `{}`, the operator generates it.',
   {
     secretRef: optional(
-      object<NonNullable<UserPassword['secretRef']>>(`Takes the password from a Secret in the User's namespace that has the label \`${PASSWORD_LABEL}\`.`, {
-        name: text('The name of the Secret.', OBJECT_NAME),
-        key: optional(text('The key in the Secret. Default: password.', { minSize: 1, maxSize: 253 })),
-      }),
+      object<NonNullable<UserPassword['secretRef']>>(
+        `Takes the password from a Secret in the User's namespace that has the label \`${PASSWORD_LABEL}\`.`,
+        {
+          name: text('The name of the Secret.', OBJECT_NAME),
+          key: optional(text('The key in the Secret. Default: password.', { minSize: 1, maxSize: 253 })),
+        },
+      ),
     ),
     verifierId: optional(text('Set by a broker when a Kafka client sets the password.', VERIFIER_ID)),
   },

@@ -11,6 +11,7 @@ import {
   type ScramCredential,
   type ScramMechanism,
 } from '../../../store/verifiers/scram-verifier.ts'
+import { SERVICE_ACCOUNT_PREFIX } from '../../../crds/user.ts'
 import type { Credentials } from './credentials.ts'
 import { AuthenticationError, LoginUnavailableError, type Login, type SaslExchange } from './login.ts'
 import { checkAuthorizationId, parseOAuthBearer, parsePlain } from './sasl-messages.ts'
@@ -72,7 +73,12 @@ export class Authenticator {
 
   async token(token: string): Promise<Login> {
     if (this.#options.tokens === undefined) throw new AuthenticationError('no token issuer is configured')
-    return await this.#options.tokens.verify(token)
+    const login = await this.#options.tokens.verify(token)
+    if (!login.user.startsWith(SERVICE_ACCOUNT_PREFIX)) return login
+    // Any pod can request a token for any audience.
+    const isRevoked = (): boolean => !this.#options.credentials.hasUser(login.user)
+    if (isRevoked()) throw new AuthenticationError('no User has this ServiceAccount', login.user)
+    return { ...login, isRevoked }
   }
 
   #check(user: string, mechanism: ScramMechanism): PasswordCheck {

@@ -1,17 +1,9 @@
 /** What authentication needs from the cluster's Users, and what it reports. */
-
-export type ScramMechanism = 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
-
-/** RFC 5802, section 3. */
-export interface ScramCredential {
-  readonly salt: Buffer
-  readonly iterations: number
-  readonly storedKey: Buffer
-  readonly serverKey: Buffer
-}
+import type { ScramCredential, ScramMechanism } from '../../../store/verifiers/scram-verifier.ts'
 
 /** Names are without `User:`. */
 export interface Credentials {
+  hasUser(user: string): boolean
   scramCredential(user: string, mechanism: ScramMechanism): ScramCredential | undefined
   /** `fingerprint` is formatted like `X509Certificate.fingerprint256`. */
   userOfCertificate(fingerprint: string): string | undefined

@@ -1,0 +1,158 @@
+/** The `security`, `listeners` and `users` keys in the config file of `ottla start`. */
+import { WEB_ENDPOINT } from '../../../broker/web/web-endpoint.ts'
+import { list, object, optional, text } from '../../../crds/schemas/schema.ts'
+import { aclRule } from '../../../crds/schemas/user.ts'
+import {
+  REPLICATION_LISTENER,
+  type AuthenticationMethod,
+  type ListenerSecurity,
+  type SecuritySettings,
+} from '../../../crds/security-settings.ts'
+import { isReservedPrincipal, MAX_ACL_RULES, MAX_PRINCIPAL_LENGTH, type AclRule } from '../../../crds/user.ts'
+import { UsageError } from '../../errors.ts'
+import {
+  authentication,
+  authorization,
+  checked,
+  nonEmpty,
+  oidc,
+  plaintext,
+  port,
+  superUsers,
+} from '../../security-options.ts'
+import type { StartListener } from '../listeners.ts'
+import { MAX_PORT, type SecurityKeys } from '../settings.ts'
+
+export interface SecureListener {
+  readonly name: string
+  readonly port: number
+  readonly advertisedHost?: string
+  readonly advertisedPort?: number
+  /** Without `certFile` and `keyFile`, the certificate comes from the cluster CA. */
+  readonly tls: Partial<NonNullable<ListenerSecurity['tls']>>
+  readonly authentication?: readonly AuthenticationMethod[]
+}
+
+export interface ConfiguredUser {
+  /** The principal's name. */
+  readonly name: string
+  readonly passwordFile?: string
+  readonly certificate?: object
+  readonly acls?: readonly AclRule[]
+}
+
+type General = Pick<SecuritySettings, 'plaintext' | 'authorization' | 'superUsers' | 'oidc'> & {
+  readonly httpsPort: number
+}
+
+export interface StartSecurity extends General {
+  readonly listeners: readonly SecureListener[]
+  readonly users: readonly ConfiguredUser[]
+}
+
+const DEFAULTS: General = { plaintext: 'Enabled', authorization: 'Disabled', superUsers: [], oidc: [], httpsPort: 8443 }
+const RESERVED_NAMES = ['PLAINTEXT', 'HTTPS', REPLICATION_LISTENER, WEB_ENDPOINT]
+
+const general = object<Partial<General>>('', {
+  plaintext: optional(plaintext),
+  authorization: optional(authorization),
+  superUsers: optional(superUsers),
+  oidc: optional(oidc),
+  httpsPort: optional(port),
+})
+
+const listener = object<SecureListener>(
+  '',
+  {
+    name: text(undefined, { pattern: /^[A-Z][A-Z0-9_]*$/, maxSize: 63 }),
+    port,
+    advertisedHost: optional(
+      text(undefined, { pattern: /^([\w.-]+|[\da-fA-F]*:[\da-fA-F]*:[\da-fA-F:]*)$/, maxSize: 253 }),
+    ),
+    advertisedPort: optional(port),
+    tls: object<SecureListener['tls']>('', {
+      certFile: optional(nonEmpty),
+      keyFile: optional(nonEmpty),
+      clientCaFile: optional(nonEmpty),
+    }),
+    authentication: optional(authentication),
+  },
+  {
+    rules: [
+      { message: 'set both certFile and keyFile, or neither', holds: ({ tls }) => !tls.certFile === !tls.keyFile },
+      {
+        message: 'clientCaFile requires authentication: [MTLS]',
+        holds: (each) => !each.tls.clientCaFile || each.authentication?.[0] === 'MTLS',
+      },
+    ],
+  },
+)
+
+const user = object<ConfiguredUser>(
+  '',
+  {
+    name: text(undefined, { minSize: 1, maxSize: MAX_PRINCIPAL_LENGTH }),
+    passwordFile: optional(nonEmpty),
+    certificate: optional(object<object>('', {})),
+    acls: optional(list('', aclRule, { maxSize: MAX_ACL_RULES })),
+  },
+  {
+    rules: [
+      {
+        message: 'set at most one of passwordFile and certificate',
+        holds: (each) => !each.passwordFile || !each.certificate,
+      },
+      {
+        message: 'this name is reserved and cannot have a credential',
+        holds: (each) => !(each.passwordFile ?? each.certificate) || !isReservedPrincipal(each.name),
+      },
+    ],
+  },
+)
+
+/** Errors: {@link UsageError}. */
+export function parseStartSecurity(
+  { path, security, listeners = [], users = [] }: SecurityKeys,
+  plaintextListeners: readonly StartListener[],
+  brokers: number,
+): StartSecurity {
+  if (security === undefined) {
+    throw new UsageError(`${path}: listeners and users require security (Kafka's listeners config goes under 'config')`)
+  }
+  const parsed = {
+    ...DEFAULTS,
+    ...checked(general, security, `${path}: security`),
+    listeners: checked(list('', listener, { maxSize: 16, uniqueBy: 'name' }), listeners, `${path}: listeners`),
+    users: checked(list('', user, { maxSize: 1000, uniqueBy: 'name' }), users, `${path}: users`),
+  }
+  const problem = listenersProblem(parsed, parsed.plaintext === 'Enabled' ? plaintextListeners : [], brokers)
+  if (problem !== undefined) throw new UsageError(`${path}: ${problem}`)
+  return parsed
+}
+
+function listenersProblem(
+  security: StartSecurity,
+  others: readonly StartListener[],
+  brokers: number,
+): string | undefined {
+  const { listeners, httpsPort } = security
+  if (listeners.length + others.length === 0) return 'plaintext is Disabled, so listeners needs at least one entry'
+  const reserved =
+    listeners.find(({ name }) => RESERVED_NAMES.includes(name)) ??
+    others.find(({ name }) => name === REPLICATION_LISTENER)
+  if (reserved) return `the listener name ${reserved.name} is reserved`
+  if (security.oidc.length === 0 && listeners.some((each) => each.authentication?.includes('OAUTHBEARER'))) {
+    return 'OAUTHBEARER requires an issuer in security.oidc'
+  }
+  const secure = [...listeners, { name: 'HTTPS', port: httpsPort }]
+  for (const [index, a] of secure.entries()) {
+    if (a.port + brokers - 1 > MAX_PORT) return `the port of ${a.name} leaves no room for ${brokers} brokers`
+    for (const b of [...others, ...secure.slice(0, index)]) {
+      if (a.name === b.name) return `two listeners have the name ${a.name}`
+      if (a.port !== 0 && Math.abs(a.port - b.port) < brokers) {
+        return `the ports of ${b.name} and ${a.name} must be at least ${brokers} apart: each broker takes one`
+      }
+    }
+  }
+  return undefined
+}
