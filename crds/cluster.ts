@@ -105,6 +105,8 @@ export interface ClusterStatus {
   readonly selector?: string
   /** Of Ottla, once all brokers run it. */
   readonly version?: string
+  /** What applies while `spec.config` is invalid. */
+  readonly lastValidConfig?: Readonly<Record<string, string>>
   /** Kafka's cluster id. */
   readonly clusterId?: string
   readonly listeners?: readonly { readonly name: string; readonly bootstrapServers: string }[]

@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 8c7e57a2773b8bfd
+    ottla.dev/definition: 900e0aa0b7431636
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -811,6 +811,12 @@ spec:
                 version:
                   description: The Ottla version, once all brokers run it.
                   type: string
+                lastValidConfig:
+                  description: The configs that apply while spec.config is invalid.
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  additionalProperties:
+                    type: string
                 clusterId:
                   description: The Kafka cluster id.
                   type: string

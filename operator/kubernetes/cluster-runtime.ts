@@ -4,7 +4,6 @@ import type { Random } from '../../common/random.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import { isFenced, isShuttingDown, type Broker, type BrokerStatus } from '../../crds/broker.ts'
 import type { Cluster, TopicNamespace } from '../../crds/cluster.ts'
-import { checkStaticConfig } from '../../crds/config/static-config.ts'
 import { BrokerConfig } from '../../crds/config/resolve.ts'
 import type { ApiClient } from '../../store/kubernetes/api-client.ts'
 import { watchObjects, type ObjectEvent } from '../../store/kubernetes/watch-objects.ts'
@@ -17,6 +16,7 @@ import { canonicalText } from '../resources/hash.ts'
 import type { Installation } from '../resources/installation.ts'
 import { ordinalOf, selectorLabels, selectorText } from '../resources/names.ts'
 import { POD, STATEFUL_SET, type ContainerStatus, type Pod } from './api.ts'
+import { lastValidConfig } from './cluster-config.ts'
 import { ClusterController } from './cluster-controller.ts'
 import { concernOf } from './cluster-view.ts'
 import type { Events } from './events.ts'
@@ -188,7 +188,7 @@ export class ClusterRuntime {
     if (clusterProblem(cluster) === undefined) {
       this.#granting = cluster
       this.#store.grant(cluster.spec.topicNamespaces ?? [])
-      this.#controllers.configure(checkStaticConfig(cluster.spec.config).config)
+      this.#controllers.configure(lastValidConfig(cluster))
     }
     // A status is most often what the last look wrote: with one that tells of progress, each would set off the next.
     if (!isOfSpec) this.#onChange(WAITING_MS)
@@ -319,7 +319,7 @@ function isOver({ state, lastState }: ContainerStatus): boolean {
 
 const CHANGED: ReadonlySet<string> = new Set(['Conflict', 'Invalid', 'NotFound', 'AlreadyExists'])
 
-/** What the controllers go by. Of a config that is wrong the Cluster controller tells; here it counts as not set. */
+/** What the controllers go by. */
 function configOf(cluster: Cluster): BrokerConfig {
-  return new BrokerConfig({ staticBroker: checkStaticConfig(cluster.spec.config).config })
+  return new BrokerConfig({ staticBroker: lastValidConfig(cluster) })
 }

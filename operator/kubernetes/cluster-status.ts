@@ -9,6 +9,7 @@ import type { ClusterProblem } from '../resources/cluster-problem.ts'
 import { canonicalText } from '../resources/hash.ts'
 import { BROKER_CONTAINER, podName, selectorLabels, selectorText } from '../resources/names.ts'
 import { isPodReady, podCondition, type Pod } from './api.ts'
+import { lastValidConfig } from './cluster-config.ts'
 import { namesOf } from './cluster-roll.ts'
 import type { ClusterView } from './cluster-view.ts'
 import { brokerFinding, type Incident } from './incidents.ts'
@@ -59,6 +60,7 @@ export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock
   const status: ClusterStatus = {
     ...cluster.status,
     observedGeneration: generation,
+    lastValidConfig: lastValidConfig(cluster),
     ...(conditions !== undefined && { conditions }),
     ...(view !== undefined && {
       brokers: view.pods.size,
