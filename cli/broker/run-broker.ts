@@ -13,6 +13,7 @@ import { systemRandom } from '../../common/random.ts'
 import type { Timers } from '../../common/timers.ts'
 import { TimingWheel } from '../../common/timing-wheel.ts'
 import { serviceHost, type TopicNamespace } from '../../crds/cluster.ts'
+import { clusterStateRef } from '../../crds/cluster-state.ts'
 import type { LiveConfig } from '../../crds/config/live-config.ts'
 import { BrokerConfig } from '../../crds/config/resolve.ts'
 import type { ResourceStore } from '../../store/resource-store.ts'
@@ -24,6 +25,7 @@ import {
   type ServerListener,
   type ServerSecurity,
 } from '../../broker/broker-server.ts'
+import { throughOutages } from '../../broker/lifecycle/broker-lifecycle.ts'
 import { DiskCanary } from '../../broker/lifecycle/disk-canary.ts'
 import { WebServer } from '../../broker/web/web-server.ts'
 import { parseBrokerFile, type BrokerCommandOptions, type BrokerFile } from './broker-options.ts'
@@ -32,6 +34,7 @@ import { UsageError } from '../errors.ts'
 import type { Closer } from '../service.ts'
 import { memoryLimitBytes } from '../memory-limit.ts'
 import { VERSION } from '../version.ts'
+import { checkSecurityLevel } from './security-level.ts'
 import { watchFile } from './watched-file.ts'
 
 export interface RunOptions extends BrokerCommandOptions {
@@ -83,6 +86,10 @@ export async function runBroker(
   const { store } = opened
   const folder = join(dataDir, `broker-${brokerId}`)
   const clusterId = await awaitMetadata({ brokerId, folder, store, disk, timers, logger })
+  const state = await throughOutages(store, timers, logger, () =>
+    store.get('ClusterState', clusterStateRef(store.namespace)),
+  )
+  checkSecurityLevel(file.security, state)
 
   // The Service of this broker, whose address stays when the pod's changes.
   const advertisedHost = serviceHost(pod, options.clusterDomain)

@@ -56,7 +56,8 @@ export async function rotate(
   const isOverlapOver = nowMs >= overlapEndMs(cluster, current)
   const step = { generation, changedMs: nowMs }
   if (pending !== undefined) {
-    if (!isOverlapOver || !PURPOSES.every((purpose) => brokers.trusts(pending[purpose].cert))) return undefined
+    // Both roots arrive together, and a broker without a TLS listener loads only this one.
+    if (!isOverlapOver || !brokers.trusts(pending.cluster.cert)) return undefined
     return { ...step, active: pending, retired: trustedRoots({ ...current, pending: undefined }) }
   }
   if (active === undefined) return undefined
