@@ -7,6 +7,7 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
+import { alignedBuffer, ALIGNMENT_BYTES } from './aligned-buffer.ts'
 import type { Disk, DiskEntry, DiskFile, DiskLock, FileStat, OpenMode } from './disk.ts'
 
 /** The most buffers that Linux takes in one writev (IOV_MAX). */
@@ -21,7 +22,12 @@ export class NodeDisk implements Disk {
 
   async open(file: string, mode: OpenMode): Promise<DiskFile> {
     const fd = await promised<number>((done) => fs.open(file, flagsOf(mode), 0o644, done))
-    return new NodeFile(fd, this.#counts)
+    if (mode === 'create-durable' && process.platform !== 'linux') return new SyncingFile(fd, this.#counts)
+    return new NodeFile(mode === 'create-durable' ? await preferDirect(file, fd) : fd, this.#counts)
+  }
+
+  allocate(bytes: number): Buffer {
+    return alignedBuffer(bytes)
   }
 
   async list(folder: string): Promise<DiskEntry[]> {
@@ -205,8 +211,34 @@ function readAll(
   })
 }
 
+/** Swaps the descriptor of a new file for one with O_DIRECT, if the file system accepts such a write. */
+async function preferDirect(file: string, fd: number): Promise<number> {
+  const { O_RDWR, O_DSYNC, O_DIRECT } = fs.constants
+  const opened = [fd]
+  let chosen = -1
+  try {
+    const direct = await promised<number>((done) => fs.open(file, O_RDWR | O_DSYNC | O_DIRECT, done))
+    opened.push(direct)
+    await promised((done) => writeAll(direct, [alignedBuffer(ALIGNMENT_BYTES)], 0, done))
+    chosen = direct
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error
+    chosen = fd
+  } finally {
+    for (const each of opened) if (each !== chosen) await promised((done) => fs.close(each, done))
+  }
+  return chosen
+}
+
+/** Outside Linux, O_DSYNC is missing or leaves the bytes in the drive's cache, so an fsync follows each write. */
+class SyncingFile extends NodeFile {
+  override writev(buffers: readonly Uint8Array[], position: number, done: (error: Error | null) => void): void {
+    super.writev(buffers, position, (error) => (error === null ? this.datasync(done) : done(error)))
+  }
+}
+
 function flagsOf(mode: OpenMode): number {
-  const { O_RDONLY, O_RDWR, O_CREAT, O_EXCL } = fs.constants
+  const { O_RDONLY, O_RDWR, O_CREAT, O_EXCL, O_DSYNC } = fs.constants
   switch (mode) {
     case 'read':
       return O_RDONLY
@@ -214,6 +246,8 @@ function flagsOf(mode: OpenMode): number {
       return O_RDWR | O_CREAT
     case 'create':
       return O_RDWR | O_CREAT | O_EXCL
+    case 'create-durable':
+      return O_RDWR | O_CREAT | O_EXCL | O_DSYNC
   }
 }
 

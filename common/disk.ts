@@ -8,6 +8,8 @@
 export interface Disk {
   /** Opens a file. `read`: existing, read only; `write`: read and write, created if missing; `create`: as `write`, but must not exist. */
   open(path: string, mode: OpenMode): Promise<DiskFile>
+  /** Memory to write to a `create-durable` file from. Costly: allocate once and reuse it. */
+  allocate(bytes: number): Buffer
   /** Names of the entries of a folder, unsorted. */
   list(folder: string): Promise<DiskEntry[]>
   /** Makes a folder and its parents; no error when it exists. */
@@ -37,7 +39,11 @@ export interface Disk {
   readonly readCount?: number
 }
 
-export type OpenMode = 'read' | 'write' | 'create'
+/**
+ * `create-durable`: as `create`, but each write is durable when it ends, and skips the page cache where possible. Writes must be
+ * aligned (`aligned-buffer.ts`). The new file may hold one block of zeros.
+ */
+export type OpenMode = 'read' | 'write' | 'create' | 'create-durable'
 
 export interface DiskEntry {
   readonly name: string

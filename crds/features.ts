@@ -11,11 +11,14 @@ export const SUPPORTED_FEATURES: FeatureLevels = { [TRANSACTION_VERSION]: 2 }
 /** 1: the broker has run with security settings. 2: only the replication listener accepts broker-to-broker requests. */
 export const SECURITY_VERSION = 'security.version'
 
+/** The volume may hold a journal that has to be replayed. A clean stop removes it. */
+export const JOURNAL_VERSION = 'journal.version'
+
 /**
  * The highest levels of features that a broker records on its own volume when it first uses them, so that releases without them
  * refuse the volume. They are not finalized automatically, and clients do not see them.
  */
-export const VOLUME_FEATURES: FeatureLevels = { [SECURITY_VERSION]: 2 }
+export const VOLUME_FEATURES: FeatureLevels = { [SECURITY_VERSION]: 2, [JOURNAL_VERSION]: 1 }
 
 /** Timestamps and committed offsets of the whole int64 range. In effect while all brokers support it; never finalized. */
 export const INT64_VERSION = 'int64.version'

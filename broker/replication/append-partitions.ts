@@ -67,6 +67,8 @@ export function appendToPartitions(
     // It was taken before, and its offset is forgotten: what producers take for a success without one.
     const isForgotten = outcome.isDuplicate && info.firstOffset < 0
     const success = isForgotten ? ErrorCode.DUPLICATE_SEQUENCE_NUMBER : ErrorCode.NONE
+    // acks=1 waits for the page cache, not for the journal.
+    if (acks === 1) found.log.writeBuffered()
     if (acks !== 0) waits.push({ result, partition: found, endOffset: info.lastOffset + 1, success })
   }
   if (waits.length === 0) {

@@ -214,7 +214,7 @@ export class Partition {
 
   /** The log wrote or flushed more. */
   logProgressed(): void {
-    this.#written.advance(this.log.logEndOffset)
+    this.#written.advance(this.log.writtenOffset)
     this.#flushed.advance(this.log.flushedOffset)
     if (this.#leader === undefined) return
     this.#leader.endMoved(this.log.logEndOffset, this.#dependencies.clock.monotonicMs())
@@ -336,7 +336,7 @@ export class Partition {
 
   /** Calls `waiter` once all before `offset` is written, flushed or not. */
   whenWritten(offset: number, waiter: OffsetWaiter): void {
-    if (this.log.logEndOffset >= offset) waiter.offsetPassed()
+    if (this.log.writtenOffset >= offset) waiter.offsetPassed()
     else this.#written.add(offset, waiter)
   }
 

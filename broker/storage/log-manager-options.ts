@@ -4,6 +4,7 @@ import type { Disk } from '../../common/disk.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { Random } from '../../common/random.ts'
 import type { Timers } from '../../common/timers.ts'
+import type { FeatureLevels } from '../../crds/features.ts'
 import type { LogConfig } from './log/log-config.ts'
 import type { CleanerConfig } from './log-cleaner/cleaner-config.ts'
 import type { KernelHost } from './log-cleaner/kernel-host.ts'
@@ -42,6 +43,11 @@ export interface LogManagerOptions {
   readonly checkpointBytes?: number
   /** After an unclean stop, a tail up to this is written again where it is, a longer one to a new file. */
   readonly rewriteInPlaceBytes?: number
+  /** `ottla.journal.bytes` */
+  readonly journalBytes?: number
+  readonly journalStartAfterAppends?: number
+  /** Records features in `meta.properties`; needed if others write that file too. */
+  readonly markVolume?: (levels: FeatureLevels) => Promise<void>
   readonly tailCacheBytes?: number
   readonly indexCacheBytes?: number
   readonly maxOpenFiles?: number
@@ -73,6 +79,8 @@ export const DEFAULT_SETTINGS = {
   flushCheckIntervalMs: 1000,
   freeSpaceCheckIntervalMs: 1000,
   checkpointBytes: 32 * 1024 * 1024,
+  journalBytes: 512 * 1024 * 1024,
+  journalStartAfterAppends: 32,
   rewriteInPlaceBytes: 256 * 1024,
   tailCacheBytes: 16 * 1024 * 1024,
   indexCacheBytes: 64 * 1024 * 1024,
@@ -91,6 +99,8 @@ export function settingsOf(options: LogManagerOptions): LogManagerSettings {
     freeSpaceCheckIntervalMs: options.freeSpaceCheckIntervalMs ?? DEFAULT_SETTINGS.freeSpaceCheckIntervalMs,
     checkpointBytes: options.checkpointBytes ?? DEFAULT_SETTINGS.checkpointBytes,
     rewriteInPlaceBytes: options.rewriteInPlaceBytes ?? DEFAULT_SETTINGS.rewriteInPlaceBytes,
+    journalBytes: options.journalBytes ?? DEFAULT_SETTINGS.journalBytes,
+    journalStartAfterAppends: options.journalStartAfterAppends ?? DEFAULT_SETTINGS.journalStartAfterAppends,
     tailCacheBytes: options.tailCacheBytes ?? DEFAULT_SETTINGS.tailCacheBytes,
     indexCacheBytes: options.indexCacheBytes ?? DEFAULT_SETTINGS.indexCacheBytes,
     maxOpenFiles: options.maxOpenFiles ?? DEFAULT_SETTINGS.maxOpenFiles,

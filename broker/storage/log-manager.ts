@@ -16,10 +16,14 @@ import { invariant } from '../../common/invariant.ts'
 import { rateLimitedLogger } from '../../common/rate-limited-logger.ts'
 import { randomUuid } from '../../common/random.ts'
 import { Coalesced } from './coalesced.ts'
+import { JournalDirectory } from './journal/journal-directory.ts'
+import { recoverJournal } from './journal/journal-replay.ts'
+import { Journal } from './journal/journal.ts'
+import { WriteBuffer } from './journal/write-buffer.ts'
 import { FilePool } from './segment/file-pool.ts'
 import { IndexCache } from './segment/index-cache.ts'
 import type { LogConfig } from './log/log-config.ts'
-import { checkpointFiles, LogDir, parseLogFolderName, type OffsetCheckpoint } from './log-dir.ts'
+import { checkpointFiles, LogDir, parseLogFolderName, writeFeatures, type OffsetCheckpoint } from './log-dir.ts'
 import { folderSuffixOf, makeLogFolder, passingFolderName, type FolderSuffix } from './log-folders.ts'
 import { loadLog, newLog, NoLogError } from './recovery/log-loader.ts'
 import {
@@ -42,6 +46,8 @@ import type { UnifiedLog } from './log/unified-log.ts'
 const MAX_FREE_BLOCKS = 8
 /** Folders that are loaded at the same time. */
 const CONCURRENT_LOADS = 64
+/** Bounds how long the journal is the only durable copy of a record. */
+const JOURNAL_ROTATION_MS = 60_000
 
 /** The offsets of one log that the data dir checkpoints. */
 interface CheckpointedOffsets {
@@ -73,6 +79,8 @@ export class LogManager {
   readonly #cleaner: LogCleaner
   readonly #logDependencies: UnifiedLogDependencies
   readonly #pool: FilePool
+  readonly #journalDirectory: JournalDirectory
+  readonly #journal: Journal
   readonly #folderSync: Coalesced
   readonly #recoveryPoints: Coalesced
   readonly #logStartOffsets: Coalesced
@@ -129,7 +137,23 @@ export class LogManager {
       timers,
     )
     const blocks = new BlockPool({ blockBytes: this.#settings.blockBytes, maxFreeBlocks: MAX_FREE_BLOCKS })
+    const writeBuffer = new WriteBuffer(this.#settings.tailCacheBytes)
+    this.#journalDirectory = new JournalDirectory(
+      disk,
+      options.folder,
+      options.markVolume ?? ((levels) => writeFeatures(disk, options.folder, levels)),
+    )
+    this.#journal = new Journal({
+      directory: this.#journalDirectory,
+      writeBuffer,
+      random,
+      maxBytes: this.#settings.journalBytes,
+      startAfterAppends: this.#settings.journalStartAfterAppends,
+      onFailure: (error) => this.#goOffline(error),
+    })
     this.#logDependencies = {
+      journal: this.#journal,
+      writeBuffer,
       pool: this.#pool,
       tailCache: new TailCache(this.#settings.tailCacheBytes),
       blocks,
@@ -242,6 +266,7 @@ export class LogManager {
     this.#dir = dir
     try {
       this.#lostLogs = await LostLogs.open(disk, folder)
+      await recoverJournal(this.#journalDirectory, this.#lostLogs, logger)
       await this.#loadAll(dir)
       this.#state = 'open'
       await this.#recoveryPoints.run()
@@ -344,6 +369,7 @@ export class LogManager {
         // One log that can't be closed must not keep the others from it.
         log.close().catch((error: unknown) => errors.push(error)),
       )
+      await this.#journal.close()
       if (this.#failure === undefined && errors.length > 0) throw errors[0]
       if (this.#failure === undefined) {
         await this.#recoveryPoints.run()
@@ -529,7 +555,9 @@ export class LogManager {
     if (this.#state === 'new') return
     const offsets: [string, number][] = []
     for (const [key, log] of [...this.#logs, ...this.#failedLogs]) {
-      const offset = log[what]
+      // A follower's high watermark may be ahead of its disk, which the next start would take for lost records.
+      const isCapped = what === 'highWatermark' && 'flushedOffset' in log
+      const offset = isCapped ? Math.min(log.highWatermark, log.flushedOffset) : log[what]
       if (offset !== undefined) offsets.push([key, offset])
     }
     await this.#openDir.writeCheckpoint(checkpointFiles[what], offsets)
@@ -554,13 +582,19 @@ export class LogManager {
     tasks.every(logStartIntervalMs, () => this.#logStartOffsets.run())
     tasks.every(highWatermarkIntervalMs, () => this.#highWatermarks.run())
     tasks.every(flushCheckIntervalMs, () => tasks.flushByAge())
+    tasks.every(flushCheckIntervalMs, () => this.#logDependencies.writeBuffer.writeIdle())
+    tasks.every(JOURNAL_ROTATION_MS, () => {
+      this.#journal.rotate()
+      return Promise.resolve()
+    })
     tasks.every(freeSpaceCheckIntervalMs, () => this.#checkSpace())
     this.#cleaner.start()
   }
 
   async #checkSpace(): Promise<void> {
     this.#volume = await this.#dependencies.disk.space(this.#options.folder)
-    const { freeBytes } = this.#volume
+    const { freeBytes, totalBytes } = this.#volume
+    this.#journal.noteSpace(freeBytes - this.#options.freeSpaceFloorBytes, totalBytes)
     const isBelowFloor = freeBytes < this.#options.freeSpaceFloorBytes
     if (isBelowFloor === this.#isBelowFloor) return
     this.#isBelowFloor = isBelowFloor
@@ -595,6 +629,7 @@ export class LogManager {
       { folder: this.#options.folder, err: cause },
       'the data dir is offline: a write or an fsync failed, and what the disk holds is uncertain; restart the broker once the disk is well',
     )
+    this.#journal.fail(failure)
     for (const log of this.#logs.values()) log.fail(failure)
     this.#listener.onOffline?.(failure)
   }

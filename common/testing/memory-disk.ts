@@ -261,14 +261,18 @@ export class MemoryDisk implements Disk {
       const { folder, name } = this.#parent(path, 'open')
       let node = folder.live.get(name)
       if (node instanceof FolderNode) throw diskError('EISDIR', 'open', path)
-      if (node !== undefined && mode === 'create') throw diskError('EEXIST', 'open', path)
+      if (node !== undefined && mode.startsWith('create')) throw diskError('EEXIST', 'open', path)
       if (node === undefined) {
         if (mode === 'read') throw diskError('ENOENT', 'open', path)
         node = new FileNode(this.nowMs())
         this.#put(folder, name, node)
       }
-      return new MemoryFile(this, node, path, mode !== 'read')
+      return new MemoryFile(this, node, path, mode)
     })
+  }
+
+  allocate(bytes: number): Buffer {
+    return Buffer.alloc(bytes)
   }
 
   async list(folder: string): Promise<DiskEntry[]> {
@@ -536,14 +540,14 @@ class MemoryFile implements DiskFile {
   readonly #disk: MemoryDisk
   readonly #node: FileNode
   readonly #path: string
-  readonly #writable: boolean
+  readonly #mode: OpenMode
   #closed = false
 
-  constructor(disk: MemoryDisk, node: FileNode, path: string, writable: boolean) {
+  constructor(disk: MemoryDisk, node: FileNode, path: string, mode: OpenMode) {
     this.#disk = disk
     this.#node = node
     this.#path = path
-    this.#writable = writable
+    this.#mode = mode
   }
 
   writev(buffers: readonly Uint8Array[], position: number, done: (error: Error | null) => void): void {
@@ -552,7 +556,7 @@ class MemoryFile implements DiskFile {
       () => {
         this.#write({ bytes: Buffer.concat(buffers), position })
       },
-      done,
+      (error) => (error === null && this.#mode === 'create-durable' ? this.datasync(done) : done(error)),
       () => {
         const bytes = Buffer.concat(buffers)
         this.#write({ bytes: bytes.subarray(0, bytes.length >> 1), position })
@@ -609,7 +613,7 @@ class MemoryFile implements DiskFile {
   }
 
   #write(write: PendingWrite): void {
-    if (!this.#writable) throw diskError('EBADF', 'writev', this.#path)
+    if (this.#mode === 'read') throw diskError('EBADF', 'writev', this.#path)
     this.#node.live.apply(write)
     this.#node.modifiedMs = this.#disk.nowMs()
     this.#node.pending.push(write)

@@ -15,6 +15,7 @@ export function fillable(disk: Disk): FillableDisk {
       if (mode === 'create') refuse()
       return fillableFile(await disk.open(path, mode), full)
     },
+    allocate: (bytes) => disk.allocate(bytes),
     list: (folder) => disk.list(folder),
     makeFolder: async (path) => {
       refuse()

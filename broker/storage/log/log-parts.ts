@@ -3,6 +3,8 @@ import type { BlockPool } from '../../../common/block-pool.ts'
 import type { Clock } from '../../../common/clock.ts'
 import type { Logger } from '../../../common/logger.ts'
 import type { Random } from '../../../common/random.ts'
+import type { Journal } from '../journal/journal.ts'
+import type { WriteBuffer } from '../journal/write-buffer.ts'
 import type { FilePool } from '../segment/file-pool.ts'
 import type { IndexCache } from '../segment/index-cache.ts'
 import type { RecordArena } from './record-arena.ts'
@@ -31,6 +33,8 @@ export interface LogHost {
 /** What the parts of a log need from outside. */
 export interface LogDependencies {
   readonly pool: FilePool
+  readonly journal: Journal
+  readonly writeBuffer: WriteBuffer
   readonly tailCache: TailCache
   readonly blocks: BlockPool
   readonly arena: RecordArena

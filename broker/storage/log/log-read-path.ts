@@ -14,6 +14,7 @@ import { LogReader } from './log-reader.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type { LogSegments } from '../segment/log-segments.ts'
 import type { ReadOptions, ReadResult, TimestampAndOffset } from './log-types.ts'
+import type { LogWriter } from './log-writer.ts'
 import { LogTail } from './tail-cache.ts'
 import { findByTimestamp, findMaxTimestamp, type TimeSearchRange } from './time-search.ts'
 import type { Int64 } from '../../protocol/wire/int64.ts'
@@ -29,6 +30,7 @@ export interface ReadableLog {
 
 export class LogReadPath {
   readonly #log: ReadableLog
+  readonly #writer: LogWriter
   readonly #segments: LogSegments
   readonly #dependencies: LogDependencies
   readonly #reader: LogReader
@@ -41,11 +43,13 @@ export class LogReadPath {
 
   constructor(
     log: ReadableLog,
+    writer: LogWriter,
     segments: LogSegments,
     dependencies: LogDependencies,
     whenSettled: () => Promise<unknown>,
   ) {
     this.#log = log
+    this.#writer = writer
     this.#segments = segments
     this.#dependencies = dependencies
     this.#tail = new LogTail(dependencies.tailCache)
@@ -116,7 +120,14 @@ export class LogReadPath {
       done({ ok: true, buffers, blocks, sizeBytes: totalBytes(buffers), nextOffset })
       return
     }
-    this.#readFromDisk(startOffset, options, upperBoundOffset, done)
+    const { segmentEndOffset } = this.#writer
+    if (startOffset < segmentEndOffset) {
+      this.#readFromDisk(startOffset, options, Math.min(upperBoundOffset, segmentEndOffset), done)
+      return
+    }
+    // The batch has left the cache before it reached its segment. If the write fails, the retry reports that.
+    const retry = (): void => this.read(startOffset, options, done)
+    this.#writer.whenWritten().then(retry, retry)
   }
 
   /** See `UnifiedLog.estimateBytesBetween`. */
@@ -125,7 +136,15 @@ export class LogReadPath {
     const end = Math.min(endOffset, this.#log.logEndOffset)
     if (start >= end) return 0
     if (this.#tail.holds(start)) return this.#tail.bytesBetween(start, end)
-    return estimateSegmentBytes(this.#segments.from(start), start, end, this.#log.logEndOffset)
+    const { segmentEndOffset, unwrittenBytes } = this.#writer
+    if (start >= segmentEndOffset) return unwrittenBytes
+    const bytes = estimateSegmentBytes(
+      this.#segments.from(start),
+      start,
+      Math.min(end, segmentEndOffset),
+      segmentEndOffset,
+    )
+    return end > segmentEndOffset ? bytes + unwrittenBytes : bytes
   }
 
   /** The first record whose timestamp is `timestamp` or later. */
@@ -193,7 +212,7 @@ export class LogReadPath {
         const found = await find({
           segments,
           logStartOffset: this.#log.logStartOffset,
-          logEndOffset: this.#log.logEndOffset,
+          whenWritten: () => this.#writer.whenWritten(),
           indexIntervalBytes: this.#log.config.indexIntervalBytes,
           onIndexUse: (segment) => this.noteIndexUse(segment),
         })

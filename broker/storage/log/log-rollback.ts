@@ -41,6 +41,7 @@ async function whileTruncating(
   log.reads.truncationBegins()
   let isWhole = true
   try {
+    await log.writer.revokeJournaled()
     await log.writer.hold()
     await log.checkpointer.whenSnapshotsAreWritten()
     await lowerCheckpointsTo(log, await findEnd())

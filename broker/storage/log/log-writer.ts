@@ -1,388 +1,267 @@
 /**
- * Brings the appends of one log to its segment files, and makes them durable.
- *
- * Appends are queued in offset order. One `writev` is in flight; what is queued meanwhile forms the next vector. One flush
- * (fdatasync of each segment with new bytes, and the folder if it has a new file) is in flight; it covers what was written
- * before it began.
+ * Makes the appends of one log readable and durable, by one of two routes (docs/design/storage.md):
+ * - through the journal: the append stays in memory and is written to its segment later, together with others;
+ * - bypassing it: the `SegmentWriter` writes the append at once, and fsyncs it as the flush policy says.
  *
  * Invariants:
- * - `logEndOffset` moves only when a vector was written whole, `durableOffset` only when everything before it, directory
- *   entries included, was fsynced. `durableOffset <= logEndOffset`.
- * - The first failed write or fsync ends it all: what is queued is dropped, and nothing is written any more. Nothing is
- *   retried, since after a failed fsync the kernel may call pages clean that never reached the disk.
+ * - `durableOffset <= writtenOffset <= logEndOffset`.
+ * - An append enters the journal only if everything before it is durable, and so is its segment's directory entry.
+ * - Pending appends are contiguous in one segment, since a roll bypasses the journal.
  */
-import type { Block } from '../../../common/block-pool.ts'
-import type { Disk } from '../../../common/disk.ts'
 import { invariant } from '../../../common/invariant.ts'
-import { datasync } from '../segment/disk-calls.ts'
+import type { FrameBuilder } from '../journal/journal-frame.ts'
+import type { Journal, JournaledLog } from '../journal/journal.ts'
+import type { BufferingLog, WriteBuffer } from '../journal/write-buffer.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
-
-/** One append: whole batches for one segment. Empty records only have the segment's file made. */
-export interface QueuedAppend {
-  readonly records: Buffer
-  /** What `records` lies in, with a reference that goes to whoever takes the append; undefined for empty records. */
-  readonly block: Block | undefined
-  readonly segment: LogSegment
-  readonly nextOffset: number
-}
+import { SegmentWriter, type QueuedAppend, type SegmentWriterOptions } from './segment-writer.ts'
 
 export interface LogWriterEvents {
-  /** An append was written; before `onProgress`. */
-  onWritten(append: QueuedAppend): void
-  /** `logEndOffset` or `durableOffset` moved. */
+  /** An append became readable; before `onProgress`. The receiver gets a reference to its block. */
+  onPublished(append: QueuedAppend): void
+  /** One of the offsets moved. */
   onProgress(): void
   onFailure(error: Error): void
 }
 
-export interface LogWriterOptions {
-  readonly disk: Disk
+export interface LogWriterOptions extends Omit<SegmentWriterOptions, 'events'> {
   readonly events: LogWriterEvents
-  readonly folder: string
-  readonly logEndOffset: number
-  readonly flushMessages: number
-  /** Whether the files that are there are in the folder durably; if not, the first flush syncs it. */
-  readonly isFolderSynced: boolean
+  readonly journal: Journal
+  readonly writeBuffer: WriteBuffer
+  readonly key: Buffer
 }
 
-const MAX_VECTOR_BYTES = 8 * 1024 * 1024
-const MAX_VECTOR_BUFFERS = 512
+/** A larger write is hardly cheaper per byte. */
+const MAX_BUFFERED_BYTES = 512 * 1024
 
-interface Waiter {
-  readonly offset: number
-  readonly resolve: () => void
-  readonly reject: (error: Error) => void
-}
-
-export class LogWriter {
-  readonly #disk: Disk
+export class LogWriter implements JournaledLog, BufferingLog {
+  readonly key: Buffer
   readonly #events: LogWriterEvents
-  readonly #folder: string
+  readonly #journal: Journal
+  readonly #writeBuffer: WriteBuffer
+  readonly #segments: SegmentWriter
+  /** Each of the three lists holds its own references to the blocks. */
+  readonly #unpublished: QueuedAppend[] = []
+  #buffered: QueuedAppend[] = []
+  #pending: QueuedAppend[] = []
+  #bufferedBytes = 0
+  #pendingBytes = 0
+  #unwrittenBytes = 0
+  /** Where the pending appends start in their segment. */
+  #pendingPosition = 0
+  #flushesEachAppend: boolean
+  #nextOffset: number
   #logEndOffset: number
-  #durableOffset: number
-  #flushMessages: number
-  #failure: Error | undefined
-  /** What was written is undefined. */
-  #queue: (QueuedAppend | undefined)[] = []
-  #head = 0
-  #isPumpDue = false
-  #isWriting = false
-  #vector: Buffer[] = []
-  #vectorBytes = 0
-  #vectorSegment: LogSegment | undefined
-  /** Appends of the queue that the vector covers. */
-  #vectorAppends = 0
-  /** Segments with bytes that were written and not fsynced, in offset order. */
-  #dirty: LogSegment[] = []
-  /** A file was made since the folder was synced. */
-  #isFolderDirty: boolean
-  #isFlushing = false
-  #flushTarget = 0
-  #flushBytes = 0
-  /** Flushes are due up to here, whatever the policy says. */
-  #wantedOffset = 0
-  #waiters: Waiter[] = []
-  #idleWaiters: Waiter[] = []
-  #creationWaiters: Waiter[] = []
-  /** A truncation is under way. */
-  #isHeld = false
+  /** The end of the appends that bypassed the journal. */
+  #bypassedOffset = 0
+  /** The end of the appends that went into a frame, and of those whose frame is durable. */
+  #framedOffset = 0
+  #journaledOffset = 0
 
   constructor(options: LogWriterOptions) {
-    this.#disk = options.disk
+    this.key = options.key
     this.#events = options.events
-    this.#folder = options.folder
+    this.#journal = options.journal
+    this.#writeBuffer = options.writeBuffer
+    this.#nextOffset = options.logEndOffset
     this.#logEndOffset = options.logEndOffset
-    this.#durableOffset = options.logEndOffset
-    this.#flushMessages = options.flushMessages
-    this.#isFolderDirty = !options.isFolderSynced
+    this.#flushesEachAppend = options.flushMessages <= 1
+    this.#segments = new SegmentWriter({
+      ...options,
+      flushMessages: this.#flushesEachAppend ? Infinity : options.flushMessages,
+      events: {
+        onWritten: (append) => this.#onWritten(append),
+        onProgress: () => this.#onSegmentProgress(),
+        onFailure: (error) => this.#onFailure(error),
+      },
+    })
   }
 
+  /** Readers see what is below. */
   get logEndOffset(): number {
     return this.#logEndOffset
   }
 
+  /** What is below can be read from the segment files. */
+  get segmentEndOffset(): number {
+    return this.#segments.logEndOffset
+  }
+
+  /** What is below survives the end of the process. */
+  get writtenOffset(): number {
+    return Math.max(this.#segments.logEndOffset, this.#journaledOffset)
+  }
+
+  /** What is below survives a power loss. */
   get durableOffset(): number {
-    return this.#durableOffset
+    return Math.max(this.#segments.durableOffset, this.#journaledOffset)
+  }
+
+  /** Bytes past `segmentEndOffset`. */
+  get unwrittenBytes(): number {
+    return this.#unwrittenBytes
+  }
+
+  get readyBytes(): number {
+    return this.#segments.durableOffset >= this.#bypassedOffset ? this.#pendingBytes : 0
   }
 
   get failure(): Error | undefined {
-    return this.#failure
+    return this.#segments.failure
   }
 
   setFlushMessages(flushMessages: number): void {
-    this.#flushMessages = flushMessages
-    this.#flushIfDue()
+    const flushedEachAppend = this.#flushesEachAppend
+    this.#flushesEachAppend = flushMessages <= 1
+    this.#segments.setFlushMessages(this.#flushesEachAppend ? Infinity : flushMessages)
+    if (flushedEachAppend !== this.#flushesEachAppend) this.bypassJournal()
   }
 
+  /** The segment's `sizeBytes` already includes the append. */
   enqueue(append: QueuedAppend): void {
-    this.#queue.push(append)
-    if (this.#isWriting || this.#isPumpDue) return
-    // After this turn of the event loop: appends of several pipelined requests go in one vector.
-    this.#isPumpDue = true
-    queueMicrotask(this.#pump)
+    const { records, block, segment } = append
+    this.#nextOffset = append.nextOffset
+    this.#unpublished.push(append)
+    block?.retain()
+    this.#buffered.push(append)
+    this.#bufferedBytes += records.length
+    this.#unwrittenBytes += records.length
+    this.#writeBuffer.add(this, records.length)
+    if (!this.#flushesEachAppend || !segment.isOnDisk || !this.#segments.isFolderSynced || !this.#journal.admit()) {
+      this.bypassJournal()
+      this.#writeBuffer.enforceBudget()
+      return
+    }
+    if (this.#pending.length === 0) this.#pendingPosition = segment.sizeBytes - records.length
+    block?.retain()
+    this.#pending.push(append)
+    this.#pendingBytes += records.length
+    this.#journal.schedule(this)
+    if (this.#bufferedBytes >= MAX_BUFFERED_BYTES) this.writeBuffered()
   }
 
-  /** Resolves once everything before `offset` is durable. */
+  publish(): void {
+    if (this.#publishTo(this.#nextOffset)) this.#events.onProgress()
+  }
+
+  addPendingTo(frame: FrameBuilder): void {
+    const segment = this.#pending[0]?.segment
+    invariant(segment !== undefined, 'a log that is ready has pending appends')
+    frame.beginWrite(this.key, segment.baseOffset, this.#pendingPosition, this.#pendingBytes)
+    for (const { records } of this.#pending) frame.add(records)
+    this.#framedOffset = this.#nextOffset
+    this.#clearPending()
+  }
+
+  onJournaled(): void {
+    if (this.failure !== undefined) return
+    this.#journaledOffset = this.#framedOffset
+    this.#events.onProgress()
+  }
+
+  bypassJournal(): void {
+    this.#clearPending()
+    this.writeBuffered()
+    this.#bypassedOffset = this.#nextOffset
+    if (this.#flushesEachAppend) this.#segments.requestFlush(this.#nextOffset)
+  }
+
+  async syncJournaled(): Promise<void> {
+    if (this.#segments.durableOffset < this.#framedOffset) await this.flushTo(this.#framedOffset)
+  }
+
+  /** Call before the segments up to `maxBaseOffset` are cut, replaced or moved: afterwards no replay writes to them. */
+  async revokeJournaled(maxBaseOffset = Infinity): Promise<void> {
+    if (maxBaseOffset === Infinity && this.#pending.length > 0) this.bypassJournal()
+    if (this.#journal.holds(this)) await this.#journal.revoke(this, maxBaseOffset)
+  }
+
+  writeBuffered(): void {
+    if (this.#buffered.length === 0) return
+    if (this.failure === undefined) for (const append of this.#buffered) this.#segments.enqueue(append)
+    this.#writeBuffer.remove(this, this.#bufferedBytes)
+    this.#buffered = []
+    this.#bufferedBytes = 0
+  }
+
+  /** Resolves once the segment files hold all appends so far. */
+  whenWritten(): Promise<void> {
+    this.writeBuffered()
+    return this.#segments.whenWritten(this.#nextOffset)
+  }
+
+  /** Resolves once everything before `offset` is durable in the segment files themselves. */
   flushTo(offset: number): Promise<void> {
-    if (this.#failure !== undefined) return Promise.reject(this.#failure)
-    if (offset <= this.#durableOffset && !this.#isFolderDirty) return Promise.resolve()
-    return new Promise((resolve, reject) => {
-      this.#waiters.push({ offset, resolve, reject })
-      this.#wantedOffset = Math.max(this.#wantedOffset, offset)
-      this.#flushIfDue()
-    })
+    this.writeBuffered()
+    return this.#segments.flushTo(offset)
   }
 
-  /**
-   * Resolves once nothing is queued, being written or being flushed, and lets no flush begin until {@link resume}; the
-   * caller sees to it that nothing is appended.
-   */
+  /** See `SegmentWriter.hold`. */
   hold(): Promise<void> {
-    this.#isHeld = true
-    if (this.#failure !== undefined) return Promise.reject(this.#failure)
-    if (this.#isIdle) return Promise.resolve()
-    return new Promise((resolve, reject) => this.#idleWaiters.push({ offset: 0, resolve, reject }))
+    this.writeBuffered()
+    return this.#segments.hold()
   }
 
   resume(): void {
-    this.#isHeld = false
-    this.#flushIfDue()
+    this.#segments.resume()
+    this.bypassJournal()
   }
 
-  /** Resolves once the file of a queued segment was made. */
   whenCreated(segment: LogSegment): Promise<void> {
-    if (this.#failure !== undefined) return Promise.reject(this.#failure)
-    if (segment.isOnDisk) return Promise.resolve()
-    return new Promise((resolve, reject) => {
-      this.#creationWaiters.push({ offset: segment.baseOffset, resolve, reject })
-    })
+    return this.#segments.whenCreated(segment)
   }
 
   /** After a truncation, while held. */
   reset(logEndOffset: number): void {
-    invariant(this.#isHeld && this.#isIdle, 'a log is truncated while nothing is being written')
+    this.#nextOffset = logEndOffset
     this.#logEndOffset = logEndOffset
-    this.#durableOffset = Math.min(this.#durableOffset, logEndOffset)
-    this.#wantedOffset = 0
-    this.#dirty = this.#dirty.filter(
-      (segment) => !segment.file.isDropped && segment.durableBytes < segment.writtenBytes,
-    )
-    if (this.#dirty.length === 0) this.#durableOffset = logEndOffset
-    // Whoever waits for what was cut off waits for nothing.
-    for (const waiter of this.#waiters) this.#wantedOffset = Math.max(this.#wantedOffset, waiter.offset)
-    this.#wantedOffset = Math.min(this.#wantedOffset, logEndOffset)
-    const cut = this.#waiters.filter((waiter) => waiter.offset > logEndOffset)
-    this.#waiters = this.#waiters.filter((waiter) => waiter.offset <= logEndOffset)
-    for (const waiter of cut) waiter.resolve()
-    this.#tellFlushed()
+    this.#framedOffset = 0
+    this.#journaledOffset = 0
+    this.#segments.reset(logEndOffset)
   }
 
-  /** Ends everything. */
   fail(error: Error): void {
-    if (this.#failure !== undefined) return
-    this.#failure = error
-    // Their blocks are left to the garbage collector, since the kernel may still read from them.
-    this.#queue = []
-    this.#head = 0
-    const waiters = [...this.#waiters, ...this.#idleWaiters, ...this.#creationWaiters]
-    this.#waiters = []
-    this.#creationWaiters = []
-    this.#idleWaiters = []
-    for (const waiter of waiters) waiter.reject(error)
-    this.#events.onFailure(error)
+    this.#segments.fail(error)
   }
 
-  get #isIdle(): boolean {
-    return this.#head === this.#queue.length && !this.#isWriting && !this.#isFlushing
-  }
-
-  readonly #pump = (): void => {
-    this.#isPumpDue = false
-    if (this.#isWriting || this.#failure !== undefined) return
-    const first = this.#queue[this.#head]
-    if (first === undefined) return
-    const { segment } = first
-    this.#isWriting = true
-    this.#vectorSegment = segment
-    if (!segment.isOnDisk) {
-      this.#createFile(segment)
-      return
-    }
-    this.#gather(segment)
-    segment.file.pin()
-    segment.file.use(this.#write)
-  }
-
-  /** Collects what is queued for `segment`, within limits. */
-  #gather(segment: LogSegment): void {
-    this.#vector = []
-    this.#vectorBytes = 0
-    this.#vectorAppends = 0
-    for (let i = this.#head; i < this.#queue.length; i++) {
-      const append = this.#queue[i]
-      if (append?.segment !== segment) break
-      const isFull = this.#vectorBytes + append.records.length > MAX_VECTOR_BYTES
-      if (this.#vectorAppends > 0 && (isFull || this.#vector.length >= MAX_VECTOR_BUFFERS)) break
-      if (append.records.length > 0) this.#vector.push(append.records)
-      this.#vectorBytes += append.records.length
-      this.#vectorAppends++
-    }
-  }
-
-  readonly #write: Parameters<LogSegment['file']['use']>[0] = (error, file) => {
-    if (file === undefined) {
-      this.#isWriting = false
-      this.fail(error ?? new Error('no file'))
-    } else if (this.#failure !== undefined) {
-      // It failed while the file was being opened.
-      this.#isWriting = false
-      this.#vectorSegment?.file.release()
-    } else if (this.#vector.length === 0) {
-      this.#written(null)
-    } else {
-      file.writev(this.#vector, this.#vectorSegment?.writtenBytes ?? 0, this.#written)
-    }
-  }
-
-  readonly #written = (error: Error | null): void => {
-    const segment = this.#vectorSegment
-    invariant(segment !== undefined, 'a write has a segment')
-    segment.file.release()
-    this.#isWriting = false
-    this.#vector = []
-    if (this.#failure !== undefined) return
-    if (error !== null) {
-      this.fail(error)
-      return
-    }
-    if (this.#vectorBytes > 0) {
-      if (segment.writtenBytes === segment.durableBytes && !this.#dirty.includes(segment)) this.#dirty.push(segment)
-      segment.writtenBytes += this.#vectorBytes
-    } else {
-      // A new file without records: it may take long until there are some, and no flush comes before.
-      segment.file.unpin()
-    }
-    for (let i = 0; i < this.#vectorAppends; i++) {
-      const append = this.#queue[this.#head]
-      if (append === undefined) break
-      // Its memory is the cache's now, which may let it go long before this queue is empty.
-      this.#queue[this.#head++] = undefined
+  /** Returns whether there was anything to publish. */
+  #publishTo(offset: number): boolean {
+    let count = 0
+    for (const append of this.#unpublished) {
+      if (append.nextOffset > offset) break
       this.#logEndOffset = append.nextOffset
-      this.#events.onWritten(append)
+      this.#events.onPublished(append)
+      count++
     }
-    if (this.#head === this.#queue.length) {
-      this.#queue = []
-      this.#head = 0
-    } else if (this.#head > 64 && this.#head * 2 > this.#queue.length) {
-      // A log that never rests would otherwise keep all that it ever wrote.
-      this.#queue = this.#queue.slice(this.#head)
-      this.#head = 0
-    }
-    // The disk first, then whoever waits: their work overlaps with the next write.
-    this.#pump()
-    this.#flushIfDue()
+    if (count > 0) this.#unpublished.splice(0, count)
+    return count > 0
+  }
+
+  #clearPending(): void {
+    for (const { block } of this.#pending) block?.release()
+    this.#pending = []
+    this.#pendingBytes = 0
+  }
+
+  #onWritten({ records, block }: QueuedAppend): void {
+    this.#unwrittenBytes -= records.length
+    this.#writeBuffer.noteWritten(records.length)
+    block?.release()
+  }
+
+  #onSegmentProgress(): void {
+    this.#publishTo(this.#segments.logEndOffset)
+    if (this.readyBytes > 0) this.#journal.schedule(this)
     this.#events.onProgress()
-    this.#tellIdle()
   }
 
-  #createFile(segment: LogSegment): void {
-    this.#disk.open(segment.path('.log'), 'create').then(
-      (file) => {
-        segment.isOnDisk = true
-        segment.file.adopt(file)
-        this.#isFolderDirty = true
-        this.#isWriting = false
-        this.#tellCreated(segment)
-        this.#pump()
-      },
-      (error: unknown) => {
-        this.#isWriting = false
-        this.fail(error instanceof Error ? error : new Error(String(error)))
-      },
-    )
-  }
-
-  #tellCreated(segment: LogSegment): void {
-    const due = this.#creationWaiters.filter((waiter) => waiter.offset === segment.baseOffset)
-    this.#creationWaiters = this.#creationWaiters.filter((waiter) => waiter.offset !== segment.baseOffset)
-    for (const waiter of due) waiter.resolve()
-  }
-
-  #flushIfDue(): void {
-    if (this.#isFlushing || this.#isHeld || this.#failure !== undefined) return
-    const pending = this.#logEndOffset - this.#durableOffset
-    const isWanted = this.#durableOffset < Math.min(this.#wantedOffset, this.#logEndOffset)
-    const isFolderWanted = this.#isFolderDirty && this.#waiters.length > 0
-    if (!isWanted && !isFolderWanted && (pending === 0 || pending < this.#flushMessages)) return
-    this.#isFlushing = true
-    this.#flushTarget = this.#logEndOffset
-    const [segment] = this.#dirty
-    if (this.#isFolderDirty || this.#dirty.length !== 1 || segment === undefined) {
-      this.#flushAll().then(
-        () => this.#flushed(null),
-        (error: unknown) => this.#flushed(error instanceof Error ? error : new Error(String(error))),
-      )
-      return
-    }
-    // The common case, without promises: one segment has new bytes.
-    this.#flushBytes = segment.writtenBytes
-    segment.file.use((error, file) => {
-      if (file === undefined) {
-        this.#flushed(error)
-        return
-      }
-      file.datasync((syncError) => {
-        segment.file.release()
-        if (syncError === null) this.#segmentFlushed(segment, this.#flushBytes)
-        this.#flushed(syncError)
-      })
-    })
-  }
-
-  async #flushAll(): Promise<void> {
-    for (const segment of [...this.#dirty]) {
-      const bytes = segment.writtenBytes
-      await segment.withFile(datasync)
-      this.#segmentFlushed(segment, bytes)
-    }
-    if (this.#isFolderDirty) {
-      this.#isFolderDirty = false
-      await this.#disk.syncFolder(this.#folder)
-    }
-  }
-
-  #segmentFlushed(segment: LogSegment, bytes: number): void {
-    segment.durableBytes = bytes
-    if (segment.writtenBytes > bytes) return
-    this.#dirty = this.#dirty.filter((each) => each !== segment)
-    // A write that is under way needs the file pinned; it will be flushed in turn.
-    if (!this.#isWriting || this.#vectorSegment !== segment) segment.file.unpin()
-  }
-
-  #flushed(error: Error | null): void {
-    this.#isFlushing = false
-    if (this.#failure !== undefined) return
-    if (error !== null) {
-      this.fail(error)
-      return
-    }
-    this.#durableOffset = Math.max(this.#durableOffset, this.#flushTarget)
-    if (this.#waiters.length > 0) this.#tellFlushed()
-    this.#flushIfDue()
-    this.#events.onProgress()
-    this.#tellIdle()
-  }
-
-  #tellFlushed(): void {
-    const due = this.#waiters.filter((waiter) => waiter.offset <= this.#durableOffset)
-    if (due.length === 0) return
-    this.#waiters = this.#waiters.filter((waiter) => waiter.offset > this.#durableOffset)
-    for (const waiter of due) waiter.resolve()
-  }
-
-  #tellIdle(): void {
-    if (this.#idleWaiters.length === 0 || !this.#isIdle) return
-    const waiters = this.#idleWaiters
-    this.#idleWaiters = []
-    for (const waiter of waiters) waiter.resolve()
+  #onFailure(error: Error): void {
+    this.#unpublished.length = 0
+    this.#clearPending()
+    this.writeBuffered()
+    this.#writeBuffer.noteWritten(this.#unwrittenBytes)
+    this.#unwrittenBytes = 0
+    this.#events.onFailure(error)
+    // The journal may hold the only copy of this log's records, so it must not retire anything.
+    if (this.#journal.holds(this)) this.#journal.fail(error)
   }
 }

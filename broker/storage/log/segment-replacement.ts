@@ -19,6 +19,7 @@ export async function replaceSegments(
   if (!isCurrent || log.writer.failure !== undefined || !log.config.cleanupPolicy.compact) return false
   // An earlier snapshot may hold a transaction open whose marker is about to go: a replay from there would never end it.
   if (cleaned.lastRemovedMarkerOffset >= 0) await producers.deleteSnapshotsBefore(cleaned.lastRemovedMarkerOffset + 1)
+  await log.writer.revokeJournaled((replaced.at(-1) ?? segment).baseOffset)
   await prepareSwap(disk, folder, segment.baseOffset)
   let swapEnded = (_hasSucceeded: boolean): void => undefined
   const swap = new Promise<boolean>((resolve) => {

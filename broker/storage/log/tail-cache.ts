@@ -2,8 +2,8 @@
  * What was appended last, in memory, by reference: followers and tailing consumers read it without a disk read.
  *
  * One budget for all logs of a broker; when it is exceeded, the oldest appends go first, whichever log they are of.
- * Invariants: the tail of a log is contiguous and ends at its log end offset (only what was written whole is added); the
- * bytes are those of the segment file. Each append holds a reference to the block that its
+ * Invariants: the tail of a log is contiguous and ends at its log end offset; the
+ * bytes are those that the segment file has or will have. Each append holds a reference to the block that its
  * bytes lie in; a reader gets references of its own.
  */
 import { Block } from '../../../common/block-pool.ts'

@@ -9,7 +9,8 @@ import type { Int64 } from '../../protocol/wire/int64.ts'
 export interface TimeSearchRange {
   readonly segments: readonly LogSegment[]
   readonly logStartOffset: number
-  readonly logEndOffset: number
+  /** Resolves once the segment files hold all appends so far. */
+  readonly whenWritten: () => Promise<void>
   readonly indexIntervalBytes: number
   /** Told of each segment whose indexes the search needed. */
   readonly onIndexUse: (segment: LogSegment) => void
@@ -62,13 +63,13 @@ async function findInSegment(
   timestamp: Int64,
 ): Promise<TimestampAndOffset | undefined> {
   let found: TimestampAndOffset | undefined
+  if (segment.writtenBytes < segment.sizeBytes) await range.whenWritten()
   await segment.withFile((file) =>
     scanSegment(file, {
       fromPosition,
       endPosition: segment.writtenBytes,
       verifyCrc: false,
       visit: (buffer, position) => {
-        if (recordBatch.baseOffset(buffer, position) >= range.logEndOffset) return false
         const isCandidate =
           recordBatch.maxTimestamp(buffer, position) >= Number(timestamp) &&
           recordBatch.lastOffset(buffer, position) >= range.logStartOffset

@@ -4,11 +4,12 @@
  * Offsets, and who moves them:
  * - `logStartOffset`: where readers may begin. Moved by retention and `deleteRecordsBefore`; durable before anything
  *   below it is deleted.
- * - `logEndOffset` (exclusive): the end of what was written whole; readers see nothing past it. Moved by the writer.
+ * - `logEndOffset` (exclusive): readers see nothing past it. Moved by the writer.
+ * - `writtenOffset`: the end of what is in the segment files or the journal, and so survives the process.
  * - `nextOffset`: what the next append gets; what lies between is being written. An offset is never given twice in one
  *   leader epoch: after a failed write or fsync the log takes no more appends.
  * - `flushedOffset`: what counts as durable under the flush policy; with `flush.messages=1` what was really fsynced, else
- *   the log end offset.
+ *   the written offset.
  * - `highWatermark`: moved by the owner, clamped to the log; goes back only by truncation.
  * - `cleanerCheckpoint`: compaction has seen what is below. Moved by the cleaner, lowered by truncation.
  * - `recoveryPoint`: everything before it is durable, with its index entries, epochs and a snapshot of the producer state,
@@ -46,7 +47,9 @@ import type {
   ReadResult,
   TimestampAndOffset,
 } from './log-types.ts'
-import { LogWriter, type QueuedAppend } from './log-writer.ts'
+import { LogWriter } from './log-writer.ts'
+import type { QueuedAppend } from './segment-writer.ts'
+import { journalKey } from '../journal/journal-frame.ts'
 import type { ProducerStateEntry } from '../producer/producer-state.ts'
 import { RollPolicy } from './roll-policy.ts'
 import { replaceSegments } from './segment-replacement.ts'
@@ -96,11 +99,14 @@ export class UnifiedLog {
     const writer = new LogWriter({
       disk,
       folder,
+      journal: dependencies.journal,
+      writeBuffer: dependencies.writeBuffer,
+      key: journalKey(this.topicId, this.topicPartition),
       logEndOffset: state.logEndOffset,
       flushMessages: state.config.flushMessages,
       isFolderSynced: state.isFolderSynced,
       events: {
-        onWritten: (append) => this.#onWritten(append),
+        onPublished: (append) => this.#onPublished(append),
         onProgress: () => dependencies.listener.onProgress(this),
         onFailure: (error) => dependencies.listener.onFailure(this, error),
       },
@@ -110,7 +116,7 @@ export class UnifiedLog {
       dependencies,
       parts,
       writer,
-      reads: new LogReadPath(this, segments, dependencies, () => this.#maintenance),
+      reads: new LogReadPath(this, writer, segments, dependencies, () => this.#maintenance),
       rolls: new RollPolicy(state.config, dependencies.random),
       checkpointer: new LogCheckpointer(disk, parts, writer, state),
       requestCheckpoint: () => this.#requestCheckpoint(),
@@ -140,9 +146,14 @@ export class UnifiedLog {
     return this.#core.logStartOffset
   }
 
-  /** The offset after the last batch that was written whole: readers see what is below. */
+  /** The offset after the last batch that readers see. */
   get logEndOffset(): number {
     return this.#core.writer.logEndOffset
+  }
+
+  /** What is below survives the end of the process. */
+  get writtenOffset(): number {
+    return this.#core.writer.writtenOffset
   }
 
   /** The offset that the next append gets. */
@@ -152,7 +163,7 @@ export class UnifiedLog {
 
   /** What counts as durable under the topic's flush policy. */
   get flushedOffset(): number {
-    return this.#core.config.flushMessages <= 1 ? this.#core.writer.durableOffset : this.#core.writer.logEndOffset
+    return this.#core.config.flushMessages <= 1 ? this.#core.writer.durableOffset : this.writtenOffset
   }
 
   /** What was fsynced, whatever the policy. */
@@ -430,6 +441,11 @@ export class UnifiedLog {
     this.#core.writer.setFlushMessages(config.flushMessages)
   }
 
+  /** Starts the segment write of all appends, so that `writtenOffset` passes them without waiting for the journal. */
+  writeBuffered(): void {
+    this.#core.writer.writeBuffered()
+  }
+
   /** Makes everything appended so far durable. */
   async flush(): Promise<void> {
     await this.#core.writer.flushTo(this.#core.nextOffset)
@@ -466,9 +482,13 @@ export class UnifiedLog {
     await this.#exclusive(async () => {
       this.#core.state = 'closed'
       this.#core.reads.close()
-      // A failure of the last write is none of a log that is given up.
-      await this.#core.writer.hold().catch(() => undefined)
-      await this.#dropFiles()
+      try {
+        await this.#core.writer.revokeJournaled()
+      } finally {
+        // A failure of the last write is none of a log that is given up.
+        await this.#core.writer.hold().catch(() => undefined)
+        await this.#dropFiles()
+      }
     })
   }
 
@@ -477,7 +497,7 @@ export class UnifiedLog {
     this.#core.writer.fail(error)
   }
 
-  #onWritten({ records, nextOffset, block }: QueuedAppend): void {
+  #onPublished({ records, nextOffset, block }: QueuedAppend): void {
     if (block === undefined) return
     this.#core.reads.written(records, nextOffset, block)
     this.#core.checkpointer.noteWritten(records.length)

@@ -4,9 +4,9 @@ import { runInNewContext } from 'node:vm'
 import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
 import { FilePool } from '../segment/file-pool.ts'
 import { LogSegment } from '../segment/log-segment.ts'
-import { LogWriter } from './log-writer.ts'
+import { SegmentWriter } from './segment-writer.ts'
 
-describe('LogWriter', () => {
+describe('SegmentWriter', () => {
   it('lets go of what it has written though more is waiting all the time', async () => {
     setFlagsFromString('--expose-gc')
     const collectGarbage = runInNewContext('gc') as () => void
@@ -18,7 +18,7 @@ describe('LogWriter', () => {
       appended.push(new WeakRef(records))
       writer.enqueue({ records, block: undefined, segment, nextOffset: appended.length })
     }
-    const writer = new LogWriter({
+    const writer = new SegmentWriter({
       disk,
       folder: '/t-0',
       logEndOffset: 0,

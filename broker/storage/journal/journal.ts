@@ -1,0 +1,300 @@
+/**
+ * The write-ahead journal of a data directory: one synchronous write makes the appends of all logs durable. The rules are in
+ * docs/design/storage.md.
+ *
+ * A log can always fsync its own segment instead. It does so while the journal is stopped or full, and when that is cheaper.
+ *
+ * One frame is in flight; what arrives meanwhile forms the next. Beside it runs one maintenance task: start, retirement of a
+ * generation, or stop. A full disk stops the journal. Any other error fails it, and its files stay for the next start.
+ */
+import { asError } from '../../../common/as-error.ts'
+import { isNoSpace, type DiskFile } from '../../../common/disk.ts'
+import { forEachConcurrently } from '../../../common/for-each-concurrently.ts'
+import { randomUuid, type Random } from '../../../common/random.ts'
+import { writeFully } from '../segment/disk-calls.ts'
+import { DATA_FILES, type JournalDirectory } from './journal-directory.ts'
+import { FrameBuilder } from './journal-frame.ts'
+import type { WriteBuffer } from './write-buffer.ts'
+
+/** A log's writer, as the journal sees it. Pending appends have gone neither into a frame nor to an fsync of their segment. */
+export interface JournaledLog {
+  readonly key: Buffer
+  /** Bytes of the pending appends; 0 while they have to wait for an fsync of the segment. */
+  readonly readyBytes: number
+  /** Shows the appends to readers. */
+  publish(): void
+  addPendingTo(frame: FrameBuilder): void
+  /** That frame is durable. */
+  onJournaled(): void
+  /** Starts to write and fsync all appends in their segments. */
+  bypassJournal(): void
+  /** Resolves once the segments durably hold everything that went into a frame. */
+  syncJournaled(): Promise<void>
+}
+
+export interface JournalOptions {
+  readonly directory: JournalDirectory
+  readonly writeBuffer: WriteBuffer
+  readonly random: Random
+  /** Of both files together; 0 disables the journal. */
+  readonly maxBytes: number
+  /** A broker with fewer appends than this creates no journal. */
+  readonly startAfterAppends: number
+  readonly onFailure: (error: Error) => void
+}
+
+interface Generation {
+  readonly id: string
+  readonly fileName: string
+  readonly file: DiskFile
+  readonly logs: Set<JournaledLog>
+  sizeBytes: number
+}
+
+interface Revocation {
+  readonly log: JournaledLog
+  readonly maxBaseOffset: number
+  readonly done: (isWritten: boolean) => void
+}
+
+/** Writing this much of one log twice costs more than an fsync. */
+const BYPASS_BYTES = 256 * 1024
+/** The fsyncs of a few logs run in parallel, so they pay off sooner. */
+const FEW_LOGS = 8
+const FEW_LOGS_BYPASS_BYTES = 48 * 1024
+const CONCURRENT_SYNCS = 8
+const MAX_VOLUME_SHARE = 1 / 16
+/** Room that must be left above the free space floor for appends that are acknowledged but not in their segments. */
+const HEADROOM_BYTES = 64 * 1024 * 1024
+
+export class Journal {
+  readonly #options: JournalOptions
+  readonly #ready = new Set<JournaledLog>()
+  readonly #revocations: Revocation[] = []
+  #unpublished: JournaledLog[] = []
+  /** The generations whose files are open, oldest first. */
+  #generations: Generation[] = []
+  /** Takes the frames; undefined unless the journal is running. */
+  #current: Generation | undefined
+  #state: 'stopped' | 'started' | 'stopping' = 'stopped'
+  #failure: Error | undefined
+  #frame: FrameBuilder | undefined
+  #sequence = 0
+  #writing: Promise<void> | undefined
+  #maintenance: Promise<void> = Promise.resolve()
+  #isTurnDue = false
+  #isClosed = false
+  #hasRoom = false
+  #fileBytes = 0
+  #bypassedAppends = 0
+
+  constructor(options: JournalOptions) {
+    this.#options = options
+  }
+
+  /** Whether the journal takes an append. Starts the journal once it has refused enough of them. */
+  admit(): boolean {
+    if (this.#current !== undefined) return true
+    const canStart = this.#state === 'stopped' && this.#hasRoom && !this.#isClosed
+    if (canStart && ++this.#bypassedAppends >= this.#options.startAfterAppends) {
+      this.#state = 'started'
+      this.#maintain(() => this.#start())
+    }
+    return false
+  }
+
+  /** Publishes and commits the log's pending appends, together with those of the other partitions of the request. */
+  schedule(log: JournaledLog): void {
+    this.#ready.add(log)
+    this.#unpublished.push(log)
+    this.#scheduleTurn()
+  }
+
+  /** Whether a replay may write to the log's segments. */
+  holds(log: JournaledLog): boolean {
+    return this.#generations.some(({ logs }) => logs.has(log))
+  }
+
+  /** Fsyncs the log, and durably cancels its entries for segments up to `maxBaseOffset`, which must take no appends meanwhile. */
+  async revoke(log: JournaledLog, maxBaseOffset: number): Promise<void> {
+    await log.syncJournaled()
+    // Damage to the last frame looks like a torn write, so a revocation goes into two frames.
+    for (let copies = 0; copies < 2 && this.holds(log); copies++) {
+      const isWritten = await new Promise<boolean>((done) => {
+        this.#revocations.push({ log, maxBaseOffset, done })
+        this.#scheduleTurn()
+      })
+      // The journal is stopping, which cancels all entries.
+      if (!isWritten) await this.#maintenance
+      if (this.#failure !== undefined) throw this.#failure
+    }
+    if (maxBaseOffset === Infinity) for (const { logs } of this.#generations) logs.delete(log)
+  }
+
+  /** `spareBytes`: free space above the floor. On a nearly full volume the journal stops and gives its space back. */
+  noteSpace(spareBytes: number, totalBytes: number): void {
+    const maxBytes = Math.min(this.#options.maxBytes, totalBytes * MAX_VOLUME_SHARE)
+    this.#fileBytes = maxBytes / DATA_FILES.length
+    this.#hasRoom = maxBytes > 0 && spareBytes > maxBytes + 2 * HEADROOM_BYTES
+    if (spareBytes < HEADROOM_BYTES) this.#stop()
+  }
+
+  /** Switches to the other file, if it is free, and retires the entries of this one in the background. */
+  rotate(): void {
+    const [old, next] = this.#generations
+    if (old === undefined || next === undefined || old !== this.#current || old.sizeBytes === 0) return
+    const firstSequence = this.#sequence
+    this.#current = next
+    this.#maintain(async () => {
+      await this.#syncLogsOf(old)
+      const generations = [next, this.#newGeneration(old.fileName, old.file)]
+      await this.#options.directory.writeManifest({ firstSequence, generations })
+      this.#generations = generations
+    })
+  }
+
+  /** Completes the segments and removes the journal, unless it has failed. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.#stop()
+    await this.#maintenance
+    await this.#writing
+    for (const { file } of this.#generations.splice(0)) await file.close()
+  }
+
+  fail(error: Error): void {
+    if (this.#failure !== undefined) return
+    this.#failure = error
+    this.#current = undefined
+    this.#options.onFailure(error)
+  }
+
+  #scheduleTurn(): void {
+    if (this.#isTurnDue) return
+    this.#isTurnDue = true
+    queueMicrotask(this.#turn)
+  }
+
+  readonly #turn = (): void => {
+    this.#isTurnDue = false
+    this.#commit()
+    const logs = this.#unpublished
+    this.#unpublished = []
+    for (const log of logs) log.publish()
+    this.#options.writeBuffer.enforceBudget()
+  }
+
+  #commit(): void {
+    if (this.#writing !== undefined) return
+    if ((this.#current?.sizeBytes ?? 0) >= this.#fileBytes) this.rotate()
+    const generation = this.#current
+    const isOpen = generation !== undefined && generation.sizeBytes < this.#fileBytes
+    this.#bypassFrom(isOpen && !this.#options.writeBuffer.isFull ? this.#bypassBytes() : 0)
+    if (generation === undefined) for (const { done } of this.#revocations.splice(0)) done(false)
+    else if (this.#ready.size > 0 || this.#revocations.length > 0) this.#writeFrame(generation)
+  }
+
+  #bypassBytes(): number {
+    return this.#ready.size <= FEW_LOGS ? FEW_LOGS_BYPASS_BYTES : BYPASS_BYTES
+  }
+
+  /** Leaves in `#ready` only the logs for the next frame. */
+  #bypassFrom(minBytes: number): void {
+    for (const log of this.#ready) {
+      const { readyBytes } = log
+      if (readyBytes > 0 && readyBytes < minBytes) continue
+      this.#ready.delete(log)
+      if (readyBytes > 0) log.bypassJournal()
+    }
+  }
+
+  #writeFrame(generation: Generation): void {
+    const frame = (this.#frame ??= new FrameBuilder(this.#options.directory.disk))
+    const revocations: Revocation[] = []
+    for (const revocation of this.#revocations) {
+      if (!frame.hasRoomFor(revocation.log.key, 0)) break
+      frame.revoke(revocation.log.key, revocation.maxBaseOffset)
+      revocations.push(revocation)
+    }
+    this.#revocations.splice(0, revocations.length)
+    const logs: JournaledLog[] = []
+    for (const log of this.#ready) {
+      if (!frame.hasRoomFor(log.key, log.readyBytes)) break
+      this.#ready.delete(log)
+      log.addPendingTo(frame)
+      generation.logs.add(log)
+      logs.push(log)
+    }
+    const bytes = frame.finish(generation.id, this.#sequence++)
+    this.#writing = writeFully(generation.file, [bytes], generation.sizeBytes).then(
+      () => this.#frameEnded(logs, revocations, true),
+      (error: unknown) => {
+        this.#handleError(error)
+        this.#frameEnded(logs, revocations, false)
+      },
+    )
+    generation.sizeBytes += bytes.length
+  }
+
+  #frameEnded(logs: readonly JournaledLog[], revocations: readonly Revocation[], isWritten: boolean): void {
+    this.#writing = undefined
+    this.#scheduleTurn()
+    for (const log of logs) {
+      if (isWritten) log.onJournaled()
+      else log.bypassJournal()
+    }
+    for (const { done } of revocations) done(isWritten)
+  }
+
+  async #start(): Promise<void> {
+    const { directory } = this.#options
+    await directory.create()
+    for (const name of DATA_FILES) {
+      const file = await directory.disk.open(`${directory.path}/${name}`, 'create-durable')
+      this.#generations.push(this.#newGeneration(name, file))
+    }
+    await directory.disk.syncFolder(directory.path)
+    await directory.writeManifest({ firstSequence: this.#sequence, generations: this.#generations })
+    if (this.#state === 'started' && this.#failure === undefined) this.#current = this.#generations[0]
+  }
+
+  #stop(): void {
+    if (this.#state !== 'started') return
+    this.#state = 'stopping'
+    this.#current = undefined
+    this.#maintain(async () => {
+      try {
+        for (const generation of this.#generations) await this.#syncLogsOf(generation)
+        await this.#options.directory.remove()
+      } catch (error) {
+        // Also for a full disk: the entries are still in force, and nothing can revoke them.
+        this.fail(asError(error))
+        return
+      }
+      for (const { file } of this.#generations.splice(0)) await file.close()
+      this.#bypassedAppends = 0
+      this.#state = 'stopped'
+    })
+  }
+
+  async #syncLogsOf({ logs }: Generation): Promise<void> {
+    await this.#writing
+    await forEachConcurrently([...logs], CONCURRENT_SYNCS, (log) => log.syncJournaled())
+  }
+
+  #newGeneration(fileName: string, file: DiskFile): Generation {
+    return { id: randomUuid(this.#options.random), fileName, file, logs: new Set(), sizeBytes: 0 }
+  }
+
+  #maintain(task: () => Promise<void>): void {
+    this.#maintenance = this.#maintenance
+      .then(() => (this.#failure === undefined ? task() : undefined))
+      .catch((error: unknown) => this.#handleError(error))
+  }
+
+  #handleError(error: unknown): void {
+    this.#hasRoom = false
+    if (isNoSpace(error)) this.#stop()
+    else this.fail(asError(error))
+  }
+}
