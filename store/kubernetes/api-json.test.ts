@@ -38,6 +38,18 @@ describe('parseApiJson', () => {
     })
   }
 
+  it('restores the digits that kubectl apply rounded, and ignores an outdated or broken annotation', () => {
+    for (const [applied, expected] of [
+      ['9007199254740995', '9007199254740995'],
+      ['9007199254741995', '9007199254740996'],
+      ['{', '9007199254740996'],
+    ] as const) {
+      const annotations = { 'kubectl.kubernetes.io/last-applied-configuration': json(`{"config":{"key":${applied}}}`) }
+      const { spec } = topic(`{"config":{"key":9007199254740996}},"metadata":${JSON.stringify({ annotations })}`)
+      assert.deepEqual(spec.config, { key: expected })
+    }
+  })
+
   it('takes replicas from either field', () => {
     const specs = ['{}', '{"replicas":1}', '{"replicationFactor":2}']
     assert.deepEqual(

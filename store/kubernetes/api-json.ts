@@ -6,9 +6,12 @@ import { configText } from '../../crds/config/config-text.ts'
 import { API_VERSION } from '../../crds/resource.ts'
 import { DEFAULT_REPLICAS, type StoredForm } from '../../crds/topic.ts'
 
+const LAST_APPLIED_ANNOTATION = 'kubectl.kubernetes.io/last-applied-configuration'
+
 interface RawObject {
   readonly apiVersion?: string
   readonly kind?: string
+  readonly metadata?: { readonly annotations?: Readonly<Record<string, string>> }
   readonly spec?: { config?: Record<string, unknown>; replicas?: number; readonly replicationFactor?: number }
   storedForm?: StoredForm
 }
@@ -39,12 +42,27 @@ function normalize(object: RawObject, config: Readonly<Record<string, unknown>> 
   if (spec === undefined) return
   const hasUnquotedConfig = Object.values(config).some((value) => typeof value !== 'string')
   if (hasUnquotedConfig) {
-    spec.config = Object.fromEntries(Object.entries(config).map(([name, value]) => [name, configText(value)]))
+    spec.config = Object.fromEntries(
+      Object.entries(config).map(([name, value]) => [name, configText(restoreDigits(object, name, value))]),
+    )
   }
   if (object.kind !== 'Topic') return
   const lacksReplicas = spec.replicas === undefined
   spec.replicas ??= spec.replicationFactor ?? DEFAULT_REPLICAS
   if (hasUnquotedConfig || lacksReplicas) object.storedForm = { hasUnquotedConfig, lacksReplicas }
+}
+
+/** Client-side `kubectl apply` computes an update with float64s, but records the exact manifest in an annotation. */
+function restoreDigits({ metadata }: RawObject, name: string, value: unknown): unknown {
+  const manifest = metadata?.annotations?.[LAST_APPLIED_ANNOTATION]
+  if (typeof value !== 'bigint' || manifest === undefined) return value
+  try {
+    const applied = (JSON.parse(manifest, reviveInt64) as RawObject | null)?.spec?.config?.[name]
+    return typeof applied === 'bigint' && String(Number(applied)) === String(value) ? applied : value
+  } catch {
+    // An annotation can hold any text. One that kubectl did not write must not break a list or a watch.
+    return value
+  }
 }
 
 function isUnsafeInteger(value: unknown): boolean {
