@@ -10,7 +10,12 @@ import { waitUntilServing } from '../lib/probe.ts'
 import type { ContestantName } from './options.ts'
 
 export const brokerConfig: Readonly<Record<ContestantName, Readonly<Record<string, string>>>> = {
-  kafka: {},
+  // The kernel sizes the socket buffers, as it does for Ottla. Kafka's fixed defaults throttle it on loopback.
+  kafka: {
+    'socket.send.buffer.bytes': '-1',
+    'socket.receive.buffer.bytes': '-1',
+    'replica.socket.receive.buffer.bytes': '-1',
+  },
   ottla: { 'log.flush.interval.messages': '9223372036854775807' },
   'ottla-fsync': {},
 }

@@ -1,5 +1,5 @@
 /** One cell on one deployment: owns the cell's topic, and takes samples. */
-import { waitFor } from '../../lib/wait.ts'
+import { sleep, waitFor } from '../../lib/wait.ts'
 import type { Deployment } from '../deployment.ts'
 import { evictTopic, partitionDirectories, segmentBytes } from '../disk.ts'
 import { type Batches, createBatches } from '../generator/batches.ts'
@@ -28,6 +28,8 @@ const MAX_STORED_BYTES_PER_SECOND = 600e6
 /** A topic that has grown beyond this is replaced before the next sample. */
 const MAX_TOPIC_BYTES = 3e9
 const TIMEOUT_MS = 45_000
+/** Ottla may hold the last few MB in memory for two seconds before it writes them to segments. */
+const SEGMENT_WRITE_DELAY_MS = 2200
 
 let topicCount = 0
 
@@ -96,6 +98,7 @@ export class Workload {
         return produce({ ...topic, leaders: [leader] }, { batches, seconds: Infinity, maxBytes })
       }),
     )
+    if (this.#cell.kind === 'cold') await sleep(SEGMENT_WRITE_DELAY_MS)
     await settle(this.#deployment)
     return topic
   }
