@@ -307,6 +307,7 @@ describe('every advertised version', () => {
     30: () => [{ creations: [{ resourceType: 2, resourceName: 'there' }] }],
     31: () => [{ filters: [{ resourceTypeFilter: 1 }] }],
     50: () => [{ users: null }, { users: [{ name: 'a' }, { name: 'b' }, { name: 'b' }] }],
+    51: () => [{ deletions: [{ name: 'a', mechanism: 1 }] }],
     47: () =>
       ['committing', 'nobody', ''].map((groupId) => ({
         groupId,
