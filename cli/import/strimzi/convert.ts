@@ -7,15 +7,17 @@ import { StoreError } from '../../../store/resource-store.ts'
 import type { SourceField } from '../source-field.ts'
 import { convertKafka } from './kafka.ts'
 import { convertKafkaTopic } from './kafka-topic.ts'
+import { convertKafkaUser } from './kafka-user.ts'
 import { belongsTo, convertMetadata, type Converted, type Related } from './resource.ts'
 
 /** Returns undefined if the resource has no manifest of its own. */
-type Converter = (source: SourceField, related: Related) => Converted | undefined
+type Converter = (source: SourceField, related: Related) => Converted | Converted[] | undefined
 
 const CONVERTERS = new Map<string | undefined, Converter>([
   ['Kafka', convertKafka],
   ['KafkaNodePool', checkNodePool],
   ['KafkaTopic', convertKafkaTopic],
+  ['KafkaUser', convertKafkaUser],
 ])
 
 /** `notes` lists what was changed or left out. Errors: UsageError. */
@@ -36,8 +38,9 @@ export function convertStrimzi(sources: readonly SourceField[]): { manifests: Js
     const key = JSON.stringify([kind, metadata.namespace, kind === 'Kafka' ? '' : metadata.name])
     if (seen.has(key)) throw source.error(kind === 'Kafka' ? 'a namespace can have only one Cluster' : 'appears twice')
     seen.add(key)
-    const converted = convert(source, related)
-    if (converted !== undefined) manifests.push(validManifest(source, metadata, converted))
+    for (const converted of [convert(source, related) ?? []].flat()) {
+      manifests.push(validManifest(source, { ...metadata, name: converted.name ?? metadata.name }, converted))
+    }
   }
   return { manifests, notes: sources.flatMap((source) => source.report()) }
 }

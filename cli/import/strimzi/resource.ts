@@ -6,6 +6,8 @@ import type { SourceField } from '../source-field.ts'
 /** Undefined members of `spec` are left out of the manifest. */
 export interface Converted {
   readonly kind: keyof typeof RESOURCES
+  /** Default: the source's name. */
+  readonly name?: string
   readonly spec: object
 }
 
