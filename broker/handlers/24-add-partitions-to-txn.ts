@@ -31,7 +31,7 @@ export function addPartitionsToTxnHandler(broker: BrokerContext): ApiHandler {
       if (context.apiVersion < FIRST_BROKER_VERSION) {
         return { resultsByTopicV3AndBelow: (await add(broker, clientTransaction(request), context)).topicResults }
       }
-      if (context.listener !== broker.interBrokerListener) throw new KafkaError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
+      if (!context.isPeer) throw new KafkaError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
       return { resultsByTransaction: await mapInTurns(request.transactions, (each) => add(broker, each, context)) }
     },
     errorResponse: (request, errorCode, _message, { apiVersion }) =>

@@ -26,8 +26,8 @@ export function writeTxnMarkersHandler(broker: BrokerContext): ApiHandler {
     response: writeTxnMarkersResponse,
     isPipelined: true,
     isOfBroker: ({ markers }) => markers.every(({ prepareOffset }) => prepareOffset >= 0),
-    handle: async ({ markers }, { listener }) => {
-      for (const marker of markers) check(broker, marker, listener)
+    handle: async ({ markers }, { isPeer }) => {
+      for (const marker of markers) check(broker, marker, isPeer)
       return { markers: await mapInTurns(markers, (marker) => write(broker, marker)) }
     },
     errorResponse: ({ markers }, errorCode) => ({
@@ -42,10 +42,9 @@ export function writeTxnMarkersHandler(broker: BrokerContext): ApiHandler {
   })
 }
 
-function check(broker: BrokerContext, marker: RequestedMarker, listener: string): void {
+function check(broker: BrokerContext, marker: RequestedMarker, isPeer: boolean): void {
   const isManualAbort = marker.prepareOffset < 0 && !marker.transactionResult
-  if (!isManualAbort && listener !== broker.interBrokerListener)
-    throw new KafkaError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
+  if (!isManualAbort && !isPeer) throw new KafkaError(ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
   if (!Number.isSafeInteger(marker.producerId) || marker.producerId < 0 || marker.producerEpoch < 0)
     throw new KafkaError(ErrorCode.INVALID_REQUEST)
   if (marker.prepareOffset < 0) broker.transactions.coordinator.checkEnabled()

@@ -14,6 +14,7 @@ import { leaveGroupHandler } from './13-leave-group.ts'
 import { syncGroupHandler } from './14-sync-group.ts'
 import { describeGroupsHandler } from './15-describe-groups.ts'
 import { listGroupsHandler } from './16-list-groups.ts'
+import { saslHandshakeHandler } from './17-sasl-handshake.ts'
 import { apiVersionsHandler } from './18-api-versions.ts'
 import { createTopicsHandler } from './19-create-topics.ts'
 import { deleteTopicsHandler } from './20-delete-topics.ts'
@@ -31,6 +32,7 @@ import { deleteAclsHandler } from './31-delete-acls.ts'
 import { describeConfigsHandler } from './32-describe-configs.ts'
 import { alterConfigsHandler } from './33-alter-configs.ts'
 import { describeLogDirsHandler } from './35-describe-log-dirs.ts'
+import { saslAuthenticateHandler } from './36-sasl-authenticate.ts'
 import { createPartitionsHandler } from './37-create-partitions.ts'
 import { deleteGroupsHandler } from './42-delete-groups.ts'
 import { electLeadersHandler } from './43-elect-leaders.ts'
@@ -73,6 +75,7 @@ export function createHandlers(broker: BrokerContext): readonly ApiHandler[] {
     [syncGroupHandler(broker), groupRules.syncGroup],
     [describeGroupsHandler(broker), groupRules.describeGroups],
     [listGroupsHandler(broker), groupRules.listGroups],
+    [saslHandshakeHandler(), unrestricted],
     [apiVersionsHandler(() => handlers, broker.features), unrestricted],
     [createTopicsHandler(broker), topicRules.createTopics],
     [deleteTopicsHandler(broker), topicRules.deleteTopics],
@@ -90,6 +93,7 @@ export function createHandlers(broker: BrokerContext): readonly ApiHandler[] {
     [describeConfigsHandler(broker), clusterRules.describeConfigs],
     [alterConfigsHandler(broker), clusterRules.alterConfigs],
     [describeLogDirsHandler(broker), clusterRules.describeLogDirs],
+    [saslAuthenticateHandler(), unrestricted],
     [createPartitionsHandler(broker), topicRules.createPartitions],
     [deleteGroupsHandler(broker), groupRules.deleteGroups],
     [electLeadersHandler(broker), clusterRules.needs('Alter')],

@@ -153,7 +153,7 @@ export class RequestProcessor {
     const times = this.#metrics.of(handler.name)
     const finish = (response: unknown): void => {
       const told =
-        this.#quotas?.isActive === true && !handler.isOfBroker(body, context)
+        this.#quotas?.isActive === true && !(context.isPeer && handler.isOfBroker(body, context))
           ? this.#throttled(handler, context, connection, arrival, response)
           : response
       const buffers =

@@ -158,6 +158,7 @@ describe('every advertised version', () => {
       ...(version >= 4 ? [{ statesFilter: ['Empty', 'no such'] }] : []),
       ...(version >= 5 ? [{ typesFilter: ['classic'] }] : []),
     ],
+    17: () => [{ mechanism: 'PLAIN' }],
     18: (version) => [version >= 3 ? { clientSoftwareName: 'test', clientSoftwareVersion: '1' } : {}],
     19: (version) => [
       {
@@ -251,6 +252,7 @@ describe('every advertised version', () => {
       },
     ],
     35: () => [{ topics: null }, { topics: [{ topic: 'there', partitions: [0, 9] }] }],
+    36: () => [{ authBytes: Buffer.from('x') }],
     37: (version) => [
       {
         topics: [

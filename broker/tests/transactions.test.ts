@@ -25,6 +25,7 @@ import { RecordCursor } from '../protocol/records/record.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { ReadResult } from '../storage/log/log-types.ts'
 import { hostOf, TestCluster } from '../testing/test-cluster.ts'
+import { ANONYMOUS } from '../security/identity.ts'
 import { TestProducer } from '../testing/test-producer.ts'
 
 const config = { 'transaction.state.log.num.partitions': '1', 'offsets.topic.num.partitions': '1' }
@@ -245,7 +246,7 @@ describe('transactions', () => {
     assert.deepEqual((await describeId(producer)).topics, [{ topic: 't', partitions: [0] }])
     assert.equal((await describeId(producer, 'no')).errorCode, ErrorCode.TRANSACTIONAL_ID_NOT_FOUND)
     const markers = [{ ...producer.identity, topics: [{ name: 't', partitionIndexes: [0] }] }]
-    cluster.connection.listener = 'EXTERNAL'
+    cluster.connection.identity = ANONYMOUS
     const commit = { markers: [{ ...markers[0], transactionResult: true }] }
     const refused = await cluster.call(
       [writeTxnMarkersRequest, writeTxnMarkersResponse],

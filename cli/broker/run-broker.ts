@@ -41,6 +41,8 @@ export interface RunOptions extends BrokerCommandOptions {
   readonly host: string
   readonly port: number
   readonly httpPort: number
+  /** Default: the broker's Service. */
+  readonly advertisedHost?: string
 }
 
 /** A store whose Topics come from other namespaces, too. */
@@ -92,7 +94,7 @@ export async function runBroker(
   checkSecurityLevel(file.security, state)
 
   // The Service of this broker, whose address stays when the pod's changes.
-  const advertisedHost = serviceHost(pod, options.clusterDomain)
+  const advertisedHost = options.advertisedHost ?? serviceHost(pod, options.clusterDomain)
   const config = new BrokerConfig({ staticBroker: file.config, memoryLimitBytes: memoryLimitBytes() })
   const server = new BrokerServer(
     {

@@ -1,11 +1,13 @@
 /** A client that can send anything: bytes go out as given, responses come in as frames, and the end of it is seen. */
 import { createConnection, type Socket } from 'node:net'
+import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import { decodeResponse, encodeRequest, responseCorrelationId } from '../../broker/protocol/frame.ts'
 import type { Decoded, Input, Message } from '../../broker/protocol/schema.ts'
 
 export interface RawClientOptions {
   /** The client reads nothing until {@link RawClient.startReading}. */
   readonly isPaused?: boolean
+  readonly tls?: ConnectionOptions
 }
 
 const TIMEOUT_MS = 20_000
@@ -34,11 +36,12 @@ export class RawClient {
   }
 
   static async connect(port: number, options: RawClientOptions = {}): Promise<RawClient> {
-    const socket = createConnection({ port, host: '127.0.0.1', noDelay: true, allowHalfOpen: true })
+    const address = { port, host: '127.0.0.1', noDelay: true, allowHalfOpen: true }
+    const socket = options.tls ? connectTls({ ...options.tls, ...address }).setNoDelay(true) : createConnection(address)
     const client = new RawClient(socket)
     if (options.isPaused === true) socket.pause()
     await new Promise<void>((resolve, reject) => {
-      socket.once('connect', resolve)
+      socket.once(options.tls ? 'secureConnect' : 'connect', resolve)
       socket.once('error', reject)
     })
     return client

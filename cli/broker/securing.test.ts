@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict'
+import { ErrorCode } from '../../broker/protocol/error-codes.ts'
+import { clusterStateRef } from '../../crds/cluster-state.ts'
+import { SECURITY_VERSION } from '../../crds/features.ts'
+import { waitFor } from '../../e2e/lib/wait.ts'
+import { acceptsPeerRequests, createTopic, describeTopic, fetchAll, produce } from './testing/requests.ts'
+import { SecuredPods } from './testing/secured-pods.ts'
+
+describe('securing a cluster', function () {
+  this.timeout(60_000)
+  let pods: SecuredPods
+  afterEach(() => pods.close())
+
+  it('replicates at every step of the rolling restarts, and closes plaintext to peers after the first', async () => {
+    pods = await new SecuredPods().open(2)
+    await Promise.all([pods.restart(0, null), pods.restart(1, null)])
+    await createTopic(await pods.connect('PLAINTEXT'), 2)
+    const written: Buffer[] = []
+    const step = async (brokerId: number, security: object, listener: 'PLAINTEXT' | 'TLS'): Promise<void> => {
+      const { metadata } = (await pods.restart(brokerId, security)).broker
+      const isInSync = (): true | undefined => metadata.partition('t', 0)?.isr.length === 2 || undefined
+      await waitFor('both replicas in sync', 20_000, isInSync)
+      const client = await pods.connect(listener, {}, metadata.partition('t', 0)?.leader)
+      const value = Buffer.alloc(500_000, `step ${written.length}`)
+      written.push(value)
+      assert.equal(await produce(client, value), ErrorCode.NONE)
+      const records = await fetchAll(client)
+      assert.ok(isInSync() && written.every((each) => records.includes(each)))
+    }
+    await step(0, {}, 'PLAINTEXT')
+    assert.ok(await acceptsPeerRequests(await pods.connect('PLAINTEXT')))
+    await step(1, {}, 'PLAINTEXT')
+    for (const brokerId of [0, 1])
+      assert.ok(!(await acceptsPeerRequests(await pods.connect('PLAINTEXT', {}, brokerId))))
+    for (const brokerId of [0, 1]) await step(brokerId, { plaintext: 'Disabled' }, 'TLS')
+  })
+
+  it('stays closed without its settings, its metadata or its certificates', async () => {
+    pods = await new SecuredPods().open(1)
+    await pods.restart(0, {})
+    await createTopic(await pods.connect('TLS'), 1)
+    await assert.rejects(pods.restart(0, null), /this cluster is secured/)
+    await pods.replaceStore(1)
+    await assert.rejects(pods.restart(0, null), /this cluster is secured/)
+    const { broker } = await pods.restart(0, { authorization: 'Enforce' })
+    assert.ok(broker.metadata.partition('t', 0))
+    const client = await pods.connect('PLAINTEXT')
+    assert.equal(await describeTopic(client), ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    assert.ok(!(await acceptsPeerRequests(client)))
+    pods.write('server.pem', '')
+    await assert.rejects(pods.restart(0, {}), /server.pem has no PEM certificate/)
+    await assert.rejects(pods.connect('PLAINTEXT'), /ECONNREFUSED/)
+  })
+
+  it('refuses a broker with an empty volume and no security settings', async () => {
+    pods = await new SecuredPods().open(1)
+    await pods.store.patch('ClusterState', clusterStateRef(pods.store.namespace), [
+      { op: 'add', path: '/spec/features', value: { [SECURITY_VERSION]: 1 } },
+    ])
+    await assert.rejects(pods.restart(0, null), /this cluster is secured/)
+  })
+})
