@@ -10,16 +10,24 @@ import { Cluster } from '../robustness/cluster.ts'
 import { brokerConfig } from './contestants.ts'
 import type { Measured } from './measure.ts'
 import type { ContestantName } from './options.ts'
+import { startTlsBroker } from './secured-broker.ts'
 import type { Address } from './wire-client.ts'
 
 export interface Deployment extends Measured {
   /** Also the replication factor of its topics. */
   readonly brokers: 1 | 3
   readonly bootstrap: string
+  /** For the generator: the TLS listener, if there is one. */
   readonly address: Address
   /** The directories that hold its partition directories. */
   readonly logDirs: readonly string[]
   readonly end: () => Promise<void>
+}
+
+/** TLS is available for a single broker only. */
+export interface Setup {
+  readonly brokers: 1 | 3
+  readonly tls?: boolean
 }
 
 interface Environment {
@@ -34,12 +42,13 @@ const KAFKA_PROMPT_DELETION = { 'log.initial.task.delay.ms': '100' }
 /** Ending the deployment removes its files. */
 export async function deploy(
   name: ContestantName,
-  brokers: 1 | 3,
+  { brokers, tls }: Setup,
   { tools, folder }: Environment,
 ): Promise<Deployment> {
   const directory = mkdtempSync(join(folder, `${name}-`))
   const config = { ...PROMPT_DELETION, ...(name === 'kafka' ? KAFKA_PROMPT_DELETION : {}), ...brokerConfig[name] }
-  const started = await (brokers === 1 ? startBroker : startCluster)(name, config, { tools, folder: directory })
+  const startSingle = tls === true ? startBrokerWithTls : startBroker
+  const started = await (brokers === 1 ? startSingle : startCluster)(name, config, { tools, folder: directory })
   const end = async (): Promise<void> => {
     try {
       await started.end()
@@ -63,6 +72,15 @@ async function startBroker(
   const broker = await createBroker(name === 'kafka' ? 'kafka' : 'ottla', tools, { folder, config })
   await broker.start()
   return deploymentOf(name, broker)
+}
+
+async function startBrokerWithTls(
+  name: ContestantName,
+  config: Record<string, string>,
+  { tools, folder }: Environment,
+): Promise<Deployment> {
+  const { broker, address } = await startTlsBroker(name === 'kafka' ? 'kafka' : 'ottla', tools, { folder, config })
+  return { ...deploymentOf(name, broker), address }
 }
 
 async function startCluster(

@@ -6,6 +6,7 @@ import { KafkaTools } from '../kafka/tools.ts'
 import { kafkaVersion } from '../kafka/install.ts'
 import { e2eFolder, makeRunFolder, rootFolder } from '../lib/paths.ts'
 import { MissingRequirementError, requireProgram } from '../lib/requirements.ts'
+import { acls } from './acls.ts'
 import { baseline } from './baseline.ts'
 import { compaction } from './compaction.ts'
 import { Contestant } from './contestants.ts'
@@ -46,6 +47,7 @@ const sideParts: Readonly<Partial<Record<Part, SidePart>>> = {
   'transactional-ids': { run: transactionalIds, brokers: 'cold' },
   baseline: { run: baseline, brokers: 'none' },
   growth: { run: growth, brokers: 'none' },
+  acls: { run: acls, brokers: 'none' },
 } satisfies Record<Exclude<Part, Cell['part']>, SidePart>
 
 /** Returns the path of the results. */

@@ -20,6 +20,8 @@ export const allParts = [
   'transactional-ids',
   'baseline',
   'growth',
+  'tls',
+  'acls',
 ] as const
 
 export type Part = (typeof allParts)[number]

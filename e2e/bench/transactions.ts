@@ -25,7 +25,7 @@ export async function transactions(bench: Bench): Promise<void> {
   await using cleanup = new AsyncDisposableStack()
   const contestants = []
   for (const name of options.contestants) {
-    const cluster = cleanup.adopt(await deploy(name, 3, bench), ({ end }) => end())
+    const cluster = cleanup.adopt(await deploy(name, { brokers: 3 }, bench), ({ end }) => end())
     const topic = await createTopic(cluster.address, 'transactions', PARTITIONS, cluster.brokers)
     const target = [cluster.bootstrap, topic.name]
     const seconds = (name === 'kafka' ? 60 : 10) * (options.quick ? 1 : 3)

@@ -1,12 +1,12 @@
 /** The workloads of the comparison with Kafka. Every value of every dimension occurs, but not every combination. */
+import type { Setup } from '../deployment.ts'
 import type { BatchShape } from '../generator/batches.ts'
 
-export interface Cell extends BatchShape {
+export interface Cell extends Setup, BatchShape {
   /** For `--cells`. */
   readonly id: string
   /** For `--only`. */
-  readonly part: 'produce' | 'consume' | 'e2e' | 'replication'
-  readonly brokers: 1 | 3
+  readonly part: 'produce' | 'consume' | 'e2e' | 'replication' | 'tls'
   readonly kind: 'produce' | 'tail' | 'cached' | 'cold' | 'latency'
   readonly client: 'generator' | 'java' | 'librdkafka'
   readonly partitions: number
@@ -29,6 +29,10 @@ export function defineCell(
   return { id, part, brokers, kind, client, recordBytes, partitions, codec, batchBytes }
 }
 
+function withTls(cell: Cell): Cell {
+  return { ...cell, id: `${cell.id}-tls`, part: 'tls', tls: true }
+}
+
 export const allCells: readonly Cell[] = [
   defineCell(1, 'produce', 'generator'),
   defineCell(1, 'produce', 'generator', { codec: 'zstd' }),
@@ -47,17 +51,19 @@ export const allCells: readonly Cell[] = [
   defineCell(3, 'produce', 'librdkafka', { codec: 'lz4' }),
   defineCell(3, 'tail', 'generator'),
   defineCell(3, 'latency', 'generator', { batchBytes: 16 * KIB }),
+  withTls(defineCell(1, 'produce', 'generator')),
+  withTls(defineCell(1, 'cached', 'generator')),
 ]
 
 export function isReadOnly({ kind }: Cell): boolean {
   return kind === 'cached' || kind === 'cold'
 }
 
-export function describeBrokers(brokers: number): string {
-  return brokers === 1 ? '1 broker' : `${brokers} brokers`
+export function describeSetup({ brokers, tls }: Setup): string {
+  return (brokers === 1 ? '1 broker' : `${brokers} brokers`) + (tls === true ? ', TLS' : '')
 }
 
-export function describeCell({ brokers, kind, client, recordBytes, partitions, codec }: Cell): string {
+export function describeCell({ kind, client, recordBytes, partitions, codec, ...setup }: Cell): string {
   const action = {
     produce: 'produce',
     tail: 'tailing read',
@@ -66,7 +72,7 @@ export function describeCell({ brokers, kind, client, recordBytes, partitions, c
     latency: 'half load',
   }
   return [
-    `${describeBrokers(brokers)}: ${action[kind]} ${recordBytes === KIB ? '1 KiB' : `${recordBytes} B`}`,
+    `${describeSetup(setup)}: ${action[kind]} ${recordBytes === KIB ? '1 KiB' : `${recordBytes} B`}`,
     ...(codec === 'none' ? [] : [codec]),
     `${partitions.toLocaleString('en-US')} partitions`,
     client === 'java' ? 'Java' : client,

@@ -30,7 +30,7 @@ export class Entrant {
     const { clients, options, file } = this.#context
     if (this.#deployment === undefined) {
       await this.#attempt(`warm-up for ${cell.id}`, async () => {
-        this.#deployment = await deploy(this.name, cell.brokers, this.#context)
+        this.#deployment = await deploy(this.name, cell, this.#context)
         file.results.warmUps.push(await warmUp(this.#deployment, clients, options.quick))
       })
     }

@@ -4,7 +4,7 @@ import { waitForIdleCores } from '../machine.ts'
 import { format, rotated } from '../measure.ts'
 import type { BenchContext } from '../parts.ts'
 import type { CellResult } from '../results.ts'
-import type { Cell } from './cells.ts'
+import { type Cell, describeSetup } from './cells.ts'
 import { Entrant } from './entrant.ts'
 import { cpu, memory, p50, p99, throughput } from './statistics.ts'
 import { compilerShare, isCompiling } from './warm-up.ts'
@@ -18,8 +18,8 @@ const MAX_REHEARSALS = 4
 export async function runMatrix(context: BenchContext): Promise<void> {
   const { options, file, folder } = context
   let slackMs = 0
-  // Only clusters of one size run at a time.
-  for (const cells of Map.groupBy(options.cells, (cell) => cell.brokers).values()) {
+  // Only deployments of one setup run at a time.
+  for (const cells of Map.groupBy(options.cells, describeSetup).values()) {
     await using cleanup = new AsyncDisposableStack()
     const entrants = options.contestants.map((name) => cleanup.adopt(new Entrant(name, context), (each) => each.end()))
     await waitForIdleCores([], options.idleLimitMs)

@@ -1,5 +1,5 @@
 /** Loads a deployment until its CPU per GB has stopped falling, so that nobody is measured while still compiling. */
-import type { Deployment } from '../deployment.ts'
+import type { Deployment, Setup } from '../deployment.ts'
 import { format } from '../measure.ts'
 import type { ContestantName } from '../options.ts'
 import { defineCell } from './cells.ts'
@@ -7,9 +7,8 @@ import type { Clients } from './clients.ts'
 import { geometricMean } from './statistics.ts'
 import { type Sample, Workload } from './workload.ts'
 
-export interface WarmUp {
+export interface WarmUp extends Setup {
   readonly contestant: ContestantName
-  readonly brokers: number
   /** By round, including JIT compilation. */
   readonly cpuSecondsPerGb: readonly number[]
   readonly seconds: number
@@ -60,7 +59,7 @@ export async function warmUp(deployment: Deployment, clients: Clients, quick: bo
     const isSteady = hasStoppedFalling(cpuSecondsPerGb) && !isCompiling(samples)
     if (isSteady || seconds > maxSeconds) {
       await Promise.all(workloads.map((workload) => workload.clear()))
-      return { contestant: name, brokers, cpuSecondsPerGb, seconds, isSteady }
+      return { contestant: name, brokers, tls: deployment.address.ca !== undefined, cpuSecondsPerGb, seconds, isSteady }
     }
   }
 }

@@ -1,5 +1,5 @@
 /** The report of a run: its conditions, the targets, and one table of every cell. */
-import { describeBrokers, describeCell } from '../matrix/cells.ts'
+import { describeCell, describeSetup } from '../matrix/cells.ts'
 import {
   baselineRate,
   cpu,
@@ -62,10 +62,10 @@ function targetTable(results: Results): string {
 
 function resultTable(results: Results): string {
   const rows: Row[] = []
-  for (const [brokers, cells] of Map.groupBy(results.cells, ({ cell }) => cell.brokers)) {
+  for (const [setup, cells] of Map.groupBy(results.cells, ({ cell }) => describeSetup(cell))) {
     rows.push(...cells.flatMap((cell) => cellRows(cell, results)))
     rows.push({
-      label: `${describeBrokers(brokers)}: peak under load`,
+      label: `${setup}: peak under load`,
       figure: memory,
       spread: (name) => peakMemory(cells, name),
     })
@@ -112,9 +112,9 @@ function measurementRows({ measurements }: Results): Row[] {
 }
 
 function conditions({ diskBytesPerSecond, warmUps, cells, measurements }: Results): string[] {
-  const lines = warmUps.map(({ contestant, brokers, cpuSecondsPerGb: costs, seconds, isSteady }) => {
+  const lines = warmUps.map(({ contestant, cpuSecondsPerGb: costs, seconds, isSteady, ...setup }) => {
     const change = `from ${format(costs[0] ?? NaN)} to ${format(costs.at(-1) ?? NaN)} CPU s/GB in ${seconds.toFixed(0)} s`
-    return `Warm-up of ${titles[contestant]}, ${describeBrokers(brokers)}: ${change}, ${isSteady ? 'steady' : '**not yet steady**'}.`
+    return `Warm-up of ${titles[contestant]}, ${describeSetup(setup)}: ${change}, ${isSteady ? 'steady' : '**not yet steady**'}.`
   })
   const add = (what: string, values: readonly number[], unit: string): void => {
     if (values.length > 0) lines.push(`${what}: ${spreadText(spreadOf(values))} ${unit}.`)

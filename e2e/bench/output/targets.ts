@@ -1,5 +1,5 @@
 /** Judges a run against the project's targets, which are ratios of Ottla's default to Kafka. */
-import { type Cell, describeBrokers, isReadOnly } from '../matrix/cells.ts'
+import { type Cell, describeSetup, isReadOnly } from '../matrix/cells.ts'
 import {
   baselineRate,
   cpu,
@@ -19,6 +19,8 @@ import type { Results } from '../results.ts'
 interface Target {
   readonly title: string
   readonly includes: (cell: Cell) => boolean
+  /** Applies to the TLS cells instead of the plaintext ones. */
+  readonly tls?: true
   readonly figure: Figure
   readonly must: number
   readonly aim: number
@@ -54,20 +56,22 @@ const targets: readonly Target[] = [
   { title: 'Consume throughput, tailing', includes: ofKind('tail'), figure: throughput, must: 1, aim: 1.3 },
   { title: 'Consume throughput, cold', includes: ofKind('cold'), figure: throughput, must: 1, aim: 1.3 },
   { title: 'End-to-end p99 at half load, 3 brokers', includes: ofKind('latency', 3), figure: p99, must: 1, aim: 0.5 },
-  ...[1, 3].map((brokers) => ({
-    title: `Resident memory under load, ${describeBrokers(brokers)}`,
+  ...([1, 3] as const).map((brokers) => ({
+    title: `Resident memory under load, ${describeSetup({ brokers })}`,
     includes: (cell: Cell) => cell.brokers === brokers,
     figure: memory,
     must: 0.3,
     aim: 0.2,
   })),
+  { title: 'Throughput with TLS', includes: () => true, tls: true, figure: throughput, must: 1, aim: 1 },
+  { title: 'CPU per GB with TLS', includes: () => true, tls: true, figure: cpu, must: 1, aim: 1 },
 ]
 
 /** Omits targets for which no cell was run. */
 export function judge(results: Results): Verdict[] {
   return targets.flatMap((target) => {
     const { figure, combine = geometricMean } = target
-    const cells = results.cells.filter(({ cell }) => target.includes(cell))
+    const cells = results.cells.filter(({ cell }) => cell.tls === target.tls && target.includes(cell))
     if (cells.length === 0) return []
     const ratioOf = (name: ContestantName): number =>
       figure === memory
