@@ -105,7 +105,8 @@ export class BrokerServer {
     const interBrokerListener = options.security
       ? REPLICATION_LISTENER
       : (options.listeners[0]?.name ?? INTERNAL_LISTENER)
-    const broker = new Broker({ ...options, interBrokerListener }, { ...dependencies, peers, logger })
+    const boundListeners = options.listeners.map(({ name, host = options.host, port }) => ({ name, host, port }))
+    const broker = new Broker({ ...options, interBrokerListener, boundListeners }, { ...dependencies, peers, logger })
     this.#broker = broker
     const { requestBytes, receiveBytes } = budgetSizesOf(config)
     const memory = new MemoryBudget(requestBytes, receiveBytes, config.get('ottla.unreplicated.bytes.max'))

@@ -67,6 +67,8 @@ export interface BrokerOptions {
   readonly version: string
   /** Where it runs, on Kubernetes. */
   readonly pod?: Pod | undefined
+  /** The bind addresses, for DescribeConfigs. Absent without sockets. */
+  readonly boundListeners?: BrokerContext['listeners']
   /** The listener at which brokers reach each other. */
   readonly interBrokerListener: string
   /** What is set at the start; the metadata store may hold more. */
@@ -254,6 +256,7 @@ export class Broker {
       groups: this.groups,
       transactions: this.transactions,
       features: this.features,
+      listeners: options.boundListeners ?? [],
       interBrokerListener: listenerName,
       store,
       topics,

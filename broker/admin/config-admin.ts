@@ -156,11 +156,6 @@ export class ConfigAdmin {
       if (error instanceof ConfigError) throw invalidRequest(error.message)
       throw error
     }
-    const single = names.filter((name) => isForAll && brokerConfigDef(name).update === 'per-broker')
-    if (single.length === 0) return
-    throw invalidRequest(
-      `Cannot update these configs at default cluster level, broker id must be specified: [${single.join(', ')}]`,
-    )
   }
 
   /** Patches an object's `spec.config`, again if it changed meanwhile; undefined when nothing was written. */

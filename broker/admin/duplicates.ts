@@ -8,3 +8,8 @@ export function duplicatesOf(names: Iterable<string>): ReadonlySet<string> {
   }
   return duplicates
 }
+
+/** One item per key: the last, in the position of the first. */
+export function distinctBy<T>(items: readonly T[], keyOf: (item: T) => unknown): T[] {
+  return [...new Map(items.map((item) => [keyOf(item), item])).values()]
+}

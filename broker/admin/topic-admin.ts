@@ -38,6 +38,8 @@ export interface TopicToCreate {
   /** Broker ids by partition index, as a client sent them; then `partitions` and `replicationFactor` have to be -1. */
   readonly assignments: readonly (readonly [partition: number, brokerIds: readonly number[]])[] | undefined
   readonly configs: Readonly<Record<string, string>>
+  /** Configs that the client sent without a value, which is an error. */
+  readonly nullConfigs?: readonly string[]
   readonly isAutoCreation?: boolean
 }
 
@@ -80,8 +82,9 @@ export class TopicAdmin {
     const duplicates = duplicatesOf(topics.map(({ name }) => name))
     const defaultPartitions = this.#dependencies.configs.current.get('num.partitions')
     checkNewPartitions(
-      topics.map(({ partitions, assignments }) =>
-        partitions === -1 ? (assignments?.length ?? defaultPartitions) : Math.max(1, partitions),
+      topics.map(
+        ({ partitions, assignments }) =>
+          assignments?.length ?? (partitions === -1 ? defaultPartitions : Math.max(1, partitions)),
       ),
     )
     return Promise.all(
@@ -127,9 +130,10 @@ export class TopicAdmin {
       const { metadata, timers } = this.#dependencies
       let isCharged = isValidateOnly
       const decide = (topic: Topic): PatchOperation[] => {
+        const isAssigned = assignments !== undefined && count > topic.spec.partitions
+        const placement = isAssigned ? [this.#assignmentGrowth(topic.spec, count, assignments)] : []
         checkNewPartitions([count - topic.spec.partitions])
-        const operations = growth(topic.spec, count)
-        if (assignments !== undefined) operations.push(this.#assignmentGrowth(topic.spec, count, assignments))
+        const operations = [...growth(topic.spec, count), ...placement]
         this.#limits.check(name, count)
         // Once, however often the change is tried.
         if (!isCharged) charge?.(count - topic.spec.partitions)
@@ -155,6 +159,7 @@ export class TopicAdmin {
   ): Promise<AdminOutcome> {
     return outcomeOf(async () => {
       const { metadata, configs, timers } = this.#dependencies
+      checkIsLegalName(name)
       const changed = await this.#change(name, isValidateOnly, (topic) => {
         const config = next(topic.spec.config)
         configs.current.validateTopic(config)
@@ -175,6 +180,9 @@ export class TopicAdmin {
   async #create(topic: TopicToCreate, { timeoutMs, isValidateOnly, charge }: AdminOptions): Promise<CreationOutcome> {
     const { store, metadata, timers } = this.#dependencies
     this.#checkName(topic.name)
+    const { nullConfigs = [] } = topic
+    if (nullConfigs.length > 0)
+      throw new KafkaError(ErrorCode.INVALID_CONFIG, `These configs need a value: ${nullConfigs.join(', ')}`)
     const spec = this.#specOf(topic)
     const outcome = { partitions: spec.partitions, replicationFactor: spec.replicas }
     this.#limits.check(topic.name, spec.partitions)
@@ -215,12 +223,12 @@ export class TopicAdmin {
 
   #checkName(name: string): void {
     const { metadata } = this.#dependencies
-    const problem = topicNameProblem(name)
-    if (problem !== undefined)
-      throw new KafkaError(ErrorCode.INVALID_TOPIC_EXCEPTION, `Topic name is invalid: ${problem}`)
+    checkIsLegalName(name)
     if (metadata.topic(name) !== undefined || metadata.topicResource(name) !== undefined) {
       throw new KafkaError(ErrorCode.TOPIC_ALREADY_EXISTS, `Topic '${name}' already exists.`)
     }
+    if (name === '__cluster_metadata')
+      throw new KafkaError(ErrorCode.INVALID_REQUEST, `Kafka reserves the name ${name}.`)
     const isStrict = this.#dependencies.configs.current.get('ottla.topic.grants.strict')
     if (isStrict && isGrantedAway(this.#dependencies.store, name)) {
       throw new KafkaError(
@@ -371,6 +379,12 @@ export class TopicAdmin {
     checkIsWritable(topic)
     return topic
   }
+}
+
+function checkIsLegalName(name: string): void {
+  const problem = topicNameProblem(name)
+  if (problem !== undefined)
+    throw new KafkaError(ErrorCode.INVALID_TOPIC_EXCEPTION, `Topic name is invalid: ${problem}`)
 }
 
 /** Each number may be large, and there may be many. Throws for the whole request, as Kafka does. */

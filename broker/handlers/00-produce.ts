@@ -180,7 +180,8 @@ function response(
 ): ProduceResponseInput {
   let next = 0
   const leaders = new Set<number>()
-  const responses = request.topicData.map(({ name, partitionData }) => ({
+  const topics = request.topicData.filter(({ partitionData }) => partitionData.length > 0)
+  const responses = topics.map(({ name, partitionData }) => ({
     name,
     partitionResponses: partitionData.map(({ index }) => {
       const result = results[next++]

@@ -1,11 +1,11 @@
 /**
- * Fetch, versions 4 to 17: incremental sessions (KIP-227), topics by id from version 13 (KIP-516), leader hints
+ * Fetch, versions 4 to 18: incremental sessions (KIP-227), topics by id from version 13 (KIP-516), leader hints
  * (KIP-951), diverging epochs (KIP-595), reading from a replica in the client's rack (KIP-392). Replicas fetch with version 15 or later, which carries their broker epoch
  * (KIP-903).
  */
 import { releaseAll } from '../../common/block-pool.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
-import { ErrorCode } from '../protocol/error-codes.ts'
+import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import {
   fetchRequest,
   fetchResponse,
@@ -50,7 +50,7 @@ export function fetchHandler(broker: BrokerContext): ApiHandler {
   let followerFetches = 0
   const handle = (request: FetchRequest, context: RequestContext): FetchResponseInput | Promise<FetchResponseInput> => {
     const replica = replicaOf(request, context.apiVersion)
-    if (replica === INVALID) return { errorCode: ErrorCode.INVALID_REQUEST }
+    if (replica === INVALID) throw new KafkaError(ErrorCode.INVALID_REQUEST)
     const follower = replica && { ...replica, order: ++followerFetches }
     if (request.clusterId !== null && request.clusterId !== broker.clusterId)
       return { errorCode: ErrorCode.INCONSISTENT_CLUSTER_ID }
@@ -107,7 +107,7 @@ export function fetchHandler(broker: BrokerContext): ApiHandler {
       }
       if (follower !== undefined) chargeFollower(broker, follower.brokerId, read, results)
       context.releaseWhenSent(held)
-      resolve(respond(broker, context, plan, read, results, access))
+      resolve(respond(broker, context, plan, read, results, access, params.isReadCommitted))
     })
     return promise
   }
@@ -115,7 +115,7 @@ export function fetchHandler(broker: BrokerContext): ApiHandler {
   return defineApi({
     apiKey: ApiKey.Fetch,
     name: 'Fetch',
-    versions: [4, 17],
+    versions: [4, 18],
     request: fetchRequest,
     response: fetchResponse,
     isOfBroker: (request, { apiVersion }) => replicaOf(request, apiVersion) !== undefined,
@@ -236,6 +236,12 @@ function refusalOf(topicName: string | undefined, access: Access | undefined): F
     : undefined
 }
 
+/** Whether Kafka sends a list of aborted transactions, even an empty one, rather than null. */
+function listsAborted(errorCode: number, isReadCommitted: boolean): boolean {
+  if (errorCode === ErrorCode.NONE) return isReadCommitted
+  return errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION || errorCode === ErrorCode.UNKNOWN_TOPIC_ID
+}
+
 /** `results` are those of what was read, in its order. */
 function respond(
   broker: BrokerContext,
@@ -244,6 +250,7 @@ function respond(
   read: readonly Wanted[],
   results: readonly FetchPartitionResult[],
   access: Access | undefined,
+  isReadCommitted: boolean,
 ): FetchResponseInput {
   const hints = context.apiVersion >= FIRST_VERSION_WITH_LEADER_HINTS
   const leaders = new Set<number>()
@@ -269,7 +276,7 @@ function respond(
       logStartOffset: result.logStartOffset,
       ...(result.divergingEpoch !== undefined && context.apiVersion >= 12 && { divergingEpoch: result.divergingEpoch }),
       ...(leader !== undefined && { currentLeader: leader }),
-      abortedTransactions: result.abortedTransactions.length === 0 ? null : result.abortedTransactions,
+      abortedTransactions: listsAborted(result.errorCode, isReadCommitted) ? result.abortedTransactions : null,
       ...(result.preferredReadReplica >= 0 && { preferredReadReplica: result.preferredReadReplica }),
       records: result.records,
     })

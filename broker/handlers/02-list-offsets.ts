@@ -13,6 +13,7 @@ import type { Partition } from '../replication/partition.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import type { Int64 } from '../protocol/wire/int64.ts'
+import { distinctBy } from '../admin/duplicates.ts'
 
 const FIRST_VERSION_WITH_EPOCHS = 4
 
@@ -50,9 +51,10 @@ export function listOffsetsHandler(broker: BrokerContext): ApiHandler {
     handle: async (request, { apiVersion }) => {
       const duplicates = duplicatePartitions(request)
       const topics = []
-      for (const { name, partitions } of request.topics) {
+      for (const [name, mentions] of Map.groupBy(request.topics, (topic) => topic.name)) {
+        const partitions = mentions.flatMap((topic) => topic.partitions)
         const answers = []
-        for (const wanted of partitions) {
+        for (const wanted of distinctBy(partitions, ({ partitionIndex }) => partitionIndex)) {
           const found = duplicates.has(`${name}-${wanted.partitionIndex}`)
             ? { ...NOTHING, errorCode: ErrorCode.INVALID_REQUEST }
             : await findOrFail(broker, name, wanted, request, apiVersion)
@@ -63,7 +65,7 @@ export function listOffsetsHandler(broker: BrokerContext): ApiHandler {
             ...(apiVersion >= FIRST_VERSION_WITH_EPOCHS && { leaderEpoch }),
           })
         }
-        topics.push({ name, partitions: answers })
+        if (answers.length > 0) topics.push({ name, partitions: answers })
       }
       return { topics }
     },

@@ -58,17 +58,18 @@ export function metadataHandler(broker: BrokerContext): ApiHandler {
 
   const describeById = (topicId: string, includeOperations: boolean, context: RequestContext): TopicResponse => {
     const name = broker.metadata.topicNameById(topicId)
-    // Versions 10 and 11 have the id in the request, but no null for the name in the response.
     if (name === undefined || broker.metadata.isBeingMade(name))
       return {
         errorCode: ErrorCode.UNKNOWN_TOPIC_ID,
-        name: context.apiVersion >= FIRST_VERSION_WITH_NULL_NAMES ? null : '',
+        name: null,
         topicId,
       }
     return describe(name, includeOperations, context)
   }
 
   const handle = async (request: MetadataRequest, context: RequestContext): Promise<MetadataResponseInput> => {
+    const usesIds = request.topics?.some(({ name, topicId }) => name === null || topicId !== ZERO_UUID) === true
+    if (usesIds && context.apiVersion < FIRST_VERSION_WITH_NULL_NAMES) throw new KafkaError(ErrorCode.INVALID_REQUEST)
     const isAll = request.topics === null || (context.apiVersion === 0 && request.topics.length === 0)
     const { names, topicIds } = wantedTopics(isAll ? [] : request.topics)
     const includeOperations = request.includeTopicAuthorizedOperations

@@ -4,6 +4,7 @@ import { syncGroupRequest, syncGroupResponse } from '../protocol/messages/14-syn
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { groupClient } from './support/group-client.ts'
+import { ErrorCode } from '../protocol/error-codes.ts'
 
 export function syncGroupHandler(broker: BrokerContext): ApiHandler {
   return defineApi({
@@ -12,7 +13,10 @@ export function syncGroupHandler(broker: BrokerContext): ApiHandler {
     versions: [0, 5],
     request: syncGroupRequest,
     response: syncGroupResponse,
-    handle: (request, context) => broker.groups.syncGroup(request, groupClient(context)),
+    handle: (request, context) =>
+      context.apiVersion >= 5 && (request.protocolType === null || request.protocolName === null)
+        ? { errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL }
+        : broker.groups.syncGroup(request, groupClient(context)),
     errorResponse: (_request, errorCode) => ({ errorCode }),
   })
 }

@@ -13,6 +13,9 @@ import type { FinalizedFeatures } from '../lifecycle/finalized-features.ts'
 /** KIP-511: letters, digits, dots and dashes, with a letter or digit at both ends. */
 const SOFTWARE_NAME = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/
 
+/** Always in force, and not stored. Tools infer a Kafka release from `metadata.version`: 25 is 4.0-IV3. */
+const FIXED_FEATURES = { 'group.version': 1, 'metadata.version': 25 }
+
 /** `handlers`: all of the broker, this one included; called at each request. */
 export function apiVersionsHandler(
   handlers: () => readonly ApiHandler[],
@@ -31,14 +34,17 @@ export function apiVersionsHandler(
     handle: (request, { apiVersion }) => {
       const isNamed =
         SOFTWARE_NAME.test(request.clientSoftwareName) && SOFTWARE_NAME.test(request.clientSoftwareVersion)
-      if (apiVersion >= 3 && !isNamed) return answer(ErrorCode.INVALID_REQUEST)
+      if (apiVersion >= 3 && !isNamed) return { errorCode: ErrorCode.INVALID_REQUEST }
       // Clients before version 4 reject a range that starts at 0.
       const supported = apiVersion < 4 ? [] : Object.entries(SUPPORTED_FEATURES)
       return {
         ...answer(ErrorCode.NONE),
-        supportedFeatures: supported.map(([name, maxVersion]) => ({ name, minVersion: 0, maxVersion })),
+        supportedFeatures: [
+          ...Object.entries(FIXED_FEATURES).map(([name, level]) => ({ name, minVersion: level, maxVersion: level })),
+          ...supported.map(([name, maxVersion]) => ({ name, minVersion: 0, maxVersion })),
+        ],
         finalizedFeaturesEpoch: features.epoch,
-        finalizedFeatures: Object.entries(features.levels).map(([name, level]) => ({
+        finalizedFeatures: Object.entries({ ...FIXED_FEATURES, ...features.levels }).map(([name, level]) => ({
           name,
           minVersionLevel: level,
           maxVersionLevel: level,

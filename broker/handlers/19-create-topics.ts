@@ -10,6 +10,7 @@ import { CONFIG_SOURCE_CODES } from '../../crds/config/resolve.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import type { TopicToCreate } from '../admin/topic-admin.ts'
+import { distinctBy } from '../admin/duplicates.ts'
 
 /** From it on a client understands that a topic was refused for its quota (KIP-599). */
 const FIRST_VERSION_WITH_QUOTA_ERROR = 6
@@ -28,32 +29,30 @@ export function createTopicsHandler(broker: BrokerContext): ApiHandler {
         isValidateOnly: request.validateOnly,
         charge: (count) => quota.charge(count),
       })
-      return {
-        throttleTimeMs: quota.throttleMs,
-        topics: request.topics.map(({ name, configs }, i) => {
-          const outcome = outcomes[i]
-          if (outcome === undefined) return { name, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR }
-          const { errorCode, errorMessage, topicId, partitions, replicationFactor } = outcome
-          if (errorCode !== ErrorCode.NONE) return { name, errorCode, errorMessage }
-          return {
-            name,
-            errorCode,
-            errorMessage,
-            topicId,
-            numPartitions: partitions,
-            replicationFactor,
-            configs: broker.config
-              .describeTopic(ownConfigs(configs))
-              .map(({ name: key, value, source, isReadOnly, isSensitive }) => ({
-                name: key,
-                value,
-                readOnly: isReadOnly,
-                configSource: CONFIG_SOURCE_CODES[source],
-                isSensitive,
-              })),
-          }
-        }),
-      }
+      const results = request.topics.map(({ name, configs }, i) => {
+        const outcome = outcomes[i]
+        if (outcome === undefined) return { name, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR }
+        const { errorCode, errorMessage, topicId, partitions, replicationFactor } = outcome
+        if (errorCode !== ErrorCode.NONE) return { name, errorCode, errorMessage }
+        return {
+          name,
+          errorCode,
+          errorMessage,
+          topicId,
+          numPartitions: partitions,
+          replicationFactor,
+          configs: broker.config
+            .describeTopic(ownConfigs(configs))
+            .map(({ name: key, value, source, isReadOnly, isSensitive }) => ({
+              name: key,
+              value,
+              readOnly: isReadOnly,
+              configSource: CONFIG_SOURCE_CODES[source],
+              isSensitive,
+            })),
+        }
+      })
+      return { throttleTimeMs: quota.throttleMs, topics: distinctBy(results, ({ name }) => name) }
     },
     errorResponse: (request, errorCode, errorMessage) => ({
       topics: request.topics.map(({ name }) => ({ name, errorCode, errorMessage })),
@@ -73,12 +72,10 @@ function topicToCreate({ name, numPartitions, replicationFactor, assignments, co
         ? undefined
         : assignments.map(({ partitionIndex, brokerIds }) => [partitionIndex, brokerIds] as const),
     configs: ownConfigs(configs),
+    nullConfigs: configs.filter(({ value }) => value === null).map((config) => config.name),
   }
 }
 
-/** A null value asks for the default. */
 function ownConfigs(configs: Wanted['configs']): Record<string, string> {
-  const own: Record<string, string> = {}
-  for (const { name, value } of configs) if (value !== null) own[name] = value
-  return own
+  return Object.fromEntries(configs.flatMap(({ name, value }) => (value === null ? [] : [[name, value]])))
 }

@@ -10,7 +10,7 @@ import {
 import { ZERO_UUID } from '../protocol/wire/uuid.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
-import { duplicatesOf } from '../admin/duplicates.ts'
+import { duplicatesOf, distinctBy } from '../admin/duplicates.ts'
 import type { MutationQuota } from '../quota/client-quotas.ts'
 
 type Outcome = NonNullable<DeleteTopicsResponseInput['responses']>[number]
@@ -69,7 +69,7 @@ export function deleteTopicsHandler(broker: BrokerContext): ApiHandler {
       const timeoutMs = Math.max(0, request.timeoutMs)
       const quota = broker.quotas.mutationQuota(context, apiVersion >= FIRST_VERSION_WITH_QUOTA_ERROR)
       const responses = await Promise.all(
-        wanted.map(async (topic) =>
+        distinctBy(wanted, ({ name, topicId }) => JSON.stringify([name, topicId])).map(async (topic) =>
           duplicates.has(keyOf(topic))
             ? { ...topic, errorCode: ErrorCode.INVALID_REQUEST, errorMessage: 'Duplicate topic name or id.' }
             : deleteOne(topic, timeoutMs, quota),

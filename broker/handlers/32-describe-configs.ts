@@ -13,6 +13,8 @@ import { CONFIG_SOURCE_CODES, CONFIG_TYPE_CODES, type DescribedConfig } from '..
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { ConfigResourceType, parseBrokerId } from '../admin/config-resources.ts'
+import { describeIdentity } from './support/identity-configs.ts'
+import { distinctBy } from '../admin/duplicates.ts'
 
 type Wanted = DescribeConfigsRequest['resources'][number]
 type Result = NonNullable<DescribeConfigsResponseInput['results']>[number]
@@ -46,7 +48,7 @@ export function describeConfigsHandler(broker: BrokerContext): ApiHandler {
           errorMessage: `Unexpected broker id, expected ${broker.brokerId} or empty string, but received ${resourceName}`,
         }
       }
-      return broker.config.describe(keys)
+      return [...describeIdentity(broker, keys), ...broker.config.describe(keys)]
     }
     if (resourceType === ConfigResourceType.Group) {
       if (resourceName === '') {
@@ -106,6 +108,5 @@ export function describeConfigsHandler(broker: BrokerContext): ApiHandler {
 
 /** Each resource once: a request that names one many times would get a response without bounds. */
 function distinct(resources: readonly Wanted[]): readonly Wanted[] {
-  if (resources.length < 2) return resources
-  return [...new Map(resources.map((wanted) => [`${wanted.resourceType} ${wanted.resourceName}`, wanted])).values()]
+  return distinctBy(resources, ({ resourceType, resourceName }) => `${resourceType} ${resourceName}`)
 }

@@ -4,7 +4,7 @@ import { ErrorCode } from '../protocol/error-codes.ts'
 import { createPartitionsRequest, createPartitionsResponse } from '../protocol/messages/37-create-partitions.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
-import { duplicatesOf } from '../admin/duplicates.ts'
+import { duplicatesOf, distinctBy } from '../admin/duplicates.ts'
 
 /** From it on a client understands that a topic was refused for its quota (KIP-599). */
 const FIRST_VERSION_WITH_QUOTA_ERROR = 3
@@ -25,7 +25,7 @@ export function createPartitionsHandler(broker: BrokerContext): ApiHandler {
       }
       const duplicates = duplicatesOf(request.topics.map(({ name }) => name))
       const results = await Promise.all(
-        request.topics.map(async ({ name, count, assignments }) => {
+        distinctBy(request.topics, ({ name }) => name).map(async ({ name, count, assignments }) => {
           if (duplicates.has(name)) {
             return { name, errorCode: ErrorCode.INVALID_REQUEST, errorMessage: 'Duplicate topic name.' }
           }

@@ -11,7 +11,7 @@ export function deleteGroupsHandler(broker: BrokerContext): ApiHandler {
     versions: [0, 2],
     request: deleteGroupsRequest,
     response: deleteGroupsResponse,
-    handle: async ({ groupsNames }) => ({ results: await broker.groups.deleteGroups(groupsNames) }),
+    handle: async ({ groupsNames }) => ({ results: await broker.groups.deleteGroups([...new Set(groupsNames)]) }),
     errorResponse: ({ groupsNames }, errorCode) => ({
       results: groupsNames.map((groupId) => ({ groupId, errorCode })),
     }),

@@ -86,7 +86,7 @@ export function electLeadersHandler(broker: BrokerContext): ApiHandler {
         topic,
         partitionResult: partitionResult.filter(({ errorCode }) => errorCode !== ErrorCode.ELECTION_NOT_NEEDED),
       }))
-      return { replicaElectionResults: changed.filter(({ partitionResult }) => partitionResult.length > 0) }
+      return { replicaElectionResults: changed }
     },
     errorResponse: ({ topicPartitions }, errorCode, errorMessage, { apiVersion }) => ({
       ...(apiVersion >= 1 && { errorCode }),

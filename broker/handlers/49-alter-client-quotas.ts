@@ -4,6 +4,7 @@ import { alterClientQuotasRequest, alterClientQuotasResponse } from '../protocol
 import { SUCCESS } from '../admin/admin-outcome.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
+import { distinctBy } from '../admin/duplicates.ts'
 
 export function alterClientQuotasHandler(broker: BrokerContext): ApiHandler {
   return defineApi({
@@ -12,9 +13,14 @@ export function alterClientQuotasHandler(broker: BrokerContext): ApiHandler {
     versions: [0, 1],
     request: alterClientQuotasRequest,
     response: alterClientQuotasResponse,
-    handle: async ({ entries, validateOnly }) => {
-      const outcomes = await broker.quotaAdmin.alter(entries, validateOnly)
-      return { entries: entries.map(({ entity }, i) => ({ entity, ...(outcomes[i] ?? SUCCESS) })) }
+    handle: async (request) => {
+      const entries = request.entries.map(({ entity, ops }) => ({
+        entity: distinctBy(entity, ({ entityType }) => entityType),
+        ops,
+      }))
+      const outcomes = await broker.quotaAdmin.alter(entries, request.validateOnly)
+      const results = entries.map(({ entity }, i) => ({ entity, ...(outcomes[i] ?? SUCCESS) }))
+      return { entries: distinctBy(results, ({ entity }) => JSON.stringify(entity)) }
     },
     errorResponse: ({ entries }, errorCode, errorMessage) => ({
       entries: entries.map(({ entity }) => ({ entity, errorCode, errorMessage })),

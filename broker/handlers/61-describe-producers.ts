@@ -5,6 +5,7 @@ import { describeProducersRequest, describeProducersResponse } from '../protocol
 import type { UnifiedLog } from '../storage/log/unified-log.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
+import { topicNameProblem } from '../../crds/topic.ts'
 
 export function describeProducersHandler(broker: BrokerContext): ApiHandler {
   return defineApi({
@@ -25,7 +26,10 @@ export function describeProducersHandler(broker: BrokerContext): ApiHandler {
         topics: [...wanted].map(([name, indexes]) => ({
           name,
           partitions: [...indexes].map((partitionIndex) => {
-            const found = broker.replicas.findLeader(name, partitionIndex, -1)
+            const found =
+              topicNameProblem(name) !== undefined
+                ? ErrorCode.INVALID_TOPIC_EXCEPTION
+                : broker.replicas.findLeader(name, partitionIndex, -1)
             if (typeof found === 'number') return { partitionIndex, errorCode: found, errorMessage: null }
             const activeProducers = [...described(found.log)]
             return { partitionIndex, errorCode: ErrorCode.NONE, errorMessage: null, activeProducers }

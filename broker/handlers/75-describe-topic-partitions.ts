@@ -1,6 +1,6 @@
 /** DescribeTopicPartitions, version 0: topics page by page, with eligible leader replicas (KIP-966). */
 import { ApiKey } from '../protocol/api-keys.ts'
-import { ErrorCode } from '../protocol/error-codes.ts'
+import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import {
   describeTopicPartitionsRequest,
   describeTopicPartitionsResponse,
@@ -41,6 +41,8 @@ function describe(
         .map(({ name }) => name)
         .filter((name) => !metadata.isBeingMade(name))
     : [...new Set(request.topics.map(({ name }) => name))].sort()
+  if (cursor !== null && (cursor.partitionIndex < 0 || (!isAll && !names.includes(cursor.topicName))))
+    throw new KafkaError(ErrorCode.INVALID_REQUEST)
   let left = Math.min(
     broker.config.get('max.request.partition.size.limit'),
     Math.max(1, request.responsePartitionLimit),
@@ -48,14 +50,14 @@ function describe(
   const topics: TopicResponse[] = []
   for (const name of names) {
     if (cursor !== null && name < cursor.topicName) continue
-    const firstPartition = cursor !== null && name === cursor.topicName ? Math.max(0, cursor.partitionIndex) : 0
+    const firstPartition = cursor !== null && name === cursor.topicName ? cursor.partitionIndex : 0
     if (left === 0) return { topics, nextCursor: { topicName: name, partitionIndex: firstPartition } }
     // As in Metadata. Kafka Streams gives up when it hears of a part of the partitions.
     const topic = metadata.isBeingMade(name) ? undefined : metadata.topic(name)
     if (topic === undefined) {
       const errorCode =
         topicNameProblem(name) === undefined ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION
-      topics.push({ errorCode, name })
+      topics.push({ errorCode, name, topicAuthorizedOperations: ALL_TOPIC_OPERATIONS })
       continue
     }
     const indexes = [...topic.partitions.keys()].filter((index) => index >= firstPartition).sort((a, b) => a - b)

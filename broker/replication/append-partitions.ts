@@ -5,6 +5,10 @@ import { ErrorCode } from '../protocol/error-codes.ts'
 import type { ProducedBatch } from '../storage/validation/validation-thread.ts'
 import { DelayedProduce, failedAppend, type PartitionAppendResult } from './delayed-produce.ts'
 import type { Partition } from './partition.ts'
+import { RECORD_BATCH_OVERHEAD } from '../protocol/records/record-batch.ts'
+
+/** As in Kafka, a request's timeout is for replication. The leader's own disk gets at least this long. */
+const MIN_LOCAL_TIMEOUT_MS = 30_000
 
 export interface PartitionRecords extends ProducedBatch {
   readonly topicName: string
@@ -43,7 +47,7 @@ export function appendToPartitions(
       found.stats.failedProduceRequests++
       results.push({
         ...failedAppend(topicName, partition, outcome.errorCode, outcome.message === '' ? null : outcome.message),
-        logStartOffset: found.log.logStartOffset,
+        logStartOffset: records.length < RECORD_BATCH_OVERHEAD ? -1 : found.log.logStartOffset,
         recordErrors: outcome.recordErrors,
       })
       continue
@@ -75,7 +79,9 @@ export function appendToPartitions(
     done(results)
     return
   }
-  const delayed = new DelayedProduce(results, timers, timeoutMs, done)
+  const awaitsFollowers = acks === -1 && waits.some(({ partition }) => partition.entry.isr.length > 1)
+  const waitMs = awaitsFollowers ? timeoutMs : Math.max(timeoutMs, MIN_LOCAL_TIMEOUT_MS)
+  const delayed = new DelayedProduce(results, timers, waitMs, done)
   // All waiters first: one that is served at once must not complete a request whose others are not yet known.
   const waiters = waits.map(({ result, partition, success }) =>
     acks === -1

@@ -401,7 +401,7 @@ export class Partition {
 
   #checkEpoch(currentLeaderEpoch: number): number {
     if (!this.isOnline) return ErrorCode.KAFKA_STORAGE_ERROR
-    if (currentLeaderEpoch < 0 || currentLeaderEpoch === this.leaderEpoch) return ErrorCode.NONE
+    if (currentLeaderEpoch === -1 || currentLeaderEpoch === this.leaderEpoch) return ErrorCode.NONE
     return currentLeaderEpoch < this.leaderEpoch ? ErrorCode.FENCED_LEADER_EPOCH : ErrorCode.UNKNOWN_LEADER_EPOCH
   }
 

@@ -105,7 +105,7 @@ function readPartition(
     // What a follower does not have yet its leader may well have.
     const isAhead = !partition.isLeader && request.fetchOffset > log.nextOffset
     const errorCode = isAhead ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.OFFSET_OUT_OF_RANGE
-    done({ ...emptyResult(partition), errorCode })
+    done(isAhead || params.follower !== undefined ? { ...emptyResult(partition), errorCode } : failedResult(errorCode))
     return
   }
   const preferredReadReplica = partition.isLeader

@@ -195,7 +195,7 @@ describe('administration', () => {
         replicaElectionResults.map(({ partitionResult }) => partitionResult.map((result) => result.errorCode)),
         [[ErrorCode.ELECTION_NOT_NEEDED, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION], [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION]],
       )
-      assert.deepEqual((await elect(electionType, null)).replicaElectionResults, [])
+      assert.deepEqual((await elect(electionType, null)).replicaElectionResults, [{ topic: 't', partitionResult: [] }])
     }
     assert.equal((await elect(2, null)).errorCode, ErrorCode.INVALID_REQUEST)
   })

@@ -488,7 +488,10 @@ describe('the data path of a broker', () => {
       const { topics } = await cluster.call([metadataRequest, metadataResponse], version, {
         topics: [{ topicId, name: null }],
       })
-      assert.deepEqual([topics[0]?.errorCode, topics[0]?.topicId], [ErrorCode.UNKNOWN_TOPIC_ID, topicId])
+      assert.deepEqual(
+        [topics[0]?.errorCode, topics[0]?.topicId],
+        [version < 12 ? ErrorCode.INVALID_REQUEST : ErrorCode.UNKNOWN_TOPIC_ID, topicId],
+      )
     }
   })
 })

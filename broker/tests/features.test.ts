@@ -12,6 +12,9 @@ import { TestCluster } from '../testing/test-cluster.ts'
 import { TestProducer } from '../testing/test-producer.ts'
 
 const HELD = { 'ottla.features.finalize': 'false' }
+const FIXED = Object.entries({ 'group.version': 1, 'metadata.version': 25 })
+const FIXED_SUPPORTED = FIXED.map(([name, level]) => ({ name, minVersion: level, maxVersion: level }))
+const FIXED_FINALIZED = FIXED.map(([name, level]) => ({ name, minVersionLevel: level, maxVersionLevel: level }))
 
 describe('transaction.version', () => {
   let cluster: TestCluster
@@ -37,16 +40,22 @@ describe('transaction.version', () => {
     assert.equal(errorCode, ErrorCode.COORDINATOR_NOT_AVAILABLE)
     assert.equal(cluster.broker.metadata.topic(TRANSACTION_STATE_TOPIC), undefined)
     const { supportedFeatures, finalizedFeatures, finalizedFeaturesEpoch } = await apiVersions()
-    assert.deepEqual(supportedFeatures, [{ name: 'transaction.version', minVersion: 0, maxVersion: 2 }])
-    assert.deepEqual([finalizedFeatures, finalizedFeaturesEpoch], [[], 0])
-    assert.deepEqual((await apiVersions(3)).supportedFeatures, [])
+    assert.deepEqual(supportedFeatures, [
+      ...FIXED_SUPPORTED,
+      { name: 'transaction.version', minVersion: 0, maxVersion: 2 },
+    ])
+    assert.deepEqual([finalizedFeatures, finalizedFeaturesEpoch], [FIXED_FINALIZED, 0])
+    assert.deepEqual((await apiVersions(3)).supportedFeatures, FIXED_SUPPORTED)
     assert.match(await properties(), /^version=1\n/)
   })
 
   it('is finalized for good, even if the metadata forgets it', async () => {
     await restart()
     const { finalizedFeatures, finalizedFeaturesEpoch } = await apiVersions()
-    assert.deepEqual(finalizedFeatures, [{ name: 'transaction.version', minVersionLevel: 2, maxVersionLevel: 2 }])
+    assert.deepEqual(finalizedFeatures, [
+      ...FIXED_FINALIZED,
+      { name: 'transaction.version', minVersionLevel: 2, maxVersionLevel: 2 },
+    ])
     assert.ok(finalizedFeaturesEpoch > 0)
     assert.match(await properties(), /^version=2\n/)
     await cluster.stopControllers()

@@ -24,8 +24,8 @@ import { UNSUPPORTED_NAMES, unsupportedConfig } from './unsupported-configs.ts'
  * bounded, `log.cleaner.dedupe.buffer.size` is half as large.
  */
 export interface BrokerConfigDef extends ConfigDef {
-  /** May it change while the broker runs, and for one broker alone? */
-  readonly update: 'read-only' | 'per-broker' | 'cluster-wide'
+  /** May it change while the broker runs? */
+  readonly update: 'read-only' | 'cluster-wide'
   /** The controllers decide by it too, so that one broker alone can't have another value while it runs. */
   readonly isOfWholeCluster?: true
   /**
@@ -168,7 +168,7 @@ export const BROKER_CONFIGS = {
     defaultValue: '9223372036854775807',
     importance: 'medium',
     validator: atLeast(0),
-    update: 'per-broker',
+    update: 'cluster-wide',
     documentation:
       'Bytes a second that the broker fetches for replicas that catch up and that follower.replication.throttled.replicas of their topic names.',
   },
@@ -297,7 +297,7 @@ export const BROKER_CONFIGS = {
     defaultValue: '9223372036854775807',
     importance: 'medium',
     validator: atLeast(0),
-    update: 'per-broker',
+    update: 'cluster-wide',
     documentation:
       'Bytes a second that the broker sends, as leader, to replicas that catch up and that leader.replication.throttled.replicas of their topic names.',
   },
@@ -815,7 +815,7 @@ export const BROKER_CONFIGS = {
     defaultValue: '9223372036854775807',
     importance: 'medium',
     validator: atLeast(0),
-    update: 'per-broker',
+    update: 'cluster-wide',
     documentation: 'Known to tools that reset it; a broker has one log dir, so nothing moves between log dirs.',
   },
   'replica.fetch.backoff.ms': {

@@ -56,9 +56,20 @@ function pickVersions(cases: readonly Case[]): Case[] {
 }
 
 /** Returns the normalized response, with the request's effect. */
-export async function runCase(session: Session, { scenario, version, mutation, seed }: Case): Promise<unknown> {
+export async function runCase(
+  session: Session,
+  { scenario, version, mutation, seed }: Case,
+  timeoutMs?: number,
+): Promise<unknown> {
   const id = `case-${seed}`
   const request = mutation.apply(await scenario.request(session, id), new SeededRandom(seed)) as Struct
-  const response = await session.send(scenario.api, version, request)
+  const response = await session.send(scenario.api, version, request, timeoutMs)
   return normalize({ ...response, effect: await scenario.effect?.(session, id) }, session.port)
+}
+
+/** Whether Kafka never responds to the request, so that waiting long for it is pointless. */
+export function hangsKafka({ name }: Case): boolean {
+  return /records=null|transactions=empty|^WriteTxnMarkers.*topics.*=repeated|^AlterConfigs.*resources=repeated/.test(
+    name,
+  )
 }

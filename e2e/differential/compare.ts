@@ -9,7 +9,7 @@ const PROSE = /errorMessage$|^documentation$/i
 const GENERATED =
   /^(clusterId|topicId|sessionId|producerId|logDir|totalBytes|usableBytes|transactionStartTimeMs|finalizedFeaturesEpoch)$/
 const UNSET: readonly unknown[] = [null, '', -1, 0, ZERO_UUID]
-const MEMBER_UUID = /[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$|^[\w-]{22}$/
+const MEMBER_UUID = /[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$|[\w-]{22}$/
 /** Lists whose elements are matched by this field. */
 const KEYED: Readonly<Record<string, string>> = {
   configs: 'name',

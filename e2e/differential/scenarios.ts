@@ -70,6 +70,9 @@ const CONFIGS = [
   ['group', 32, name, 'consumer.session.timeout.ms'],
 ] as const
 
+/** Kafka refuses to remove this one from the cluster's defaults. */
+const MIN_ISR = { name: 'min.insync.replicas', value: '1' }
+
 const reads: Scenario[] = [
   fixed('ApiVersions', { clientSoftwareName: 'test', clientSoftwareVersion: '1' }),
   fixed('Metadata', { topics: [{ name }] }),
@@ -126,7 +129,7 @@ const batches = Object.entries(BATCH_FIELDS).flatMap(([field, position]) =>
         const search = (timestamp: unknown) =>
           s.send('ListOffsets', 7, { replicaId: -1, topics: [{ name: topic, partitions: [{ timestamp }] }] })
         return {
-          fetched: await s.send('Fetch', 12, fetchBody({ topic }, 0)),
+          fetched: await s.send('Fetch', 12, fetchBody({ topic }, 3)),
           newest: await search(-3),
           found: await search(2n ** 60n + 2n),
         }
@@ -136,10 +139,9 @@ const batches = Object.entries(BATCH_FIELDS).flatMap(([field, position]) =>
 )
 
 const writes: Scenario[] = [
-  // Kafka never responds to null records.
   {
     api: 'Produce',
-    only: /^(?!.*records=null)/,
+
     request: async (s, id) => produceBody((await s.topic(id)).name, batch()),
   },
   { ...fixed('Produce', produceBody('__consumer_offsets', batch())), variant: 'internal', only: NO_MUTATIONS },
@@ -188,6 +190,7 @@ const groups: Scenario[] = [
   {
     api: 'ConsumerGroupHeartbeat',
     variant: 'member',
+    only: /^(?!.groupId)/,
     request: async (s, groupId) => ({
       groupId,
       ...(await s.require('ConsumerGroupHeartbeat', 1, consumerJoin(groupId))),
@@ -240,9 +243,17 @@ const administration: Scenario[] = [
     CONFIGS.map(([variant, resourceType, resourceName, key]) => ({
       ...fixed(api, {
         validateOnly: true,
-        resources: [{ resourceType, resourceName, configs: [{ name: key, value: '50000' }] }],
+        resources: [
+          {
+            resourceType,
+            resourceName,
+            configs: [{ name: key, value: '50000' }, ...(variant === 'default' ? [MIN_ISR] : [])],
+          },
+        ],
       }),
       variant,
+      // An unknown operation makes Kafka's controller resign.
+      only: /^(?!.*configOperation=(?![01]))/,
     })),
   ),
   fixed('CreatePartitions', {

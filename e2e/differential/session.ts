@@ -8,7 +8,6 @@ import { frameOf, RawClient } from '../bad-input/raw-client.ts'
 import { waitFor } from '../lib/wait.ts'
 import { forVersion, type Struct } from './edge-values.ts'
 
-export const CLOSED = { errorCode: 'closed' }
 export const TIMEOUT_MS = 10_000
 export const TIMESTAMP = 1_700_000_000_000
 
@@ -61,8 +60,8 @@ export class Session {
     this.port = port
   }
 
-  /** Returns the response, or {@link CLOSED}. Fields that the version lacks are dropped. */
-  async send(api: string, version: number, body: Struct): Promise<Struct> {
+  /** Returns the response, or the error code `closed` or `silent`. Fields that the version lacks are dropped. */
+  async send(api: string, version: number, body: Struct, timeoutMs = 2 * TIMEOUT_MS): Promise<Struct> {
     const { request, response } = apiNamed(api)
     const client = (this.#client ??= await RawClient.connect(this.port))
     await client.send(
@@ -70,10 +69,11 @@ export class Session {
     )
     // There is no response, so another request shows whether the connection is still open.
     if (body['acks'] === 0) return this.send('Metadata', 12, { topics: [] })
-    const frame = await client.nextFrame()
+    const frame = await client.nextFrame(timeoutMs).catch(() => undefined)
     if (frame !== undefined) return decodeResponse(response, version, frame)
+    const errorCode = client.isEnded ? 'closed' : 'silent'
     await this.close()
-    return CLOSED
+    return { errorCode }
   }
 
   /** Sends a setup request, which must succeed. */

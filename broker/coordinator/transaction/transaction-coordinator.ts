@@ -26,6 +26,7 @@ import {
   type EndRequest,
   type InitRequest,
 } from './transitions.ts'
+import { NO_PRODUCER } from './transaction-metadata.ts'
 
 export interface TransactionCoordinatorOptions {
   readonly brokerId: number
@@ -116,8 +117,10 @@ export class TransactionCoordinator {
   async initProducerId(request: InitRequest & TransactionalProducer, signal: ClientSignal): Promise<TransactionReply> {
     const { transactionalId, transactionTimeoutMs, producerId, producerEpoch } = request
     checkTransactionalId(transactionalId)
-    const isNewInstance = producerId === -1 && producerEpoch === -1
-    if (!isNewInstance && (producerId < 0 || producerEpoch < 0)) throw new KafkaError(ErrorCode.INVALID_REQUEST)
+    if ((producerId === -1) !== (producerEpoch === -1)) throw new KafkaError(ErrorCode.INVALID_REQUEST)
+    // No producer ever had such an id or epoch, and the transaction log must not record it.
+    if (producerId < -1 || producerEpoch < -1 || !Number.isSafeInteger(producerId))
+      return { ...NO_PRODUCER, errorCode: ErrorCode.PRODUCER_FENCED, coordinatorEpoch: -1 }
     if (transactionTimeoutMs <= 0 || transactionTimeoutMs > this.#options.config().get('transaction.max.timeout.ms')) {
       throw new KafkaError(ErrorCode.INVALID_TRANSACTION_TIMEOUT)
     }

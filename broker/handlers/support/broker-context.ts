@@ -34,6 +34,8 @@ export interface LogDirView {
 export interface BrokerContext {
   readonly brokerId: number
   readonly clusterId: string
+  /** The bind addresses. */
+  readonly listeners: readonly { readonly name: string; readonly host: string; readonly port: number }[]
   readonly interBrokerListener: string
   /** The configs in force when it is read: read it each time, keep none. */
   readonly config: BrokerConfig

@@ -71,7 +71,7 @@ export class OffsetManager {
     const expireTimestamp = retentionTimeMs < 0 ? -1 : Math.min(nowMs + retentionTimeMs, Number.MAX_SAFE_INTEGER)
     const maxMetadataBytes = this.#context.config().offsetMetadataMaxBytes
     const records: GroupRecord[] = []
-    const responses = request.topics.map(({ name, partitions }) => {
+    const responses = request.topics.filter(hasPartitions).map(({ name, partitions }) => {
       const topic = topics.topic(name)
       return {
         name,
@@ -138,7 +138,7 @@ export class OffsetManager {
     if (group === undefined) throw groupIdNotFound(groupId)
     group.validateOffsetDelete()
     const records: GroupRecord[] = []
-    const topics = request.topics.map(({ name, partitions }) => {
+    const topics = request.topics.filter(hasPartitions).map(({ name, partitions }) => {
       const known = this.#context.topics.topic(name)
       const isSubscribed = group.isSubscribedTo(name)
       return {
@@ -340,6 +340,10 @@ function* committedPartitions({ topics }: CommitRequest): Generator<CommittedPar
   for (const { name, partitions } of topics) {
     for (const { partitionIndex } of partitions) yield { topicName: name, partition: partitionIndex }
   }
+}
+
+function hasPartitions({ partitions }: { readonly partitions: readonly unknown[] }): boolean {
+  return partitions.length > 0
 }
 
 function isExpired(offset: CommittedOffset, base: number | 'commit', nowMs: number, retentionMs: number): boolean {

@@ -1,0 +1,47 @@
+/**
+ * The deliberate differences, under the names that docs/protocol.md explains. A pattern matches
+ * `API[/variant] vN mutation path: ottla != kafka`.
+ */
+export const DELIBERATE: Readonly<Record<string, readonly RegExp[]>> = {
+  'Kafka failures': [/ error: \S+ != (closed|silent|UNKNOWN_SERVER_ERROR)$/],
+  'Missing features': [
+    /^ApiVersions .* (apiKeys\.\d+|\w+Features\.(kraft|share|streams|eligible\.leader\.replicas)\.version): absent /,
+    /^ApiVersions .* apiKeys\.[0289]\.maxVersion: /,
+    /^ApiVersions .* \w+Features\.(metadata\.version\.\w+: 25|group\.version\.minVersion: 1) /,
+    /^ListConfigResources v1 resourceTypes=empty configResources\.length: 4 != 5$/,
+  ],
+  'Config sets': [
+    /^DescribeConfigs\/(broker|default|group) .*configurationKeys=(null|empty) results\.configs\./,
+    /\.configs\.(flush\.messages\.value|min\.insync\.replicas\.configSource): /,
+    /^DescribeConfigs.* includeSynonyms=true .*\.synonyms\.length: 2 != 1$/,
+    /^AlterConfigs\/(broker .*resourceName|default .*configs)=empty error: NONE != INVALID_CONFIG$/,
+  ],
+  'Unknown broker configs': [/AlterConfigs\/(broker|default) .*configs\.name=\w+ error: INVALID_REQUEST != NONE$/],
+  'Repeated entries': [
+    /^Describe(Configs|Producers|Transactions).*=repeated \S+\.length: 1 != 2$/,
+    /^Produce .*=repeated error: INVALID_REQUEST != NONE$/,
+  ],
+  'Admin calls': [
+    /^(\w+Topics|CreatePartitions|ElectLeaders|\w+PartitionReassignments) v\d timeoutMs=(min|-2|-1|0|1) /,
+    /^CreateTopics(\/assigned .*| v7 validateOnly=true) topics\.topicId: "A+" != "set"$/,
+  ],
+  'Producer ids': [
+    /^Produce\/producerId-(large|max|wrapping) .* error: INVALID_RECORD != NONE$/,
+    /^WriteTxnMarkers .*\.producer(Id|Epoch)=(min|-2|-1|large|max) error: INVALID_REQUEST /,
+  ],
+  'Broker requests': [
+    /^Fetch .* (replicaState\.)?replicaId=(0|1|large|max) (error: (INVALID_REQUEST|STALE_BROKER_EPOCH) |\S+currentLeader)/,
+    /^Fetch .* clusterId=\w+ error: INCONSISTENT_CLUSTER_ID != NONE$/,
+    /^AddPartitionsToTxn v[45] .*\.coordinatorEpoch: /,
+    /^WriteTxnMarkers .*=(empty|repeated) markers\.length: /,
+  ],
+  'Coordinator state': [
+    /^ConsumerGroup.*(member|group|assignment)Epoch: (1 != 2|2 != 3)$/,
+    /^ConsumerGroupHeartbeat\/member v\d memberEpoch=1 error: NONE != FENCED_MEMBER_EPOCH$/,
+    /^DescribeLogDirs v\d topics=null \S+\.partitionSize: /,
+  ],
+}
+
+export function isDeliberate(difference: string): boolean {
+  return Object.values(DELIBERATE).some((patterns) => patterns.some((pattern) => pattern.test(difference)))
+}
