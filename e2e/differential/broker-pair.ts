@@ -25,6 +25,7 @@ export async function onBoth<T, Result>(both: Both<T>, action: (one: T) => Promi
 export async function startBrokerPair(
   tools: KafkaTools,
   configOf: (kind: BrokerKind, port: number) => Readonly<Record<string, string>>,
+  ottlaArgs: readonly string[] = [],
 ): Promise<BrokerPair> {
   const folder = mkdtempSync(join(tmpdir(), 'ottla-differential-'))
   const port = await freePort(4)
@@ -45,7 +46,7 @@ export async function startBrokerPair(
     rmSync(folder, { recursive: true, force: true })
   }
   try {
-    await ottla.start()
+    await ottla.start({ args: ottlaArgs })
     await kafka.start({ jvmFlags: ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'] })
   } catch (error) {
     await close()

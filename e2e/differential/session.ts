@@ -54,16 +54,18 @@ type TestTopic = Readonly<{ name: string; topic: string; topicId: unknown }>
 export class Session {
   readonly port: number
   readonly #topics = new Map<string, TestTopic>()
+  readonly #connect: () => Promise<RawClient>
   #client: RawClient | undefined
 
-  constructor(port: number) {
+  constructor(port: number, connect = () => RawClient.connect(port)) {
+    this.#connect = connect
     this.port = port
   }
 
   /** Returns the response, or the error code `closed` or `silent`. Fields that the version lacks are dropped. */
   async send(api: string, version: number, body: Struct, timeoutMs = 2 * TIMEOUT_MS): Promise<Struct> {
     const { request, response } = apiNamed(api)
-    const client = (this.#client ??= await RawClient.connect(this.port))
+    const client = (this.#client ??= await this.#connect())
     await client.send(
       frameOf(request, version, forVersion({ kind: 'struct', fields: request.fields }, version, body) as Struct),
     )

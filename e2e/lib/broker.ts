@@ -39,6 +39,8 @@ export interface BrokerProcess {
 }
 
 export interface StartOptions {
+  /** More arguments for `ottla start`. */
+  readonly args?: readonly string[]
   /** Topics and how many of their partitions must have a leader before it counts as serving. */
   readonly leaders?: Readonly<Record<string, number>>
   readonly timeoutMs?: number
