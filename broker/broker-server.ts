@@ -19,7 +19,7 @@ import { readSecurityLevel } from './lifecycle/secured-volume.ts'
 import type { AccessControlOptions } from './security/access-control.ts'
 import { StallDetector } from './lifecycle/stall-detector.ts'
 import type { BrokerControl } from './web/broker-control.ts'
-import { WEB_ENDPOINT } from './web/web-endpoint.ts'
+import { SECURE_WEB_ENDPOINT, WEB_ENDPOINT } from './web/web-endpoint.ts'
 import { WebServer } from './web/web-server.ts'
 import type { WebSources } from './web/web-sources.ts'
 
@@ -81,6 +81,8 @@ export class BrokerServer {
   readonly #broker: Broker
   readonly #server: SocketServer
   readonly #web: WebServer
+  readonly #webApp: () => Promise<RequestListener>
+  #secureWeb: WebServer | undefined
   readonly #isWebOwn: boolean
   readonly #stalls: StallDetector
   #security: BrokerSecurity | undefined
@@ -88,6 +90,7 @@ export class BrokerServer {
   #state: 'starting' | 'ready' | 'stopping' = 'starting'
   #listenerPorts: readonly number[] = []
   #httpPort = 0
+  #httpsPort: number | undefined
 
   constructor(options: BrokerServerOptions, dependencies: Omit<BrokerDependencies, 'peers'>, shared?: SharedProcess) {
     const { config } = options
@@ -133,6 +136,11 @@ export class BrokerServer {
       version: options.version,
       hosts: [options.host, options.advertisedHost],
       broker,
+      security: broker.access && {
+        access: broker.access,
+        authenticator: () => this.#security?.authenticator,
+        isPlaintextEnabled: options.security?.plaintext === 'Enabled',
+      },
       groups: broker.groups,
       server: this.#server,
       certificates: () => this.#security?.certificates,
@@ -150,8 +158,10 @@ export class BrokerServer {
       const { createWebApp } = await import('./web/web-app.ts')
       return createWebApp(webSources, startedMs)
     }
-    shared?.web.replace(loadWeb)
-    this.#web = shared?.web ?? new WebServer(logger, loadWeb)
+    let webApp: Promise<RequestListener> | undefined
+    this.#webApp = () => (webApp ??= loadWeb())
+    shared?.web.replace(this.#webApp)
+    this.#web = shared?.web ?? new WebServer(logger, this.#webApp)
     this.#isWebOwn = shared === undefined
   }
 
@@ -169,6 +179,10 @@ export class BrokerServer {
     return this.#listenerPorts
   }
 
+  get httpsPort(): number | undefined {
+    return this.#httpsPort
+  }
+
   get httpPort(): number {
     return this.#httpPort
   }
@@ -178,6 +192,7 @@ export class BrokerServer {
     this.#security = await this.#loadSecurity()
     this.#listenerPorts = await this.#server.listen()
     this.#httpPort = await this.#web.listen(this.#options.host, this.#options.httpPort)
+    this.#httpsPort = await this.#listenSecurely()
   }
 
   /** Loads the data dir and becomes part of the cluster. After {@link listen}. Errors: DataDirError, StoreError. */
@@ -190,6 +205,7 @@ export class BrokerServer {
     await this.#broker.join({
       ...endpoints,
       [WEB_ENDPOINT]: { host, port: this.#httpPort },
+      ...(this.#httpsPort !== undefined && { [SECURE_WEB_ENDPOINT]: { host, port: this.#httpsPort } }),
     })
     await this.#security?.start()
   }
@@ -215,6 +231,7 @@ export class BrokerServer {
     } finally {
       // A port that stays open keeps the process alive, although it has said that it stopped.
       if (this.#isWebOwn) await this.#web.close()
+      await this.#secureWeb?.close()
     }
   }
 
@@ -232,6 +249,15 @@ export class BrokerServer {
       credentials: access.credentials,
       report: (event) => access.audit.login(event),
     })
+  }
+
+  async #listenSecurely(): Promise<number | undefined> {
+    const { host, security } = this.#options
+    const certificate = this.#security?.webCertificate
+    if (security?.web === undefined || certificate === undefined) return undefined
+    const { createHttpsServer } = await import('./web/https-server.ts')
+    this.#secureWeb = new WebServer(this.#broker.clientLogger, this.#webApp, createHttpsServer(certificate))
+    return await this.#secureWeb.listen(host, security.web.port)
   }
 
   #notReadyReason(): string | undefined {

@@ -31,7 +31,7 @@ export interface AuthorizationEvent {
 
 export class AuditLog {
   /** Totals since the start. */
-  readonly counts = { Allowed: 0, Denied: 0, WouldDeny: 0, dropped: 0 }
+  readonly counts = { Allowed: 0, Denied: 0, WouldDeny: 0, Dropped: 0 }
   readonly #clock: Clock
   readonly #timers: Timers
   readonly #writeLine: (line: string) => void
@@ -44,7 +44,7 @@ export class AuditLog {
   constructor(clock: Clock, timers: Timers, writeLine?: (line: string) => void) {
     this.#clock = clock
     this.#timers = timers
-    this.#writeLine = writeLine ?? standardOutput(() => this.counts.dropped++)
+    this.#writeLine = writeLine ?? standardOutput(() => this.counts.Dropped++)
   }
 
   login(event: LoginEvent): void {
@@ -70,8 +70,8 @@ export class AuditLog {
       for (const { event, repeats } of events.values()) if (repeats > 0) this.#write({ ...event, repeats })
     }
     this.#seen.clear()
-    const count = this.counts.dropped - this.#reportedDrops
-    this.#reportedDrops = this.counts.dropped
+    const count = this.counts.Dropped - this.#reportedDrops
+    this.#reportedDrops = this.counts.Dropped
     if (count > 0) this.#write({ audit: 'Dropped', count })
   }
 
@@ -87,7 +87,7 @@ export class AuditLog {
     const key = JSON.stringify(event)
     const seen = events.get(key)
     if (seen !== undefined) seen.repeats++
-    else if (events.size >= MAX_EVENTS_PER_WINDOW[outcome]) this.counts.dropped++
+    else if (events.size >= MAX_EVENTS_PER_WINDOW[outcome]) this.counts.Dropped++
     else {
       events.set(key, { event, repeats: 0 })
       this.#write(event)

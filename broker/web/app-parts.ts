@@ -2,10 +2,12 @@
 import express, { type Express, type NextFunction, type Request, type Response, type Router } from 'express'
 import type { Logger } from '../../common/logger.ts'
 import { ApiError, notFound } from './api/api-error.ts'
+import { authorize } from './api/authorize.ts'
 import { changeBroker, listBrokers, type BrokersSources } from './api/brokers.ts'
 import { requireSameSite } from './cross-site.ts'
 import { readPageFiles, type PageFile } from './page-files.ts'
 import { isKnownHost, SECURITY_HEADERS } from './security.ts'
+import { accessOf } from './web-login.ts'
 
 /** The only paths with which something can be changed, and only where brokers can be controlled. */
 const CHANGE_PATH = /^\/api\/v1\/brokers\/[^/]*\/(?:stop|start)$/
@@ -42,7 +44,8 @@ export function tell(response: Response, problem: string | undefined): void {
 /** `names`: what else than addresses and localhost a browser may call this port. */
 export function checkHost(names: () => readonly string[]) {
   return (request: Request, response: Response, next: NextFunction): void => {
-    if (isKnownHost(request.headers.host, names())) {
+    // Over HTTPS, the certificate already rules out DNS rebinding.
+    if (request.secure || isKnownHost(request.headers.host, names())) {
       next()
       return
     }
@@ -79,6 +82,12 @@ export function serveBrokers(router: Router, sources: BrokersSources): void {
       `/v1/brokers/:broker/${change}`,
       answer((request) => {
         requireSameSite(request.headers)
+        const access = accessOf(request)
+        authorize(access, 'Alter', 'Cluster')
+        if (access !== undefined && change === 'stop' && Number(param(request, 'broker')) === sources.brokerId) {
+          // So that one broker is always left to log in to.
+          throw new ApiError(409, 'CONFLICT', "A secured broker can be stopped only through another broker's port.")
+        }
         return changeBroker(control, param(request, 'broker'), change)
       }, 202),
     )
@@ -90,14 +99,16 @@ export function endApi(router: Router): void {
   router.use((request) => {
     throw notFound(`The API has no ${request.baseUrl}${request.path.slice(0, 200)}.`)
   })
-  router.use((error: unknown, _request: Request, response: Response, next: NextFunction) => {
-    if (!(error instanceof ApiError) || response.headersSent) {
-      next(error)
-      return
-    }
-    const { status, code, message } = error
-    response.set('Cache-Control', 'no-store').status(status).json({ error: { code, message } })
-  })
+  router.use(sendApiError)
+}
+
+export function sendApiError(error: unknown, _request: Request, response: Response, next: NextFunction): void {
+  if (!(error instanceof ApiError) || response.headersSent) {
+    next(error)
+    return
+  }
+  const { status, code, message } = error
+  response.set('Cache-Control', 'no-store').status(status).json({ error: { code, message } })
 }
 
 export function param(request: Request, name: string): string {

@@ -1,6 +1,6 @@
 /**
- * What a request that changes something must show, so that no foreign site can have a browser send it (CSRF): there are no
- * logins whose absence would stop it. Each of these alone stops a browser of today; together they don't hang on one rule.
+ * What a request that changes something must show, so that no foreign site can have a browser send it (CSRF): a browser adds
+ * its credentials by itself. Each of these alone stops a browser of today; together they don't hang on one rule.
  * - Sec-Fetch-Site and Origin, which pages can't set, name this very origin, where they are sent at all;
  * - the content is declared as JSON, which a page may send elsewhere only after a preflight, and no preflight succeeds.
  * Other programs send neither of the first two.

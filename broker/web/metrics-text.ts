@@ -7,6 +7,7 @@ import { topicsOf } from '../coordinator/group/group-view.ts'
 import { createBrokerMetrics } from '../metrics/broker-metrics.ts'
 import { groupMetrics } from '../metrics/group-metrics.ts'
 import { partitionMetrics } from '../metrics/partition-metrics.ts'
+import { auditMetrics } from '../metrics/audit-metrics.ts'
 import { quotaMetrics } from '../metrics/quota-metrics.ts'
 import { tlsMetrics } from '../metrics/tls-metrics.ts'
 import type { WebSources } from './web-sources.ts'
@@ -37,6 +38,7 @@ export class MetricsText {
       byPartition,
       byGroup,
       quotaMetrics(broker.quotas),
+      auditMetrics(broker.access?.audit),
       tlsMetrics(this.#sources.certificates?.()),
     )
   }

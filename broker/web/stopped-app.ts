@@ -8,14 +8,15 @@ import { checkHost, createApp, endApi, endApp, serveBrokers, tell } from './app-
 import type { StoppedWebSources } from './web-sources.ts'
 
 export async function createStoppedApp(sources: StoppedWebSources): Promise<Express> {
-  const { brokerId, control, hosts, logger } = sources
+  const { brokerId, control, hosts, isSecured, logger } = sources
   const app = createApp({ mayChange: true })
   app.get(['/livez', '/healthz', '/readyz', '/metrics'], (_request, response) => tell(response, 'stopped'))
   app.use(checkHost(() => hosts))
   const router = express.Router()
-  serveBrokers(router, { brokerId, control })
+  const hint = isSecured ? "Start it from another broker's page." : 'It can be started under Brokers.'
+  if (!isSecured) serveBrokers(router, { brokerId, control })
   router.use('/v1', () => {
-    throw new ApiError(503, 'STOPPED', `Broker ${brokerId} is stopped. It can be started under Brokers.`)
+    throw new ApiError(503, 'STOPPED', `Broker ${brokerId} is stopped. ${hint}`)
   })
   endApi(router)
   app.use('/api', router)

@@ -6,13 +6,15 @@ import { once } from 'node:events'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import express, { type Express, type Request, type Response, type Router } from 'express'
 import { ApiError } from './api/api-error.ts'
+import { restrictedSources } from './api/authorize.ts'
 import { describeGroup, listGroups } from './api/groups.ts'
 import { overview } from './api/overview.ts'
 import { ReadGate, readRecords } from './api/records.ts'
 import { describeTopic, listTopics } from './api/topics.ts'
-import { answer, checkHost, createApp, endApi, endApp, param, serveBrokers, tell } from './app-parts.ts'
+import { answer, checkHost, createApp, endApi, endApp, param, sendApiError, serveBrokers, tell } from './app-parts.ts'
 import { MetricsText } from './metrics-text.ts'
-import type { WebSources } from './web-sources.ts'
+import { accessOf, requireLogin } from './web-login.ts'
+import type { ApiSources, WebSources } from './web-sources.ts'
 
 /** Scrapes at once, of which each holds its numbers until it was sent. */
 const MAX_SCRAPES = 8
@@ -22,8 +24,10 @@ export async function createWebApp(sources: WebSources, startedMs: number): Prom
   const app = createApp({ mayChange: sources.control !== undefined })
   app.get(['/livez', '/healthz'], (_request, response) => tell(response, sources.stuckReason()))
   app.get('/readyz', (_request, response) => tell(response, sources.notReadyReason()))
-  app.get('/metrics', metricsHandler(sources))
+  // Metrics name every topic and group, and the HTTPS port may be exposed more widely.
+  app.get('/metrics', (request, _response, next) => (request.secure ? next('route') : next()), metricsHandler(sources))
   app.use(checkHost(() => [...sources.hosts, ...sources.broker.configs.current.get('ottla.web.hosts')]))
+  if (sources.security !== undefined) app.use(requireLogin(sources.security, sources.isStarting), sendApiError)
   app.use('/api', apiRouter(sources, startedMs))
   await endApp(app, sources.logger)
   return app
@@ -35,6 +39,7 @@ const WHILE_STARTING = ['/overview', '/brokers']
 function apiRouter(sources: WebSources, startedMs: number): Router {
   const router = express.Router()
   const gate = new ReadGate()
+  const sourcesOf = (request: Request): ApiSources => restrictedSources(sources, accessOf(request))
   router.use('/v1', (request, _response, next) => {
     const isOfBrokers = request.path.startsWith('/brokers/')
     if (sources.isStarting() && !isOfBrokers && !WHILE_STARTING.includes(request.path)) {
@@ -44,27 +49,27 @@ function apiRouter(sources: WebSources, startedMs: number): Router {
   })
   router.get(
     '/v1/overview',
-    answer(() => overview(sources, startedMs)),
+    answer((request) => overview(sourcesOf(request), startedMs)),
   )
   router.get(
     '/v1/topics',
-    answer((_request, query) => listTopics(sources, query)),
+    answer((request, query) => listTopics(sourcesOf(request), query)),
   )
   router.get(
     '/v1/topics/:topic',
-    answer((request, query) => describeTopic(sources, param(request, 'topic'), query)),
+    answer((request, query) => describeTopic(sourcesOf(request), param(request, 'topic'), query)),
   )
   router.get(
     '/v1/topics/:topic/records',
-    answer((request, query) => readRecords(sources, gate, param(request, 'topic'), query)),
+    answer((request, query) => readRecords(sourcesOf(request), gate, param(request, 'topic'), query)),
   )
   router.get(
     '/v1/groups',
-    answer((_request, query) => listGroups(sources, query)),
+    answer((request, query) => listGroups(sourcesOf(request), query)),
   )
   router.get(
     '/v1/group',
-    answer((_request, query) => describeGroup(sources, query.get('id') ?? '')),
+    answer((request, query) => describeGroup(sourcesOf(request), query.get('id') ?? '')),
   )
   serveBrokers(router, sources)
   endApi(router)

@@ -5,6 +5,7 @@
  * of the time that a broker needs to start would go there. It can be replaced: the port may outlive its broker.
  */
 import { createServer, type RequestListener, type Server } from 'node:http'
+import type { Socket } from 'node:net'
 import type { Logger } from '../../common/logger.ts'
 
 /** A connection that takes or sends nothing for so long is closed, also in the middle of an answer. */
@@ -13,14 +14,16 @@ const MAX_CONNECTIONS = 200
 
 export class WebServer {
   readonly #server: Server
+  /** Unlike `closeAllConnections`, this includes unfinished TLS handshakes. */
+  readonly #sockets = new Set<Socket>()
   readonly #logger: Logger
   #load: () => Promise<RequestListener>
   #app: Promise<RequestListener> | undefined
 
-  constructor(logger: Logger, load: () => Promise<RequestListener>) {
+  constructor(logger: Logger, load: () => Promise<RequestListener>, server: Server = createServer()) {
     this.#logger = logger
     this.#load = load
-    this.#server = createServer((request, response) => {
+    this.#server = server.on('request', (request, response) => {
       this.#loaded().then(
         (app) => app(request, response),
         (error: unknown) => {
@@ -28,6 +31,9 @@ export class WebServer {
           response.writeHead(500).end()
         },
       )
+    })
+    this.#server.on('connection', (socket) => {
+      this.#sockets.add(socket.once('close', () => this.#sockets.delete(socket)))
     })
     this.#server.timeout = IDLE_TIMEOUT_MS
     this.#server.maxConnections = MAX_CONNECTIONS
@@ -62,7 +68,7 @@ export class WebServer {
     const closed = Promise.withResolvers<undefined>()
     if (!this.#server.listening) return
     this.#server.close(() => closed.resolve(undefined))
-    this.#server.closeAllConnections()
+    for (const socket of this.#sockets) socket.destroy()
     await closed.promise
   }
 

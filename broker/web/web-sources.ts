@@ -5,7 +5,17 @@ import type { Broker } from '../broker.ts'
 import type { MemoryBudget } from '../network/memory-budget.ts'
 import type { SocketServer } from '../network/socket-server.ts'
 import type { TlsFiles } from '../security/tls-files.ts'
+import type { AccessControl } from '../security/access-control.ts'
+import type { Authenticator } from '../security/authentication/authenticator.ts'
+import type { Access } from '../security/authorization/access.ts'
 import type { BrokerControl } from './broker-control.ts'
+
+export interface WebSecurity {
+  readonly access: AccessControl
+  /** Undefined until the broker listens. */
+  readonly authenticator: () => Authenticator | undefined
+  readonly isPlaintextEnabled: boolean
+}
 
 /** What the web port shows: one broker, as it is at the moment of a request. */
 export interface WebSources {
@@ -15,6 +25,7 @@ export interface WebSources {
   /** Names and addresses under which the web port can be reached, as far as the broker was told. */
   readonly hosts: readonly string[]
   readonly broker: Broker
+  readonly security?: WebSecurity | undefined
   readonly groups: GroupViews
   readonly server: SocketServer
   /** By listener name. */
@@ -37,8 +48,13 @@ export interface StoppedWebSources {
   readonly brokerId: number
   readonly hosts: readonly string[]
   readonly control: BrokerControl
+  /** A stopped broker has no Users to check requests against, so it then refuses the whole API. */
+  readonly isSecured: boolean
   readonly logger: Logger
 }
 
 /** The part that the JSON API reads. */
-export type ApiSources = Omit<WebSources, 'hosts' | 'server' | 'memory' | 'stuckReason'>
+export type ApiSources = Omit<WebSources, 'hosts' | 'server' | 'memory' | 'stuckReason'> & {
+  /** Of the request's client; absent without security. */
+  readonly access?: Access
+}

@@ -11,6 +11,9 @@ what it led; with start, starts it again; the other brokers of its process run o
 
   --http HOST:PORT  web port of any of them, also of a stopped one (default 127.0.0.1:8080)
   --help            this text
+
+For a secured cluster, pass --http https://HOST:PORT and set OTTLA_USER and OTTLA_PASSWORD, or OTTLA_TOKEN.
+NODE_EXTRA_CA_CERTS names the file of its CA.
 `
 
 const DEFAULT_HTTP = '127.0.0.1:8080'
@@ -84,6 +87,15 @@ export function brokerTable(brokers: readonly BrokerSummary[]): string {
   return rows.map((row) => `${line(row).trimEnd()}\n`).join('')
 }
 
+/** Never over plain HTTP. */
+function credentialsFor(url: string): { Authorization?: string } {
+  const { OTTLA_USER: user, OTTLA_PASSWORD: password = '', OTTLA_TOKEN: token } = process.env
+  if (!url.startsWith('https:')) return {}
+  // fetch quotes an invalid header value in its error.
+  if (token !== undefined) return { Authorization: `Bearer ${encodeURI(token.trim())}` }
+  return user === undefined ? {} : { Authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` }
+}
+
 class WebClient {
   readonly #url: string
 
@@ -112,7 +124,7 @@ class WebClient {
     try {
       const response = await fetch(`${this.#url}${path}`, {
         method,
-        headers: { 'Content-Type': 'application/json' },
+        headers: { 'Content-Type': 'application/json', ...credentialsFor(this.#url) },
         signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS),
       })
       return { status: response.status, body: jsonOf(await response.text()) }

@@ -59,6 +59,8 @@ export class Standalone implements BrokerControl {
   readonly #options: StandaloneOptions
   readonly #slots: readonly Slot[]
   #isClosing = false
+  /** Assumed until a broker has been created. */
+  #isSecured = true
 
   constructor(options: StandaloneOptions) {
     this.#options = options
@@ -194,6 +196,7 @@ export class Standalone implements BrokerControl {
     const { makeServer, brokerCount } = this.#options
     const shared = brokerCount > 1 ? { web: slot.web, control: this } : undefined
     const server = makeServer(slot.brokerId, slot.ports, shared)
+    this.#isSecured = server.broker.access !== undefined
     slot.server = server
     await server.listen()
     slot.ports = { listenerPorts: server.listenerPorts, httpPort: server.httpPort }
@@ -218,6 +221,12 @@ export class Standalone implements BrokerControl {
   async #loadStoppedApp(brokerId: number): Promise<RequestListener> {
     const { createStoppedApp } = await import('../../broker/web/stopped-app.ts')
     const { host, advertisedHost, webHosts, logger } = this.#options
-    return createStoppedApp({ brokerId, control: this, hosts: [host, advertisedHost, ...webHosts], logger })
+    return createStoppedApp({
+      brokerId,
+      control: this,
+      isSecured: this.#isSecured,
+      hosts: [host, advertisedHost, ...webHosts],
+      logger,
+    })
   }
 }

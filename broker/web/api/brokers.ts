@@ -7,9 +7,8 @@ import { isUnderReplicated } from '../../../crds/in-sync-replicas.ts'
 import type { Broker } from '../../broker.ts'
 import type { MetadataCache } from '../../metadata/metadata-cache.ts'
 import { BrokerControlError, type BrokerControl, type BrokerState, type ControlledBroker } from '../broker-control.ts'
-import { WEB_ENDPOINT } from '../web-endpoint.ts'
+import { listenerAddresses, webUrlOf } from '../web-endpoint.ts'
 import { ApiError, invalidArgument, notFound } from './api-error.ts'
-import { authority } from '../../../crds/authority.ts'
 
 export interface BrokersView {
   /** Of the port that answers. */
@@ -68,15 +67,14 @@ export function listBrokers({ brokerId, broker, control }: BrokersSources): Brok
       .map((id) => {
         const own = controlled.find((each) => each.brokerId === id)
         const known = metadata?.brokerResource(id)
-        const endpoints = Object.entries(known === undefined ? {} : endpointsOf(known))
-        const web = endpoints.find(([name]) => name === WEB_ENDPOINT)?.[1]
+        const endpoints = known === undefined ? {} : endpointsOf(known)
         return {
           brokerId: id,
           state: stateOf(metadata, id, own),
           problem: own?.problem ?? null,
           rack: (known && rackOf(known)) ?? null,
-          endpoints: endpoints.flatMap(([name, endpoint]) => (name === WEB_ENDPOINT ? [] : [authority(endpoint)])),
-          webUrl: own?.webUrl ?? (web === undefined ? null : `http://${authority(web)}/`),
+          endpoints: listenerAddresses(endpoints),
+          webUrl: webUrlOf(endpoints, own?.webUrl),
           ...(metadata === undefined ? UNKNOWN : (counts.get(id) ?? NONE)),
         }
       }),

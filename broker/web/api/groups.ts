@@ -6,6 +6,7 @@ import type { GroupMemberView } from '../../coordinator/group/group.ts'
 import { topicsOf, type GroupView } from '../../coordinator/group/group-view.ts'
 import type { ApiSources } from '../web-sources.ts'
 import { notFound } from './api-error.ts'
+import { authorize } from './authorize.ts'
 import { namePage } from './query.ts'
 
 export interface GroupsPage {
@@ -71,6 +72,7 @@ export async function listGroups(sources: ApiSources, query: URLSearchParams): P
 }
 
 export async function describeGroup(sources: ApiSources, groupId: string): Promise<GroupDetails> {
+  authorize(sources.access, 'Describe', 'Group', groupId)
   const assigned =
     sources.groups
       .group(groupId)

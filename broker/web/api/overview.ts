@@ -1,9 +1,9 @@
 /** GET /api/v1/overview: the broker and its cluster at a glance. */
 import { isUnderReplicated } from '../../../crds/in-sync-replicas.ts'
 import { NO_LEADER } from '../../../crds/partition-slice.ts'
-import { WEB_ENDPOINT } from '../web-endpoint.ts'
+import { listenerAddresses, webUrlOf } from '../web-endpoint.ts'
 import type { ApiSources } from '../web-sources.ts'
-import { authority } from '../../../crds/authority.ts'
+import { visibleTopicNames } from './authorize.ts'
 
 export interface OverviewView {
   readonly brokerId: number
@@ -48,7 +48,8 @@ export function overview(sources: ApiSources, startedMs: number): OverviewView {
   let partitionCount = 0
   let offlinePartitionCount = 0
   let underReplicatedPartitionCount = 0
-  for (const name of metadata.topicNames()) {
+  const topicNames = visibleTopicNames(sources)
+  for (const name of topicNames) {
     for (const entry of metadata.topic(name)?.partitions.values() ?? []) {
       partitionCount++
       if (entry.leader === NO_LEADER) offlinePartitionCount++
@@ -56,7 +57,8 @@ export function overview(sources: ApiSources, startedMs: number): OverviewView {
     }
   }
   const sums = { sizeBytes: 0, recordsIn: 0, bytesIn: 0, bytesOut: 0 }
-  for (const { log, stats } of replicas.partitions()) {
+  for (const { topicName, log, stats } of replicas.partitions()) {
+    if (sources.access?.sees('Describe', 'Topic', topicName) === false) continue
     sums.sizeBytes += log.sizeBytes
     sums.recordsIn += stats.recordsIn
     sums.bytesIn += stats.bytesIn
@@ -76,12 +78,10 @@ export function overview(sources: ApiSources, startedMs: number): OverviewView {
       brokerId: id,
       isAlive: !isFenced,
       rack: rack ?? null,
-      endpoints: Object.entries(endpoints).flatMap(([name, endpoint]) =>
-        name === WEB_ENDPOINT ? [] : [authority(endpoint)],
-      ),
-      webUrl: endpoints[WEB_ENDPOINT] === undefined ? null : `http://${authority(endpoints[WEB_ENDPOINT])}/`,
+      endpoints: listenerAddresses(endpoints),
+      webUrl: webUrlOf(endpoints),
     })),
-    topicCount: metadata.topicCount,
+    topicCount: topicNames.length,
     partitionCount,
     offlinePartitionCount,
     underReplicatedPartitionCount,

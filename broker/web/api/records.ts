@@ -9,6 +9,7 @@ import type { Partition } from '../../replication/partition.ts'
 import { readNewestRecords, readRecordsFrom, type RecordView } from '../read-records.ts'
 import type { ApiSources } from '../web-sources.ts'
 import { ApiError, invalidArgument } from './api-error.ts'
+import { authorize } from './authorize.ts'
 import { leaderReplica } from './leader-replica.ts'
 import { integerParam } from './query.ts'
 import { findTopic } from './topics.ts'
@@ -72,6 +73,8 @@ export async function readRecords(
       'Showing records is switched off on this broker (ottla.web.records.enable=false).',
     )
   }
+  authorize(sources.access, 'Read', 'Topic', topicName)
+  sources.access?.record('Read', 'Topic', topicName)
   const topic = findTopic(sources, topicName)
   const partition = integerParam(query, 'partition', [0, 2 ** 31 - 1], undefined)
   const offset = integerParam(query, 'offset', [0, Number.MAX_SAFE_INTEGER], undefined)

@@ -6,6 +6,7 @@ import type { TopicImage } from '../../metadata/metadata-cache.ts'
 import type { Partition } from '../../replication/partition.ts'
 import type { ApiSources } from '../web-sources.ts'
 import { notFound } from './api-error.ts'
+import { authorize, visibleTopicNames } from './authorize.ts'
 import { leaderReplica } from './leader-replica.ts'
 import { integerParam, MAX_PAGE_SIZE, namePage } from './query.ts'
 
@@ -83,7 +84,7 @@ export interface ConfigView {
 
 export function listTopics(sources: ApiSources, query: URLSearchParams): TopicsView {
   const { metadata } = sources.broker
-  const { total, names, next } = namePage(metadata.topicNames(), query)
+  const { total, names, next } = namePage(visibleTopicNames(sources), query)
   const topics: TopicSummary[] = []
   for (const name of names) {
     const topic = metadata.topic(name)
@@ -93,6 +94,8 @@ export function listTopics(sources: ApiSources, query: URLSearchParams): TopicsV
 }
 
 export function describeTopic(sources: ApiSources, name: string, query: URLSearchParams): TopicView {
+  authorize(sources.access, 'Describe', 'Topic', name)
+  const showsConfigs = sources.access?.sees('DescribeConfigs', 'Topic', name) ?? true
   const topic = findTopic(sources, name)
   const first = integerParam(query, 'fromPartition', [0, Number.MAX_SAFE_INTEGER], 0)
   const indexes = [...topic.partitions.keys()].filter((partition) => partition >= first).sort((a, b) => a - b)
@@ -104,7 +107,7 @@ export function describeTopic(sources: ApiSources, name: string, query: URLSearc
     nextPartition: indexes[MAX_PAGE_SIZE] ?? null,
     configs: sources.broker.configs.current
       .describeTopic(sources.broker.metadata.topicConfig(name))
-      .filter(({ isDefault }) => !isDefault)
+      .filter(({ isDefault }) => showsConfigs && !isDefault)
       .map(({ name: config, value, source }) => ({ name: config, value, source })),
     monotonicMs: sources.clock.monotonicMs(),
   }

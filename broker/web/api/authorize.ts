@@ -1,0 +1,56 @@
+/** The web API needs the same ACLs as the Kafka requests that return the same data. Without security, `access` is undefined. */
+import type { AclOperation, AclResourceType } from '../../../crds/user.ts'
+import type { GroupView, GroupViews } from '../../coordinator/group/group-view.ts'
+import type { Access } from '../../security/authorization/access.ts'
+import type { ApiSources } from '../web-sources.ts'
+import { ApiError } from './api-error.ts'
+
+/** Throws ApiError (403). Call it before checking that the resource exists. */
+export function authorize(
+  access: Access | undefined,
+  operation: AclOperation,
+  type: AclResourceType,
+  name?: string,
+): void {
+  if (access === undefined || access.allows(operation, type, name)) return
+  const resource = name === undefined ? 'the cluster' : `${type} '${name.slice(0, 300)}'`
+  throw new ApiError(403, 'FORBIDDEN', `This needs an ACL that allows ${operation} on ${resource}.`)
+}
+
+export function visibleTopicNames({ broker, access }: ApiSources): string[] {
+  return [...broker.metadata.topicNames()].filter((name) => access?.sees('Describe', 'Topic', name) ?? true)
+}
+
+/** The sources of one request: only the groups, and their topics, that its client may describe. */
+export function restrictedSources(sources: ApiSources, access: Access | undefined): ApiSources {
+  if (access === undefined) return sources
+  const isVisible = ({ groupId }: GroupView): boolean => access.sees('Describe', 'Group', groupId)
+  const visible = (): GroupView[] => [...sources.groups.groups()].filter(isVisible)
+  const groups: GroupViews = {
+    get groupCount() {
+      return visible().length
+    },
+    groups: () => visible().map((group) => restrictedGroup(group, access)),
+    group: (groupId) => {
+      const group = sources.groups.group(groupId)
+      return group !== undefined && isVisible(group) ? restrictedGroup(group, access) : undefined
+    },
+  }
+  return { ...sources, access, groups }
+}
+
+function restrictedGroup(group: GroupView, access: Access): GroupView {
+  const { groupId, type, stateName, protocolType, memberCount } = group
+  const isVisible = ({ topicName }: { readonly topicName: string }): boolean =>
+    access.sees('Describe', 'Topic', topicName)
+  return {
+    groupId,
+    type,
+    stateName,
+    protocolType,
+    memberCount,
+    members: () => group.members().map((member) => ({ ...member, assignment: member.assignment.filter(isVisible) })),
+    topicNames: () => [...group.topicNames()].filter((topicName) => isVisible({ topicName })),
+    offsets: () => Iterator.from(group.offsets()).filter(isVisible),
+  }
+}
