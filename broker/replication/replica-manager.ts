@@ -59,6 +59,8 @@ export class ReplicaManager {
   /** Separate, so that consumers can't slow replication. */
   readonly #followerReadBudget: ReadBudget
   readonly #partitions = new Map<string, Partition>()
+  /** The same by topic and index, so that the data path builds no key for each batch. */
+  readonly #partitionsByTopic = new Map<string, Map<number, Partition>>()
   /** By topic: what replicas counted here that are gone, while the topic is there. */
   readonly #formerStats = new Map<string, PartitionStats>()
   /** Keys whose newest entry is not applied yet. */
@@ -149,7 +151,7 @@ export class ReplicaManager {
 
   /** The replica that this broker has of a partition. */
   partition(topicName: string, partition: number): Partition | undefined {
-    return this.#partitions.get(partitionKey(topicName, partition))
+    return this.#partitionsByTopic.get(topicName)?.get(partition)
   }
 
   /** As {@link partition}, by the key of its entry. */
@@ -191,7 +193,7 @@ export class ReplicaManager {
 
   /** The replica, or the error for a request that needs it. */
   find(topicName: string, partition: number): Partition | number {
-    const found = this.#partitions.get(partitionKey(topicName, partition))
+    const found = this.partition(topicName, partition)
     if (found !== undefined) return found
     const entry = this.#dependencies.metadata.partition(topicName, partition)
     if (entry === undefined) return ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
@@ -364,6 +366,9 @@ export class ReplicaManager {
         return true
       }
       this.#partitions.delete(key)
+      const ofTopic = this.#partitionsByTopic.get(existing.topicName)
+      ofTopic?.delete(existing.log.partitionIndex)
+      if (ofTopic?.size === 0) this.#partitionsByTopic.delete(existing.topicName)
       this.#keepStats(existing)
       this.#unassigned.replicaStopped(key, existing.entry, entry)
       const isGone = entry === undefined
@@ -426,6 +431,8 @@ export class ReplicaManager {
     this.#failures.delete(key)
     this.#unassigned.replicaOpened(key)
     this.#partitions.set(key, partition)
+    const ofTopic = this.#partitionsByTopic.get(partition.topicName) ?? new Map<number, Partition>()
+    this.#partitionsByTopic.set(partition.topicName, ofTopic.set(partition.log.partitionIndex, partition))
     this.#update(partition, entry)
   }
 

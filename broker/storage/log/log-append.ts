@@ -109,7 +109,7 @@ function enqueue(log: LogCore, records: Buffer, lastOffset: number, prepared: Pr
   log.nextOffset = nextOffset
   if (log.writer.durableOffset === log.writer.logEndOffset) log.unflushedSinceMs = clock.monotonicMs()
   const stored = arena.store(records)
-  log.writer.enqueue({ ...stored, segment, nextOffset })
+  log.writer.enqueue({ records: stored.records, block: stored.block, segment, nextOffset })
 }
 
 /** Begins a new segment, behind a gap if `baseOffset` says so; all else that a roll needs happens later. */

@@ -251,7 +251,8 @@ export class LogWriter implements JournaledLog, BufferingLog {
   #onSegmentProgress(): void {
     this.#publishTo(this.#segments.logEndOffset)
     if (this.readyBytes > 0) this.#journal.schedule(this)
-    this.#events.onProgress()
+    // A write of journaled appends moves none of the log's offsets.
+    if (this.#segments.logEndOffset > this.#journaledOffset) this.#events.onProgress()
   }
 
   #onFailure(error: Error): void {
