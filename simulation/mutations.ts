@@ -4,6 +4,7 @@
  */
 import type { Cut } from './cut-drill.ts'
 import type { DeletionDrill } from './deletion-drills.ts'
+import { JOURNAL_MUTATIONS } from './journal-mutations.ts'
 import type { TransactionDrill } from './transactions/drills.ts'
 import { TRANSACTION_MUTATIONS } from './transactions/mutations.ts'
 
@@ -250,5 +251,6 @@ export const MUTATIONS: readonly Mutation[] = [
     deletion: 'internalTopic',
     seeds: 2,
   },
+  ...JOURNAL_MUTATIONS,
   ...TRANSACTION_MUTATIONS,
 ]

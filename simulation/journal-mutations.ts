@@ -1,0 +1,37 @@
+/** Violations of the journal's rules (docs/design/storage.md). */
+import type { Mutation } from './mutations.ts'
+
+export const JOURNAL_MUTATIONS: readonly Mutation[] = [
+  {
+    name: 'journal writes are not synchronous',
+    file: 'broker/storage/journal/journal.ts',
+    find: "'create-durable'",
+    replace: "'create'",
+    brokers: 1,
+    seeds: 30,
+  },
+  {
+    name: 'a journal file is reused before its segments are fsynced',
+    file: 'broker/storage/journal/journal.ts',
+    find: 'await this.#syncLogsOf(old)',
+    replace: '',
+    brokers: 1,
+    seeds: 30,
+  },
+  {
+    name: 'the journal is not replayed',
+    file: 'broker/storage/journal/journal-replay.ts',
+    find: 'segment.add(entry)',
+    replace: '',
+    brokers: 1,
+    seeds: 30,
+  },
+  {
+    name: 'replay ignores revocations',
+    file: 'broker/storage/journal/journal-replay.ts',
+    find: ' || isRevoked === true',
+    replace: '',
+    brokers: 1,
+    seeds: 30,
+  },
+]
