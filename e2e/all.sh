@@ -12,6 +12,7 @@ mutations    simulate:mutations
 install      e2e:install
 upgrade      e2e:upgrade
 bad-input    e2e:bad-input
+security     e2e:security
 web          e2e:web
 replication  e2e:replication
 interop      e2e:interop

@@ -1,0 +1,98 @@
+import assert from 'node:assert/strict'
+import { SignJWT, UnsecuredJWT } from 'jose'
+import { silentLogger } from '../../../common/logger.ts'
+import { ManualTime } from '../../../common/testing/manual-time.ts'
+import type { OidcSettings } from '../../../crds/security-settings.ts'
+import { TokenSigner } from '../../testing/token-signer.ts'
+import { AuthenticationError, LoginUnavailableError } from './login.ts'
+import { TokenVerifier } from './token-verifier.ts'
+
+const NOW = 1_800_000_000
+const CLAIMS = { iss: 'https://sso.test', aud: ['other', 'kafka'], sub: 'alice', exp: NOW + 3600 }
+const POD = { ...CLAIMS, iss: 'https://kubernetes.test', aud: 'cluster', sub: 'system:serviceaccount:shop:app' }
+
+describe('token verification', () => {
+  const [sso, rotated, kubernetes] = [new TokenSigner(), new TokenSigner(), new TokenSigner()]
+
+  function setUp(settings: Partial<OidcSettings> = {}) {
+    const clock = new ManualTime(NOW * 1000)
+    const issuer = { jwks: sso.jwks, isDown: false, requests: 0 }
+    const source = () => {
+      issuer.requests++
+      return issuer.isDown
+        ? Promise.reject(new Error('down'))
+        : Promise.resolve({ issuer: CLAIMS.iss, jwks: issuer.jwks })
+    }
+    const verifier = new TokenVerifier({
+      oidc: [{ issuer: CLAIMS.iss, audience: 'kafka', principalPrefix: 'sso:', source, ...settings }],
+      serviceAccounts: { audience: POD.aud, source: () => Promise.resolve({ issuer: POD.iss, jwks: kubernetes.jwks }) },
+      clock,
+      logger: silentLogger,
+    })
+    return { clock, issuer, verifier, verify: async (token: string | Promise<string>) => verifier.verify(await token) }
+  }
+
+  it('yields the principal and the expiry', async () => {
+    assert.deepEqual(await setUp().verify(sso.sign({ ...CLAIMS, nbf: NOW + 5 })), {
+      user: 'sso:alice',
+      expiresAtMs: CLAIMS.exp * 1000,
+    })
+    assert.equal((await setUp().verify(kubernetes.sign(POD))).user, POD.sub)
+    const { verify } = setUp({ principalClaim: 'email' })
+    assert.equal((await verify(sso.sign({ ...CLAIMS, email: 'a@b' }))).user, 'sso:a@b')
+    await assert.rejects(verify(sso.sign({ ...CLAIMS, email: 'a@b', email_verified: false })), /principal/)
+  })
+
+  it('refuses each kind of invalid token for its own reason', async () => {
+    const cases = [
+      [sso.sign({ ...CLAIMS, exp: NOW }), /expired/],
+      [sso.sign({ ...CLAIMS, exp: undefined }), /exp claim/],
+      [sso.sign({ ...CLAIMS, nbf: NOW + 60 }), /nbf claim/],
+      [sso.sign({ ...CLAIMS, aud: 'other' }), /audience/],
+      [sso.sign({ ...CLAIMS, iss: 'https://other.test' }), /issuer/],
+      [sso.sign({ ...CLAIMS, sub: ['alice'] }), /principal/],
+      [rotated.sign(CLAIMS, sso.kid), /signature is wrong/],
+      [sso.sign(POD), /unknown key/],
+      [kubernetes.sign({ ...POD, aud: POD.iss }), /audience/],
+      [kubernetes.sign({ ...POD, iss: CLAIMS.iss }), /iss claim/],
+      [kubernetes.sign({ ...POD, sub: 'admin' }), /principal/],
+      [new UnsecuredJWT(CLAIMS).encode(), /asymmetric/],
+      [new SignJWT(CLAIMS).setProtectedHeader({ alg: 'HS256' }).sign(Buffer.alloc(32)), /asymmetric/],
+      ['a.b.c', /malformed/],
+    ] as const
+    for (const [token, message] of cases)
+      await assert.rejects(setUp().verify(token), { name: 'AuthenticationError', message })
+  })
+
+  it("does not let an issuer name a namespace's principals", async () => {
+    for (const sub of [POD.sub.slice(1), 'hop/app'])
+      await assert.rejects(setUp({ principalPrefix: 's' }).verify(sso.sign({ ...CLAIMS, sub })), /principal/)
+  })
+
+  it('looks up an unknown key at most every 30 s, and drops withdrawn keys', async () => {
+    const { verify, verifier, issuer, clock } = setUp()
+    await verify(sso.sign(CLAIMS))
+    issuer.jwks = rotated.jwks
+    await assert.rejects(verify(rotated.sign(CLAIMS)), AuthenticationError)
+    await clock.advance(30_000)
+    await Promise.all([verify(rotated.sign(CLAIMS)), verify(rotated.sign(CLAIMS))])
+    assert.equal(issuer.requests, 2)
+    issuer.jwks = sso.jwks
+    await clock.advance(300_000)
+    await verifier.refreshKeys()
+    await assert.rejects(verify(rotated.sign(CLAIMS)), AuthenticationError)
+  })
+
+  it('keeps its keys through an outage, and gives no verdict without them', async () => {
+    const { verify, verifier, issuer, clock } = setUp()
+    issuer.isDown = true
+    await assert.rejects(verify(sso.sign(CLAIMS)), LoginUnavailableError)
+    for (const isDown of [false, true]) {
+      issuer.isDown = isDown
+      await clock.advance(300_000)
+      await verifier.refreshKeys()
+      assert.equal((await verify(sso.sign(CLAIMS))).user, 'sso:alice')
+    }
+    await assert.rejects(verify(rotated.sign(CLAIMS)), LoginUnavailableError)
+  })
+})
