@@ -123,10 +123,7 @@ describe('a cluster with the production values', () => {
     await other.apply({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'copy' }, data })
     const pod = await startPod(other, 'app', { configMap: { name: 'copy' } }, TOKEN)
     const args = ['--bootstrap-server', BOOTSTRAP, '--command-config', CONFIG, '--topic', TOPIC, '--sync']
-    await assert.rejects(
-      pod.run('kafka-console-producer', args, { input: 'refused\n' }),
-      /(Topic|Cluster)AuthorizationException/,
-    )
+    await assert.rejects(pod.run('kafka-console-producer', args, { input: 'refused\n' }), /SaslAuthenticationException/)
   })
 
   it('shows an administrator with a generated password exactly the acknowledged records', async () => {
