@@ -1,10 +1,13 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:tls'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
 import { clusterStateRef } from '../../crds/cluster-state.ts'
 import { SECURITY_VERSION } from '../../crds/features.ts'
+import { REPLICATION_NAME } from '../../crds/security-settings.ts'
 import { waitFor } from '../../e2e/lib/wait.ts'
 import { acceptsPeerRequests, createTopic, describeTopic, fetchAll, produce } from './testing/requests.ts'
-import { SecuredPods } from './testing/secured-pods.ts'
+import { issue, SecuredPods } from './testing/secured-pods.ts'
 
 describe('securing a cluster', function () {
   this.timeout(60_000)
@@ -33,6 +36,32 @@ describe('securing a cluster', function () {
     for (const brokerId of [0, 1])
       assert.ok(!(await acceptsPeerRequests(await pods.connect('PLAINTEXT', {}, brokerId))))
     for (const brokerId of [0, 1]) await step(brokerId, { plaintext: 'Disabled' }, 'TLS')
+  })
+
+  it("sends nothing to a peer that lacks the brokers' certificate", async () => {
+    pods = await new SecuredPods().open(2)
+    await pods.restart(0, {})
+    const REPLICATION = { host: '127.0.0.1', port: pods.port('REPLICATION', 1) }
+    const metadata = { namespace: pods.store.namespace, name: 'broker-1' }
+    await pods.store.create({ kind: 'Broker', metadata, spec: { brokerId: 1, endpoints: { REPLICATION } } })
+    const { cluster, other } = pods.cas
+    for (const [ca, host, isTrusted] of [
+      [cluster, '127.0.0.1', false],
+      [other, REPLICATION_NAME, false],
+      [cluster, REPLICATION_NAME, true],
+    ] as const) {
+      let hasRequest = false
+      const peer = createServer(await issue(ca, host), (socket) => {
+        socket.on('error', () => socket.destroy())
+        socket.once('data', () => {
+          hasRequest = true
+          socket.destroy()
+        })
+      })
+      await once(peer.listen(REPLICATION), 'connection')
+      await once(peer.close(), 'close')
+      assert.equal(hasRequest, isTrusted)
+    }
   })
 
   it('stays closed without its settings, its metadata or its certificates', async () => {

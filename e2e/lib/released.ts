@@ -7,15 +7,17 @@ import { runProgram, runProgramOk } from './process.ts'
 import { MissingRequirementError } from './requirements.ts'
 
 export const RELEASED_COMMIT = 'b9b0be492db0fd2337aacfc0d86da787c835256a'
+/** Every release, oldest first. */
+export const RELEASED_COMMITS = [RELEASED_COMMIT, '95fd64fecf17598f0e4a9436922294556b050fed']
 
 /** A directory with the released sources and their dependencies, extracted from git history once. Do not modify it. */
-export function releasedCheckout(): Promise<string> {
-  return cachedDirectory('released', RELEASED_COMMIT, async (directory) => {
+export function releasedCheckout(commit = RELEASED_COMMIT): Promise<string> {
+  return cachedDirectory('released', commit, async (directory) => {
     const archive = join(directory, 'sources.tar')
-    const { status, stderr } = await runProgram('git', ['archive', '-o', archive, RELEASED_COMMIT], { cwd: rootFolder })
+    const { status, stderr } = await runProgram('git', ['archive', '-o', archive, commit], { cwd: rootFolder })
     if (status !== 0) {
       throw new MissingRequirementError(
-        `cannot read the released commit ${RELEASED_COMMIT} from git history (${stderr.trim()}). ` +
+        `cannot read the released commit ${commit} from git history (${stderr.trim()}). ` +
           'The upgrade tests need a full clone; in a shallow one, run `git fetch --unshallow`.',
       )
     }

@@ -7,7 +7,7 @@ import { KafkaTools } from '../kafka/tools.ts'
 import { freePort } from '../lib/net.ts'
 import { makeRunFolder, rootFolder } from '../lib/paths.ts'
 import { LongProcess, runProgram, runProgramOk } from '../lib/process.ts'
-import { releasedCheckout } from '../lib/released.ts'
+import { RELEASED_COMMITS, releasedCheckout } from '../lib/released.ts'
 import { waitFor } from '../lib/wait.ts'
 import { startIdentityProvider, TOKEN_SECONDS, type IdentityProvider } from './identity-provider.ts'
 
@@ -33,6 +33,7 @@ describe('logins of real clients', () => {
     `${client}-${login}.${client === 'KafkaJS' ? 'mjs' : 'properties'}`
   const kcat = (login: string, ...args: string[]) =>
     runProgram('kcat', ['-F', fileOf('librdkafka', login), ...args], { cwd })
+  const readRecords = async () => new Set((await kcat('certificate', '-C', '-e', '-t', 'orders')).stdout.split('\n'))
 
   function writeConfigs(client: string): string[] {
     const scram = block(`${client}: SCRAM`) ?? assert.fail(`no SCRAM block for ${client}`)
@@ -48,6 +49,20 @@ describe('logins of real clients', () => {
     return Object.entries(variants).map(([login, text]) => {
       writeFileSync(join(cwd, fileOf(client, login)), `${block(`${client}: TLS`) ?? ''}${text}`)
       return fileOf(client, login)
+    })
+  }
+
+  async function startBrokers(): Promise<void> {
+    log.length = 0
+    const onLine = (line: string): number => log.push(line)
+    ottla = new LongProcess(process.execPath, [join(rootFolder, 'cli', 'main.ts'), ...START, 'ottla.yaml'], {
+      cwd,
+      onLine,
+      onErrorLine: onLine,
+    })
+    await waitFor('the brokers', 60_000, () => {
+      assert.equal(ottla.exited, undefined, ottla.recentErrors())
+      return log.find((line) => line.includes('is ready'))
     })
   }
 
@@ -68,16 +83,7 @@ describe('logins of real clients', () => {
     )
     writeFileSync(join(cwd, 'admin.password'), `${PASSWORD}\n`)
     writeFileSync(join(cwd, 'sso-ca.crt'), provider.ca)
-    const onLine = (line: string): number => log.push(line)
-    ottla = new LongProcess(process.execPath, [join(rootFolder, 'cli', 'main.ts'), ...START, 'ottla.yaml'], {
-      cwd,
-      onLine,
-      onErrorLine: onLine,
-    })
-    await waitFor('the brokers', 60_000, () => {
-      assert.equal(ottla.exited, undefined, ottla.recentErrors())
-      return log.find((line) => line.includes('is ready'))
-    })
+    await startBrokers()
   })
 
   before('run all clients at once', async () => {
@@ -103,7 +109,7 @@ describe('logins of real clients', () => {
       run(nativeNode, [], 'logins.mjs', [...librdkafka.filter((file) => !file.includes('wrong')), ...kafkaJs]),
     ])
     outcomes = results.map(({ stdout }) => stdout).join('')
-    records = new Set((await kcat('certificate', '-C', '-e', '-t', 'orders')).stdout.split('\n'))
+    records = await readRecords()
   })
 
   after(async () => {
@@ -142,17 +148,16 @@ describe('logins of real clients', () => {
 
   it('leaves a data directory that no release serves without security', async () => {
     assert.equal((await ottla.stop()).code, 0)
-    const refusals = new Map([
-      [rootFolder, /this cluster is secured/],
-      [await releasedCheckout(), /meta.properties has version 2/],
-    ])
-    for (const [checkout, refusal] of refusals) {
+    for (const commit of [undefined, ...RELEASED_COMMITS]) {
+      const checkout = commit === undefined ? rootFolder : await releasedCheckout(commit)
       const { status, stderr } = await runProgram(process.execPath, [join(checkout, 'cli', 'main.ts'), ...START], {
         cwd,
         timeoutMs: 30_000,
       })
       assert.notEqual(status, 0)
-      assert.match(stderr, refusal)
+      assert.match(stderr, /this cluster is secured|meta.properties has version 2|newer release.*security.version/)
     }
+    await startBrokers()
+    assert.deepEqual(await readRecords(), records)
   })
 })

@@ -6,7 +6,7 @@ import { silentLogger as logger } from '../../../common/logger.ts'
 import { loopbackCertificate } from '../../../common/testing/certificate.ts'
 import { ManualTime } from '../../../common/testing/manual-time.ts'
 import { framed, header, RawClient } from '../../../e2e/bad-input/raw-client.ts'
-import { waitFor } from '../../../e2e/lib/wait.ts'
+import { sleep, waitFor } from '../../../e2e/lib/wait.ts'
 import { TlsFiles } from '../../security/tls-files.ts'
 import { saslLogin } from '../../testing/sasl-client.ts'
 import { MemoryBudget } from '../memory-budget.ts'
@@ -110,6 +110,25 @@ describe('a TLS listener', () => {
     await assertServed(await connect('login'))
     await oldest.ended()
     await untilOpen(MAX_PENDING)
+  })
+
+  it('stops reading from a client that takes no responses, and then answers all its requests', async () => {
+    response = framed(Buffer.alloc(10_000))
+    const client = await connect('login')
+    client.socket.pause()
+    // Thirty times the receive budget, beyond which the connection would be closed.
+    for (let count = 0; count < 3000; count++) client.socket.write(response)
+    await until('unsent responses', () => memory.usedBytes > 0)
+    await sleep(200)
+    client.startReading()
+    for (let count = 0; count < 3000; count++) assert.equal((await client.nextFrame())?.length, 10_000)
+  })
+
+  it('closes only the logged-in client that sends garbage', async () => {
+    const [user, other] = [await connect('login'), await connect('login')]
+    await other.send(Buffer.alloc(MIB, 0xff))
+    await other.ended()
+    await assertServed(user)
   })
 
   it('does not wait for unfinished logins when it closes', async () => {

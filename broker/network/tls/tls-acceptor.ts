@@ -29,7 +29,6 @@ export const MAX_PENDING = 500
 export const HANDSHAKES_PER_SECOND = 200
 /** How long a connection that has lost its login may take its last responses. */
 const END_GRACE_MS = 2000
-const TLS_RECORD_BYTES = 16 * 1024
 
 export interface TlsAcceptorOptions {
   readonly listener: string
@@ -60,7 +59,6 @@ export class TlsAcceptor implements Acceptor {
   readonly #pending = new Map<unknown, Pending>()
   readonly #logins = new Map<Connection, Login>()
   readonly #handshakes = new TokenBucket()
-  readonly #readBuffer = Buffer.allocUnsafeSlow(TLS_RECORD_BYTES)
 
   constructor(options: TlsAcceptorOptions) {
     this.#options = options
@@ -177,7 +175,7 @@ export class TlsAcceptor implements Acceptor {
     socket.allowHalfOpen = true
     sliceWrites(socket)
     const connection = pending.open(socket, session === undefined ? gate : sessionGate(session, gate, end))
-    readTlsIntoBuffer(socket, this.#readBuffer, (bytes) => connection.receive(bytes))
+    readTlsIntoBuffer(socket, (bytes) => connection.receive(bytes))
     socket.resume()
     if (login?.isRevoked !== undefined) {
       this.#logins.set(connection, login)

@@ -4,13 +4,15 @@
  */
 import type { Socket } from 'node:net'
 
+const TLS_RECORD_BYTES = 16 * 1024
+
 type WithHandle = { _handle?: { useUserBuffer?: (buffer: Buffer) => void } | null }
 
 /**
- * The bytes are valid only during the call. `buffer` must not be pooled memory: records that were already received are decrypted
+ * The bytes are valid only during the call. Each socket has its own buffer: records that were already received are decrypted
  * into it even after the socket is paused or destroyed.
  */
-export function readTlsIntoBuffer(socket: Socket, buffer: Buffer, onBytes: (bytes: Buffer) => void): void {
+export function readTlsIntoBuffer(socket: Socket, onBytes: (bytes: Buffer) => void): void {
   const { _handle: handle } = socket as unknown as WithHandle
   const symbols = Object.getOwnPropertySymbols(socket)
   const [bufferField, callbackField] = ['kBuffer', 'kBufferCb'].map((name) =>
@@ -20,6 +22,7 @@ export function readTlsIntoBuffer(socket: Socket, buffer: Buffer, onBytes: (byte
     socket.on('data', onBytes)
     return
   }
+  const buffer = Buffer.allocUnsafeSlow(TLS_RECORD_BYTES)
   const callback = (bytesRead: number): void => onBytes(buffer.subarray(0, bytesRead))
   Object.assign(socket, { [bufferField]: buffer, [callbackField]: callback })
   handle.useUserBuffer(buffer)
