@@ -13,6 +13,7 @@ install      e2e:install
 upgrade      e2e:upgrade
 bad-input    e2e:bad-input
 security     e2e:security
+differential e2e:differential
 web          e2e:web
 replication  e2e:replication
 interop      e2e:interop

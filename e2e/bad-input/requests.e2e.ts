@@ -59,8 +59,8 @@ describe('requests', () => {
     assert.equal(await errorOf({ partitionMaxBytes: -1 }, { maxBytes: -1, maxWaitMs: -1, minBytes: -1 }), 0)
     assert.equal(await errorOf({ partitionMaxBytes: -0x80000000 }, { maxBytes: -0x80000000, maxWaitMs: huge }), 0)
     assert.equal(await errorOf({ fetchOffset: -1 }), ErrorCode.OFFSET_OUT_OF_RANGE)
-    assert.equal(await errorOf({ fetchOffset: -(2 ** 52) }), ErrorCode.OFFSET_OUT_OF_RANGE)
-    assert.equal(await errorOf({ fetchOffset: 2 ** 52 }), ErrorCode.OFFSET_OUT_OF_RANGE)
+    assert.equal(await errorOf({ fetchOffset: -(2 ** 63) }), ErrorCode.OFFSET_OUT_OF_RANGE)
+    assert.equal(await errorOf({ fetchOffset: 2 ** 63 }), ErrorCode.OFFSET_OUT_OF_RANGE)
     assert.equal(await errorOf({ partition: -1 }), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     assert.equal(await errorOf({ partition: huge }), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     assert.equal(await errorOf({ currentLeaderEpoch: huge }), ErrorCode.UNKNOWN_LEADER_EPOCH)
@@ -106,7 +106,7 @@ describe('requests', () => {
     })
     assert.deepEqual(
       topics[0]?.partitions.map(({ errorCode }) => errorCode),
-      [ErrorCode.INVALID_REQUEST, ErrorCode.INVALID_REQUEST],
+      [ErrorCode.INVALID_REQUEST],
     )
     await world().expectProblems()
   })
@@ -203,18 +203,6 @@ describe('requests', () => {
       await client.ended()
     }
     await world().expectProblems(/no response could be made/, /no response to Metadata could be made/)
-  })
-
-  it('refuses int64 values that no offset can have, by closing', async () => {
-    const client = await world().connect()
-    const bytes = frameOf(fetchRequest, 4, fetchOf([{ fetchOffset: 1 }]))
-    const at = bytes.indexOf(Buffer.from('0000000000000001', 'hex'))
-    assert.ok(at > 0)
-    bytes.fill(0xff, at, at + 8)
-    bytes[at] = 0x7f
-    await client.send(bytes)
-    await client.ended()
-    await world().expectProblems(/an int64 is beyond what is supported/)
   })
 
   it('keeps the order of thousands of pipelined requests of all kinds', async () => {

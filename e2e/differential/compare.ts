@@ -43,7 +43,7 @@ export function differences(ottla: unknown, kafka: unknown): string[] {
   return ours === theirs ? fieldDifferences(ottla, kafka, '') : [`error: ${ours} != ${theirs}`]
 }
 
-function errorsOf(response: unknown): string {
+export function errorsOf(response: unknown): string {
   const codes = valuesOf(response, /errorCode$/i).filter((code) => code !== 0)
   const names = codes.map((code) => (typeof code === 'number' ? errorInfo(code).name : String(code)))
   return [...new Set(names)].sort().join() || 'NONE'

@@ -51,6 +51,32 @@ describe("Kafka's tools and three brokers", () => {
     assert.match(refused, /INVALID_REPLICATION_FACTOR|InvalidReplicationFactorException|replication factor/i)
   })
 
+  it('kafka-replica-verification reads every replica to its end', async () => {
+    const topic = await cluster.createTopic('verified', [[a, b, c]])
+    await cluster.produce(topic, 100)
+    const lines: string[] = []
+    const args = [
+      '--broker-list',
+      cluster.bootstrap,
+      '--topics-include',
+      topic,
+      '--time',
+      '-2',
+      '--report-interval-ms',
+      '100',
+    ]
+    const tool = tools.start('kafka-replica-verification', args, (line) => lines.push(line))
+    try {
+      await waitFor('a report without lag', 30_000, () =>
+        lines.find((line) => line.includes(`max lag is 0 for partition ${topic}-0 at offset 100`)),
+      )
+    } catch (error) {
+      throw new Error([...lines.slice(-5), tool.recentErrors()].join('\n'), { cause: error })
+    } finally {
+      await tool.stop(1000)
+    }
+  })
+
   it('kafka-reassign-partitions plans, moves replicas with their data, and takes its throttle away', async () => {
     const topic = await cluster.createTopic('moved', [
       [a, b],
