@@ -239,7 +239,11 @@ function refusalOf(topicName: string | undefined, access: Access | undefined): F
 /** Whether Kafka sends a list of aborted transactions, even an empty one, rather than null. */
 function listsAborted(errorCode: number, isReadCommitted: boolean): boolean {
   if (errorCode === ErrorCode.NONE) return isReadCommitted
-  return errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION || errorCode === ErrorCode.UNKNOWN_TOPIC_ID
+  return (
+    errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION ||
+    errorCode === ErrorCode.UNKNOWN_TOPIC_ID ||
+    errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED
+  )
 }
 
 /** `results` are those of what was read, in its order. */

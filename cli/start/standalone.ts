@@ -19,6 +19,7 @@ export interface Ports {
   /** 0: any free one. */
   readonly listenerPorts: readonly number[]
   readonly httpPort: number
+  readonly httpsPort?: number | undefined
 }
 
 /** What a BrokerServer is to this module. */
@@ -199,7 +200,7 @@ export class Standalone implements BrokerControl {
     this.#isSecured = server.broker.access !== undefined
     slot.server = server
     await server.listen()
-    slot.ports = { listenerPorts: server.listenerPorts, httpPort: server.httpPort }
+    slot.ports = { listenerPorts: server.listenerPorts, httpPort: server.httpPort, httpsPort: server.httpsPort }
   }
 
   async #closeServer(slot: Slot): Promise<void> {

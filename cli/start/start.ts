@@ -116,9 +116,11 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
   brokers.serve()
   const { ports } = brokers
   const addressOf = (port: number): string => authority({ host: advertisedHost, port })
+  const { httpPort = 0, httpsPort } = ports[0] ?? {}
+  const webUrl = httpsPort === undefined ? `http://${addressOf(httpPort)}` : `https://${addressOf(httpsPort)}`
   const addresses = bootstrapAddresses(security ? listeners.slice(0, -1) : listeners, ports)
   process.stdout.write(
-    `Ottla ${VERSION} is ready: Kafka clients at ${addresses}, data in ${dataDir}, web at http://${addressOf(ports[0]?.httpPort ?? 0)}\n`,
+    `Ottla ${VERSION} is ready: Kafka clients at ${addresses}, data in ${dataDir}, web at ${webUrl}\n`,
   )
 }
 

@@ -11,12 +11,11 @@ import {
 } from '../../protocol/messages/75-describe-topic-partitions.ts'
 import { defineRule, denial, DENIED, handleEach, mapReply, narrowOperations } from './rule.ts'
 
-const FIRST_METADATA_VERSION_WITH_NULL_NAMES = 12
 const FIRST_CREATE_VERSION_WITH_CONFIGS = 5
 const FIRST_DELETE_VERSION_WITH_IDS = 6
 
 export const metadata = defineRule([metadataRequest, metadataResponse], (request, call) => {
-  const { access, broker, context } = call
+  const { access, broker } = call
   const isAutoCreating = request.allowAutoTopicCreation && broker.config.get('auto.create.topics.enable')
   const isAllowed = (name: string): boolean =>
     access.allows('Describe', 'Topic', name) &&
@@ -28,7 +27,6 @@ export const metadata = defineRule([metadataRequest, metadataResponse], (request
   const topics = request.topics?.filter(({ name }) => !denied.has(name ?? '')) ?? null
   // In version 0, the empty list that is left would ask for all topics.
   const isAllDenied = denied.size > 0 && topics?.length === 0
-  const noName = context.apiVersion >= FIRST_METADATA_VERSION_WITH_NULL_NAMES ? null : ''
   return mapReply(
     call.handle({ ...request, topics, allowAutoTopicCreation: isAutoCreating && !isById }),
     (response) => {
@@ -36,7 +34,7 @@ export const metadata = defineRule([metadataRequest, metadataResponse], (request
         const name = topic.name ?? ''
         if (topic.errorCode === ErrorCode.UNKNOWN_TOPIC_ID) return [topic]
         if (isById && !access.allows('Describe', 'Topic', name))
-          return [{ errorCode: DENIED.Topic, name: noName, topicId: topic.topicId }]
+          return [{ errorCode: DENIED.Topic, name: null, topicId: topic.topicId }]
         if (requested.length === 0 && !access.sees('Describe', 'Topic', name)) return []
         return [
           {
