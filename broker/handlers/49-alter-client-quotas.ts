@@ -15,7 +15,7 @@ export function alterClientQuotasHandler(broker: BrokerContext): ApiHandler {
     response: alterClientQuotasResponse,
     handle: async (request) => {
       const entries = request.entries.map(({ entity, ops }) => ({
-        entity: distinctBy(entity, ({ entityType }) => entityType),
+        entity: distinctBy(entity, (part) => JSON.stringify(part)),
         ops,
       }))
       const outcomes = await broker.quotaAdmin.alter(entries, request.validateOnly)

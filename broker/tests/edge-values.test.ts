@@ -112,7 +112,7 @@ describe('edge values', () => {
   it('values that an earlier release cannot load are refused while it runs', async () => {
     const { store, broker } = cluster
     const ref = { namespace: store.namespace, name: brokerObjectName(0) }
-    await store.patch('Broker', ref, [{ op: 'remove', path: '/status/features' }])
+    await store.patch('Broker', ref, [{ op: 'remove', path: '/status/features' }], { subresource: 'status' })
     await broker.metadata.waitFor(() => !supportsFullInt64(broker.metadata))
     assert.equal(await produce(NANOS), ErrorCode.INVALID_TIMESTAMP)
     assert.equal(await commit(NANOS), ErrorCode.INVALID_COMMIT_OFFSET_SIZE)

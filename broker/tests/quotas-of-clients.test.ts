@@ -121,7 +121,7 @@ describe('quotas of clients', () => {
     const cases: [entity: NonNullable<Entry['entity']>, ops: Entry['ops'], message: RegExp][] = [
       [[], [rate], /Invalid empty client quota entity/],
       [[{ entityType: 'planet', entityName: 'x' }], [rate], /Unhandled client quota entity type: planet/],
-      [[...ALL_USERS, ...ALL_USERS], [rate], /duplicate entity entry user/],
+      [[...ALL_USERS, { entityType: 'user', entityName: 'x' }], [rate], /duplicate entity entry user/],
       [[...ALL_USERS, { entityType: 'ip', entityName: null }], [rate], /IP entity should not be combined/],
       [[{ entityType: 'ip', entityName: 'x' }], [{ key: 'connection_creation_rate', value: 1 }], /x is not a valid IP/],
       [[{ entityType: 'ip', entityName: null }], [rate], /Invalid configuration key producer_byte_rate/],
