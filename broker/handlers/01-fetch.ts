@@ -175,7 +175,7 @@ function readHead(broker: BrokerContext, request: FetchRequest, apiVersion: numb
         partition,
         fetchOffset: asked.fetchOffset,
         maxBytes: asked.partitionMaxBytes,
-        currentLeaderEpoch: asked.currentLeaderEpoch,
+        currentLeaderEpoch: Math.max(-1, asked.currentLeaderEpoch),
         lastFetchedEpoch: asked.lastFetchedEpoch,
         followerLogStartOffset: asked.logStartOffset,
         highWatermark: -1,

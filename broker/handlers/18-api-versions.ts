@@ -16,6 +16,12 @@ const SOFTWARE_NAME = /^[a-zA-Z0-9](?:[a-zA-Z0-9\-.]*[a-zA-Z0-9])?$/
 /** Always in force, and not stored. Tools infer a Kafka release from `metadata.version`: 25 is 4.0-IV3. */
 const FIXED_FEATURES = { 'group.version': 1, 'metadata.version': 25 }
 
+const FEATURE_RANGES = Object.entries({ ...FIXED_FEATURES, ...SUPPORTED_FEATURES }).map(([name, maxVersion]) => ({
+  name,
+  minVersion: name === 'metadata.version' ? maxVersion : 0,
+  maxVersion,
+}))
+
 /** `handlers`: all of the broker, this one included; called at each request. */
 export function apiVersionsHandler(
   handlers: () => readonly ApiHandler[],
@@ -35,14 +41,10 @@ export function apiVersionsHandler(
       const isNamed =
         SOFTWARE_NAME.test(request.clientSoftwareName) && SOFTWARE_NAME.test(request.clientSoftwareVersion)
       if (apiVersion >= 3 && !isNamed) return { errorCode: ErrorCode.INVALID_REQUEST }
-      // Clients before version 4 reject a range that starts at 0.
-      const supported = apiVersion < 4 ? [] : Object.entries(SUPPORTED_FEATURES)
       return {
         ...answer(ErrorCode.NONE),
-        supportedFeatures: [
-          ...Object.entries(FIXED_FEATURES).map(([name, level]) => ({ name, minVersion: level, maxVersion: level })),
-          ...supported.map(([name, maxVersion]) => ({ name, minVersion: 0, maxVersion })),
-        ],
+        // Clients before version 4 reject a range that starts at 0.
+        supportedFeatures: FEATURE_RANGES.filter(({ minVersion }) => apiVersion >= 4 || minVersion > 0),
         finalizedFeaturesEpoch: features.epoch,
         finalizedFeatures: Object.entries({ ...FIXED_FEATURES, ...features.levels }).map(([name, level]) => ({
           name,

@@ -13,7 +13,10 @@ import { TestProducer } from '../testing/test-producer.ts'
 
 const HELD = { 'ottla.features.finalize': 'false' }
 const FIXED = Object.entries({ 'group.version': 1, 'metadata.version': 25 })
-const FIXED_SUPPORTED = FIXED.map(([name, level]) => ({ name, minVersion: level, maxVersion: level }))
+const FIXED_SUPPORTED = [
+  { name: 'group.version', minVersion: 0, maxVersion: 1 },
+  { name: 'metadata.version', minVersion: 25, maxVersion: 25 },
+]
 const FIXED_FINALIZED = FIXED.map(([name, level]) => ({ name, minVersionLevel: level, maxVersionLevel: level }))
 
 describe('transaction.version', () => {
@@ -45,7 +48,7 @@ describe('transaction.version', () => {
       { name: 'transaction.version', minVersion: 0, maxVersion: 2 },
     ])
     assert.deepEqual([finalizedFeatures, finalizedFeaturesEpoch], [FIXED_FINALIZED, 0])
-    assert.deepEqual((await apiVersions(3)).supportedFeatures, FIXED_SUPPORTED)
+    assert.deepEqual((await apiVersions(3)).supportedFeatures, FIXED_SUPPORTED.slice(1))
     assert.match(await properties(), /^version=1\n/)
   })
 

@@ -7,7 +7,7 @@ export const DELIBERATE: Readonly<Record<string, readonly RegExp[]>> = {
   'Missing features': [
     /^ApiVersions .* (apiKeys\.\d+|\w+Features\.(kraft|share|streams|eligible\.leader\.replicas)\.version): absent /,
     /^ApiVersions .* apiKeys\.[0289]\.maxVersion: /,
-    /^ApiVersions .* \w+Features\.(metadata\.version\.\w+: 25|group\.version\.minVersion: 1) /,
+    /^ApiVersions .* \w+Features\.metadata\.version\.\w+: 25 /,
     /^ListConfigResources v1 resourceTypes=empty configResources\.length: 4 != 5$/,
   ],
   'Config sets': [
@@ -25,6 +25,7 @@ export const DELIBERATE: Readonly<Record<string, readonly RegExp[]>> = {
     /^(\w+Topics|CreatePartitions|ElectLeaders|\w+PartitionReassignments) v\d timeoutMs=(min|-2|-1|0|1) /,
     /^CreateTopics(\/assigned .*| v7 validateOnly=true) topics\.topicId: "A+" != "set"$/,
   ],
+  'Security off': [/^AlterUserScramCredentials .* error: SECURITY_DISABLED /],
   'Producer ids': [
     /^Produce\/producerId-(large|max|wrapping) .* error: INVALID_RECORD != NONE$/,
     /^WriteTxnMarkers .*\.producer(Id|Epoch)=(min|-2|-1|large|max) error: INVALID_REQUEST /,
