@@ -142,7 +142,7 @@ export function fetchHandler(broker: BrokerContext): ApiHandler {
  * default. Clients and sessions rotate their partitions (KIP-74). A client that raised its other limits gets what they ask for.
  */
 function preferredBytes(minBytes: number, { partitions }: FetchPlan): number {
-  return minBytes + Math.max(PREFERRED_RESPONSE_BYTES, partitions[0]?.maxBytes ?? 0)
+  return Math.max(0, minBytes) + Math.max(PREFERRED_RESPONSE_BYTES, partitions[0]?.maxBytes ?? 0)
 }
 
 /** A topic that is forbidden, or whose id is unknown, has no name here: reading it fails at once. */
