@@ -58,7 +58,7 @@ async function add(
   const reply = await broker.transactions.coordinator
     .addPartitions(transaction, signal)
     .catch((error: unknown) => ({ errorCode: errorCodeOf(error), coordinatorEpoch: -1 }))
-  const errorCode = errorForVersion(reply.errorCode, apiVersion, { fenced: 2, abortable: 5 })
+  const errorCode = errorForVersion(reply.errorCode, apiVersion, { fenced: 2, abortable: 4 })
   return { ...resultOf(transaction, () => errorCode), coordinatorEpoch: reply.coordinatorEpoch }
 }
 
