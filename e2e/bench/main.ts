@@ -52,8 +52,9 @@ const sideParts: Readonly<Partial<Record<Part, SidePart>>> = {
 
 /** Returns the path of the results. */
 async function runBench(options: BenchOptions): Promise<string> {
-  if (options.cells.some(({ client }) => client === 'librdkafka'))
+  if (options.cells.length > 0 || options.parts.some((part) => sideParts[part]?.brokers === 'warm')) {
     requireProgram('kcat', 'it drives librdkafka', ['-V'])
+  }
   const tools = await KafkaTools.open()
   const stamp = new Date().toISOString().slice(0, 19).replaceAll(':', '')
   const path = join(e2eFolder, '.cache', 'bench', stamp, 'results.json')

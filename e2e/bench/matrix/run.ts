@@ -10,10 +10,15 @@ import { cpu, memory, p50, p99, throughput } from './statistics.ts'
 import { compilerShare, isCompiling } from './warm-up.ts'
 import type { Sample, SampleOptions } from './workload.ts'
 
-const SAMPLE_SECONDS = { full: 2, behindSchedule: 1.25, quick: 0.75 }
+interface Pace {
+  /** Of one sample. */
+  readonly seconds: number
+  readonly maxRehearsals: number
+}
+
+const QUICK: Pace = { seconds: 0.75, maxRehearsals: 0 }
 /** The schedule, per recorded sample. It covers rehearsals, write-back and topic changes too. */
-const SCHEDULED_MS_PER_SAMPLE = 4200
-const MAX_REHEARSALS = 4
+const SCHEDULED_MS_PER_SAMPLE = 4000
 
 export async function runMatrix(context: BenchContext): Promise<void> {
   const { options, file, folder } = context
@@ -31,8 +36,7 @@ export async function runMatrix(context: BenchContext): Promise<void> {
           file.results.diskBytesPerSecond.push(await syncedBandwidth(folder)),
         )
       }
-      const pace = slackMs < -30_000 ? 'behindSchedule' : 'full'
-      await runCell(context, cell, rotated(entrants, index), SAMPLE_SECONDS[options.quick ? 'quick' : pace])
+      await runCell(context, cell, rotated(entrants, index), options.quick ? QUICK : paceFor(slackMs))
       await Promise.all(entrants.map((entrant) => entrant.deleteTopic()))
       const elapsedMs = performance.now() - startMs
       slackMs += SCHEDULED_MS_PER_SAMPLE * options.rounds * entrants.length - elapsedMs
@@ -41,17 +45,22 @@ export async function runMatrix(context: BenchContext): Promise<void> {
   }
 }
 
+/** A run that is behind schedule shortens its samples before it gives up rehearsals. */
+function paceFor(slackMs: number): Pace {
+  if (slackMs < -60_000) return { seconds: 1, maxRehearsals: 4 }
+  return { seconds: slackMs < 0 ? 1.25 : 2, maxRehearsals: 8 }
+}
+
 async function runCell(
   { options, file }: BenchContext,
   cell: Cell,
   entrants: readonly Entrant[],
-  seconds: number,
+  { seconds, maxRehearsals }: Pace,
 ): Promise<void> {
   const result: CellResult = { cell, samples: {} }
   file.results.cells.push(result)
-  const maxRehearsals = options.quick ? 0 : MAX_REHEARSALS
   if (cell.kind === 'latency') {
-    const saturated = await rehearse(cell, entrants, { seconds }, options.quick ? 1 : 2)
+    const saturated = await rehearse(cell, entrants, { seconds }, Math.max(1, maxRehearsals / 2))
     // Everyone is offered the same load: half of what the slowest contestant sustains.
     result.offeredBytesPerSecond = (1e6 * Math.min(...saturated.map(throughput.of))) / 2
   }

@@ -1,5 +1,6 @@
 /** Loads a deployment until its CPU per GB has stopped falling, so that nobody is measured while still compiling. */
 import type { Deployment, Setup } from '../deployment.ts'
+import { createTopic } from '../generator/topic.ts'
 import { format } from '../measure.ts'
 import type { ContestantName } from '../options.ts'
 import { defineCell } from './cells.ts'
@@ -18,7 +19,7 @@ export interface WarmUp extends Setup {
 
 const TOLERANCE = 0.1
 const MAX_COMPILER_SHARE = 0.08
-const MAX_SECONDS = { kafka: { 1: 70, 3: 180 }, ottla: { 1: 25, 3: 30 } }
+const MAX_SECONDS = { kafka: { 1: 80, 3: 200 }, ottla: { 1: 25, 3: 30 } }
 
 /** True if neither of the last two rounds was much cheaper than the best round before them. */
 export function hasStoppedFalling(costs: readonly number[]): boolean {
@@ -37,19 +38,27 @@ export function isCompiling(samples: readonly Sample[]): boolean {
 /** With `quick`, runs a single round. */
 export async function warmUp(deployment: Deployment, clients: Clients, quick: boolean): Promise<WarmUp> {
   const { name, brokers } = deployment
+  // The JVM discards compiled code at the first use of another codec, client or topic deletion, so every round has them all.
   const workloads = [
     // Compilers count calls, not bytes, so small requests warm the request path soonest.
     defineCell(brokers, 'tail', 'generator', { recordBytes: 100, batchBytes: 1024, codec: 'lz4' }),
-    defineCell(brokers, 'produce', 'java'),
-    defineCell(brokers, 'tail', 'generator', { batchBytes: 16 * 1024 }),
+    defineCell(brokers, 'produce', 'generator', { recordBytes: 100, codec: 'zstd' }),
+    defineCell(brokers, 'produce', 'java', { partitions: 24 }),
+    defineCell(brokers, 'produce', 'librdkafka', { codec: 'lz4' }),
+    defineCell(brokers, 'tail', 'generator'),
   ].map((cell) => new Workload(cell, deployment, clients))
-  const sampleSeconds = (name === 'kafka' ? 1 + brokers : 1) / (quick ? 2 : 1)
+  // Without a topic that stays, Kafka would replace its replica fetcher threads between cells.
+  await createTopic(deployment.address, 'resident', brokers, brokers)
+  const sampleSeconds = name === 'kafka' && !quick ? (1 + brokers) / 2 : 0.5
   const maxSeconds = quick ? 0 : MAX_SECONDS[name === 'kafka' ? 'kafka' : 'ottla'][brokers]
   const startMs = performance.now()
   const cpuSecondsPerGb: number[] = []
   for (;;) {
     const samples: Sample[] = []
-    for (const workload of workloads) samples.push(await workload.sample({ seconds: sampleSeconds }))
+    for (const [index, workload] of workloads.entries()) {
+      samples.push(await workload.sample({ seconds: (index === 0 ? 3 : 1) * sampleSeconds }))
+    }
+    await Promise.all(workloads.map((workload) => workload.clear()))
     const cost = geometricMean(samples.map(({ cpuSeconds, bytes }) => cpuSeconds / (bytes / 1e9)))
     cpuSecondsPerGb.push(cost)
     const seconds = (performance.now() - startMs) / 1000
@@ -58,7 +67,6 @@ export async function warmUp(deployment: Deployment, clients: Clients, quick: bo
     )
     const isSteady = hasStoppedFalling(cpuSecondsPerGb) && !isCompiling(samples)
     if (isSteady || seconds > maxSeconds) {
-      await Promise.all(workloads.map((workload) => workload.clear()))
       return { contestant: name, brokers, tls: deployment.address.ca !== undefined, cpuSecondsPerGb, seconds, isSteady }
     }
   }
