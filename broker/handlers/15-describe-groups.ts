@@ -1,5 +1,6 @@
 /** DescribeGroups, versions 0 to 6: the members of classic groups and what they own. */
 import { ApiKey } from '../protocol/api-keys.ts'
+import { ErrorCode } from '../protocol/error-codes.ts'
 import { describeGroupsRequest, describeGroupsResponse } from '../protocol/messages/15-describe-groups.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import { ALL_GROUP_OPERATIONS, OPERATIONS_NOT_REQUESTED } from './support/authorized-operations.ts'
@@ -21,7 +22,7 @@ export function describeGroupsHandler(broker: BrokerContext): ApiHandler {
       return {
         groups: described.map(({ errorMessage, ...group }) => ({
           ...group,
-          authorizedOperations,
+          ...((group.errorCode ?? ErrorCode.NONE) === ErrorCode.NONE && { authorizedOperations }),
           ...(isTold && { errorMessage }),
         })),
       }

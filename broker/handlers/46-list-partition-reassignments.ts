@@ -28,7 +28,14 @@ export function listPartitionReassignmentsHandler(broker: BrokerContext): ApiHan
       }
       return { errorMessage: null, topics: listed }
     },
-    errorResponse: (_request, errorCode, errorMessage) => ({ errorCode, errorMessage }),
+    errorResponse: ({ topics }, errorCode, errorMessage) => ({
+      errorCode,
+      errorMessage,
+      topics: topics?.map(({ name, partitionIndexes }) => ({
+        name,
+        partitions: partitionIndexes.map((partitionIndex) => ({ partitionIndex })),
+      })),
+    }),
   })
 }
 

@@ -1,5 +1,6 @@
 /** ConsumerGroupDescribe, versions 0 and 1: the members of groups of the consumer protocol (KIP-848) and what they own. */
 import { ApiKey } from '../protocol/api-keys.ts'
+import { ErrorCode } from '../protocol/error-codes.ts'
 import {
   consumerGroupDescribeRequest,
   consumerGroupDescribeResponse,
@@ -18,7 +19,12 @@ export function consumerGroupDescribeHandler(broker: BrokerContext): ApiHandler 
     handle: async ({ groupIds, includeAuthorizedOperations }) => {
       const authorizedOperations = includeAuthorizedOperations ? ALL_GROUP_OPERATIONS : OPERATIONS_NOT_REQUESTED
       const described = await broker.groups.describeConsumerGroups(groupIds)
-      return { groups: described.map((group) => ({ ...group, authorizedOperations })) }
+      return {
+        groups: described.map((group) => ({
+          ...group,
+          ...((group.errorCode ?? ErrorCode.NONE) === ErrorCode.NONE && { authorizedOperations }),
+        })),
+      }
     },
     errorResponse: ({ groupIds }, errorCode, errorMessage) => ({
       groups: groupIds.map((groupId) => ({ groupId, errorCode, errorMessage })),

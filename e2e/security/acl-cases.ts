@@ -1,0 +1,105 @@
+/** The principals and requests with which authorization is compared to Kafka's. */
+import { aclOf, type Acl } from '../../broker/security/authorization/acl.ts'
+import type { AclOperation, AclResourceType } from '../../crds/user.ts'
+import { scenarios, type Scenario } from '../differential/scenarios.ts'
+import { batch, TIMEOUT_MS as timeoutMs } from '../differential/session.ts'
+
+const OPERATIONS: readonly (readonly [AclResourceType, ...AclOperation[]])[] = [
+  ['Topic', 'Read', 'Write', 'Create', 'Delete', 'Alter', 'Describe', 'DescribeConfigs', 'AlterConfigs'],
+  ['Group', 'Read', 'Delete', 'Describe', 'DescribeConfigs', 'AlterConfigs'],
+  ['TransactionalId', 'Write', 'Describe'],
+  ['Cluster', 'Create', 'Delete', 'Alter', 'Describe', 'DescribeConfigs', 'AlterConfigs', 'IdempotentWrite'],
+]
+
+const acl = (
+  principal: string,
+  permission: Acl['permission'],
+  resourceType: AclResourceType,
+  operation: AclOperation,
+): Acl => aclOf(principal, { resourceType, permission, ...(resourceType !== 'Cluster' && { name: '*' }) }, operation)
+
+/** Without ClusterAction, which only the replication listener confers in Ottla. The name `hidden` is denied. */
+const everything = (principal: string): Acl[] => [
+  ...OPERATIONS.map(([type]) => acl(principal, 'Allow', type, 'All')),
+  acl(principal, 'Deny', 'Cluster', 'ClusterAction'),
+  ...(['Topic', 'Group', 'TransactionalId'] as const).map((type) => ({
+    ...acl(principal, 'Deny', type, 'All'),
+    name: 'hidden',
+  })),
+]
+
+/** For each permission, one principal has it alone and one has all the others. */
+export const acls: readonly Acl[] = [
+  ...OPERATIONS.flatMap(([type, ...operations]) =>
+    operations.flatMap((operation) => [
+      acl(`only${operation}${type}`, 'Allow', type, operation),
+      ...everything(`no${operation}${type}`),
+      acl(`no${operation}${type}`, 'Deny', type, operation),
+    ]),
+  ),
+  ...everything('noTopics'),
+  acl('noTopics', 'Deny', 'Topic', 'All'),
+]
+
+export const principals = ['nothing', ...new Set(acls.map(({ principal }) => principal))]
+/** The others send only the newest version. */
+export const EVERY_VERSION = ['nothing', 'noTopics']
+
+const names = ['shared', 'hidden', 'absent']
+const topics = names.map((name) => ({ name, topic: name, partitions: [{ timestamp: -2 }], partitionIndexes: [0] }))
+const variant = (api: string, name: string, request: Scenario['request']): Scenario => ({ api, variant: name, request })
+
+/** Listings come first, while both brokers hold only the shared state. */
+export const cases: readonly Scenario[] = [
+  variant('Metadata', 'all', () => ({
+    topics: null,
+    includeTopicAuthorizedOperations: true,
+    includeClusterAuthorizedOperations: true,
+  })),
+  variant('Metadata', 'by id', async (s) => ({ topics: [{ topicId: (await s.topic('shared')).topicId }] })),
+  variant('Metadata', 'mixed', () => ({ topics })),
+  variant('DescribeTopicPartitions', 'all', () => ({ responsePartitionLimit: 3 })),
+  variant('DescribeTopicPartitions', 'mixed', () => ({ topics })),
+  variant('DescribeCluster', 'operations', () => ({ includeClusterAuthorizedOperations: true })),
+  variant('DescribeGroups', 'mixed', () => ({ groups: ['shared', 'hidden'], includeAuthorizedOperations: true })),
+  variant('ConsumerGroupDescribe', 'mixed', () => ({
+    groupIds: ['consumers', 'hidden'],
+    includeAuthorizedOperations: true,
+  })),
+  variant('OffsetFetch', 'all', () => ({
+    groups: names.map((groupId) => ({ groupId, topics: null })),
+    groupId: 'shared',
+  })),
+  variant('FindCoordinator', 'transaction', () => ({ keyType: 1, key: 'shared', coordinatorKeys: names })),
+  variant('ListOffsets', 'mixed', () => ({ replicaId: -1, topics })),
+  variant('DescribeAcls', 'match', () => ({
+    resourceTypeFilter: 2,
+    resourceNameFilter: 'hidden',
+    patternTypeFilter: 2,
+    principalFilter: 'User:noTopics',
+    hostFilter: null,
+    operation: 1,
+    permissionType: 1,
+  })),
+  ...scenarios.filter(
+    (each) => each.api !== 'Produce' || each.variant === undefined || each.variant === 'transactional',
+  ),
+  variant('Produce', 'mixed', () => ({
+    acks: 1,
+    timeoutMs,
+    topicData: names.map((name) => ({ name, partitionData: [{ records: batch() }] })),
+  })),
+  variant('Fetch', 'replica', async (s) => ({
+    replicaId: 7,
+    replicaState: { replicaId: 7 },
+    topics: [{ ...(await s.topic('shared')), partitions: [{}] }],
+  })),
+  variant('OffsetCommit', 'mixed', (_, groupId) => ({ groupId, topics })),
+  variant('InitProducerId', 'idempotent', () => ({ transactionalId: null })),
+  variant('DeleteTopics', 'absent', () => ({ timeoutMs, topicNames: ['absent'], topics: [{ name: 'absent' }] })),
+  variant('DeleteTopics', 'by id', async (s, id) => ({
+    timeoutMs,
+    topics: [{ topicId: (await s.topic(id)).topicId }],
+  })),
+  variant('AlterUserScramCredentials', 'absent', () => ({ deletions: [{ name: 'absent', mechanism: 1 }] })),
+]
