@@ -41,7 +41,7 @@ export interface PrinterColumn {
   readonly isDetail?: true
 }
 
-const condition = (name: string): PrinterColumn => ({
+export const condition = (name: string): PrinterColumn => ({
   name,
   type: 'string',
   path: `.status.conditions[?(@.type=="${name}")].status`,
@@ -51,8 +51,8 @@ const conditionField = (name: string, type: string, field: 'reason' | 'message')
   type: 'string',
   path: `.status.conditions[?(@.type=="${type}")].${field}`,
 })
-const readyReason = conditionField('Reason', 'Ready', 'reason')
-const readyMessage: PrinterColumn = { ...conditionField('Message', 'Ready', 'message'), isDetail: true }
+export const readyReason = conditionField('Reason', 'Ready', 'reason')
+export const readyMessage: PrinterColumn = { ...conditionField('Message', 'Ready', 'message'), isDetail: true }
 const number = (name: string, path: string): PrinterColumn => ({ name, type: 'integer', path })
 const text = (name: string, path: string): PrinterColumn => ({ name, type: 'string', path })
 

@@ -1,5 +1,6 @@
 import { createHash } from 'node:crypto'
 import { API_GROUP, API_VERSION } from '../resource.ts'
+import { CONNECT_RESOURCES } from './connect.ts'
 import { RESOURCES, type CustomResource, type ResourceDefinition } from './definitions.ts'
 import type { AnySchema, Rule } from './schema.ts'
 
@@ -12,7 +13,7 @@ export interface Manifest {
 }
 
 export function customResourceDefinitions(): Manifest[] {
-  return Object.entries(RESOURCES).flatMap(([kind, definition]) =>
+  return Object.entries({ ...RESOURCES, ...CONNECT_RESOURCES }).flatMap(([kind, definition]) =>
     definition.custom === undefined ? [] : [manifestOf(kind, definition, definition.custom)],
   )
 }

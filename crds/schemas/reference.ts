@@ -1,4 +1,5 @@
 import { API_VERSION } from '../resource.ts'
+import { CONNECT_RESOURCES } from './connect.ts'
 import { RESOURCES, type CustomResource, type ResourceDefinition } from './definitions.ts'
 import type { AnySchema } from './schema.ts'
 
@@ -12,7 +13,7 @@ For examples, see [Installing on Kubernetes](kubernetes.md).
 
 /** The page for users, in Markdown. */
 export function fieldReference(): string {
-  const sections = Object.entries(RESOURCES).flatMap(([kind, definition]) =>
+  const sections = Object.entries({ ...RESOURCES, ...CONNECT_RESOURCES }).flatMap(([kind, definition]) =>
     definition.custom === undefined ? [] : [section(kind, definition, definition.custom)],
   )
   return [HEAD, ...sections].join('\n')

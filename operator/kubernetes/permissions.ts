@@ -9,8 +9,15 @@ const OWN = ['get', 'list', 'create', 'patch', 'delete'] as const
  * (`resources/access.ts`) has to be part of it.
  */
 export const OPERATOR_RULES: readonly PolicyRule[] = [
-  { apiGroups: [API_GROUP], resources: ['clusters', 'users'], verbs: READ },
-  { apiGroups: [API_GROUP], resources: ['clusters/finalizers'], verbs: ['update'] },
+  { apiGroups: [API_GROUP], resources: ['clusters', 'users', 'connectclusters', 'connectors'], verbs: READ },
+  { apiGroups: [API_GROUP], resources: ['users'], verbs: ['create', 'patch'] },
+  {
+    apiGroups: [API_GROUP],
+    resources: ['connectclusters/status', 'connectors', 'connectors/status'],
+    verbs: ['patch'],
+  },
+  { apiGroups: ['apps'], resources: ['deployments'], verbs: ['get', 'create', 'patch'] },
+  { apiGroups: [API_GROUP], resources: ['clusters/finalizers', 'connectclusters/finalizers'], verbs: ['update'] },
   {
     apiGroups: [API_GROUP],
     resources: ['clusters/status', 'topics/status', 'brokers/status', 'users/status'],

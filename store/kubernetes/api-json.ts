@@ -1,5 +1,5 @@
 /**
- * Parses API server responses. Users can write Topics and Clusters in several forms; the rest of the code sees one:
+ * Parses API server responses. Users can write their resources in several forms; the rest of the code sees one:
  * config values are strings, and a Topic has `spec.replicas`.
  */
 import { configText } from '../../crds/config/config-text.ts'
@@ -7,6 +7,7 @@ import { API_VERSION } from '../../crds/resource.ts'
 import { DEFAULT_REPLICAS, type StoredForm } from '../../crds/topic.ts'
 
 const LAST_APPLIED_ANNOTATION = 'kubectl.kubernetes.io/last-applied-configuration'
+const KINDS_WITH_CONFIG = new Set(['Topic', 'Cluster', 'ConnectCluster', 'Connector'])
 
 interface RawObject {
   readonly apiVersion?: string
@@ -22,18 +23,18 @@ type RawResponse = (RawObject & { readonly items?: readonly RawObject[] | null; 
 /** Errors: SyntaxError. */
 export function parseApiJson(text: string): unknown {
   const response = JSON.parse(text) as RawResponse
-  const objects = topicsAndClusters(response)
+  const objects = objectsWithConfig(response)
   const isRounded = objects.some(({ spec }) => Object.values(spec?.config ?? {}).some(isUnsafeInteger))
   // A reviver is slow, so it runs only if digits were lost.
-  const exact = isRounded ? topicsAndClusters(JSON.parse(text, reviveInt64) as RawResponse) : objects
+  const exact = isRounded ? objectsWithConfig(JSON.parse(text, reviveInt64) as RawResponse) : objects
   for (const [index, object] of objects.entries()) normalize(object, exact[index]?.spec?.config)
   return response
 }
 
-function topicsAndClusters(response: RawResponse): RawObject[] {
+function objectsWithConfig(response: RawResponse): RawObject[] {
   if (response === null) return []
   return (response.items ?? [response.object ?? response]).filter(
-    ({ apiVersion, kind }) => apiVersion === API_VERSION && (kind === 'Topic' || kind === 'Cluster'),
+    ({ apiVersion, kind = '' }) => apiVersion === API_VERSION && KINDS_WITH_CONFIG.has(kind),
   )
 }
 

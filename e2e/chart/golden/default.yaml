@@ -50,20 +50,23 @@ metadata:
     app.kubernetes.io/managed-by: Helm
 rules:
   - apiGroups: [ottla.dev]
-    resources: [clusters]
+    resources: [clusters, connectclusters, connectors]
     verbs: [get, list, watch]
   - apiGroups: [ottla.dev]
-    resources: [clusters/finalizers]
+    resources: [clusters/finalizers, connectclusters/finalizers]
     verbs: [update]
   - apiGroups: [ottla.dev]
     resources: [topics, brokers, partitionslices, clusterstates, clientquotas, groupconfigs, volumereports, users]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [ottla.dev]
-    resources: [clusters/status, topics/status, brokers/status, users/status]
+    resources: [clusters/status, topics/status, brokers/status, users/status, connectclusters/status, connectors, connectors/status]
     verbs: [patch]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
     verbs: [get, list, watch, create, patch, delete]
+  - apiGroups: [apps]
+    resources: [deployments]
+    verbs: [get, create, patch]
   - apiGroups: [apps]
     resources: [statefulsets]
     verbs: [get, list, watch, create, patch, delete]
@@ -130,7 +133,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
   - apiGroups: [ottla.dev]
-    resources: [clusters, topics, brokers, partitionslices, clusterstates, volumereports, clientquotas, groupconfigs, users]
+    resources: [clusters, topics, brokers, partitionslices, clusterstates, volumereports, clientquotas, groupconfigs, users, connectclusters, connectors]
     verbs: [get, list, watch]
 ---
 # Source: ottla/templates/user-roles.yaml
@@ -145,7 +148,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-edit: 'true'
 rules:
   - apiGroups: [ottla.dev]
-    resources: [topics, clientquotas, groupconfigs, users]
+    resources: [topics, clientquotas, groupconfigs, users, connectclusters, connectclusters/scale, connectors]
     verbs: [create, update, patch, delete]
 ---
 # Source: ottla/templates/rbac.yaml
@@ -485,6 +488,8 @@ data:
   clientquotas.ottla.dev.yaml: ...
   clusters.ottla.dev.yaml: ...
   clusterstates.ottla.dev.yaml: ...
+  connectclusters.ottla.dev.yaml: ...
+  connectors.ottla.dev.yaml: ...
   groupconfigs.ottla.dev.yaml: ...
   partitionslices.ottla.dev.yaml: ...
   topics.ottla.dev.yaml: ...
@@ -533,6 +538,8 @@ rules:
       - clientquotas.ottla.dev
       - clusters.ottla.dev
       - clusterstates.ottla.dev
+      - connectclusters.ottla.dev
+      - connectors.ottla.dev
       - groupconfigs.ottla.dev
       - partitionslices.ottla.dev
       - topics.ottla.dev
