@@ -170,6 +170,8 @@ export class Broker {
         producerIdExpirationMs: config.get('producer.id.expiration.ms'),
         tailCacheBytes,
         indexCacheBytes,
+        journalBytes: config.get('ottla.journal.bytes'),
+        markVolume: (levels) => this.features.markVolume(levels),
         freeSpaceFloorBytes: config.get('ottla.disk.free.bytes.min'),
         logConfigOf,
         cleanerConfig: () => cleanerConfigFrom(configs.current),

@@ -138,6 +138,8 @@ class Run {
         'transaction.state.log.num.partitions': String(COORDINATOR_PARTITIONS),
         ...(this.#isFlushRelaxed && { 'log.flush.interval.messages': '1000' }),
         ...(segmentMs !== undefined && { 'log.roll.ms': String(segmentMs) }),
+        // Small journals rotate and fill up within a run.
+        'ottla.journal.bytes': String([0, 2 ** 20, 2 ** 16, 2 ** 18, 2 ** 22][options.seed % 5]),
         'log.cleaner.backoff.ms': '1000',
         'log.cleaner.min.cleanable.ratio': '0.1',
         'offsets.topic.replication.factor': String(replicas),

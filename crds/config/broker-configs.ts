@@ -699,6 +699,15 @@ export const BROKER_CONFIGS = {
     documentation:
       'With less free space than this on the data volume, producers get a retriable error and followers stop copying; reads go on.',
   },
+  'ottla.journal.bytes': {
+    type: 'long',
+    defaultValue: '536870912',
+    importance: 'low',
+    validator: atLeast(0),
+    update: 'read-only',
+    documentation:
+      'Disk space for the journal that lets all partitions share one fsync, at most 1/16 of the volume. With 0, each partition fsyncs its own segment.',
+  },
   'ottla.features.finalize': {
     type: 'boolean',
     defaultValue: 'true',
