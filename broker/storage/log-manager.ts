@@ -46,6 +46,7 @@ import type { UnifiedLog } from './log/unified-log.ts'
 const MAX_FREE_BLOCKS = 8
 /** Folders that are loaded at the same time. */
 const CONCURRENT_LOADS = 64
+const RECOVERY_POINTS_PER_WRITE = 100
 /** Bounds how long the journal is the only durable copy of a record. */
 const JOURNAL_ROTATION_MS = 60_000
 
@@ -89,6 +90,8 @@ export class LogManager {
   #dir: LogDir | undefined
   #lostLogs: LostLogs | undefined
   #failure: Error | undefined
+  /** How many recovery points the running round of checkpoints has moved. */
+  #round: { moved: number } | undefined
   #isBelowFloor = false
   #volume = { freeBytes: 0, totalBytes: 0 }
   #loading: { readonly found: number; loaded: number } | undefined
@@ -563,9 +566,21 @@ export class LogManager {
     await this.#openDir.writeCheckpoint(checkpointFiles[what], offsets)
   }
 
+  /** The file of recovery points lists all logs, so a round does not rewrite it for each of them. */
+  async #checkpointRound(): Promise<void> {
+    const round = (this.#round = { moved: 0 })
+    try {
+      await this.#tasks.checkpointLongestTails()
+    } finally {
+      this.#round = undefined
+      if (round.moved > 0) this.#recoveryPointMoved()
+    }
+  }
+
   #recoveryPointMoved(): void {
     // While all logs are being loaded, the checkpoint that is on disk is the one to keep.
     if (this.#state !== 'open') return
+    if (this.#round !== undefined && ++this.#round.moved % RECOVERY_POINTS_PER_WRITE !== 0) return
     this.#recoveryPoints.run().catch((error: unknown) => {
       // Without room on the disk the older checkpoint stands, which is still a good one.
       if (isNoSpace(error)) this.#taskPostponed(error)
@@ -578,7 +593,7 @@ export class LogManager {
     const { highWatermarkIntervalMs, flushCheckIntervalMs, freeSpaceCheckIntervalMs } = this.#settings
     const tasks = this.#tasks
     tasks.every(retentionCheckIntervalMs, () => tasks.applyRetention())
-    tasks.every(recoveryPointIntervalMs, () => tasks.checkpointLongestTails())
+    tasks.every(recoveryPointIntervalMs, () => this.#checkpointRound())
     tasks.every(logStartIntervalMs, () => this.#logStartOffsets.run())
     tasks.every(highWatermarkIntervalMs, () => this.#highWatermarks.run())
     tasks.every(flushCheckIntervalMs, () => tasks.flushByAge())

@@ -57,6 +57,16 @@ describe('Journal', () => {
     })
   }
 
+  it('writes the recovery points once for a round of checkpoints', async () => {
+    const { disk, time, manager } = await journaled()
+    await Promise.all((await createLogs(manager, 30)).map((log) => commit(log, 70_000)))
+    const calls = recordCalls(disk)
+    time.advance(5000)
+    await settle()
+    assert.equal(calls.filter((call) => call.startsWith('datasync /data/recovery-point')).length, 1)
+    assert.match(String(disk.peek('/data/recovery-point-offset-checkpoint')), /^t 29 1$/m)
+  })
+
   it('acknowledges nothing during a slow sync, and commits what arrives meanwhile with one more', async () => {
     const held = new HeldDisk()
     const logs = await createLogs(await openJournaled(held.disk), 20)
