@@ -53,10 +53,16 @@ export class JournalDirectory {
     await this.disk.replaceFile(`${this.path}/${MANIFEST}`, `${crc32c(json)}\n${json}\n`)
   }
 
-  /** Errors: DataDirError for a damaged one. */
+  /** Errors: DataDirError for a damaged or stale one. */
   async readManifest(): Promise<Manifest | undefined> {
     const content = await this.disk.readFile(`${this.path}/${MANIFEST}`)
     if (content === undefined) return undefined
+    if (!(await this.isMarked())) {
+      throw new DataDirError(
+        `the journal in ${this.path} may be older than the logs, because meta.properties lacks feature.${JOURNAL_VERSION}=1; ` +
+          'restore that line if no broker has run without it, or else move the journal away',
+      )
+    }
     const [crc, json = ''] = content.toString().split('\n')
     if (json === '' || crc !== String(crc32c(json))) throw this.damaged('the manifest fails its checksum')
     return JSON.parse(json) as Manifest

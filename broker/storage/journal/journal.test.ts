@@ -208,6 +208,13 @@ describe('Journal', () => {
       assert.deepEqual(disk.peek(SEGMENT.replace('t-0', stray)), records)
     })
 
+    it('are refused when the mark was removed by hand, since an older release may have run', async () => {
+      const disk = (await journaled()).disk.kill()
+      disk.poke('/data/meta.properties', Buffer.from(metaOf(disk).replace('feature.journal.version=1', '')))
+      await assert.rejects(openManager(disk), /may be older than the logs/)
+      assert.equal(disk.peek(SEGMENT)?.length, 0)
+    })
+
     it('do not overwrite a compacted segment', async () => {
       const disk = new MemoryDisk()
       const manager = await openJournaled(disk, { cleanerKernel: new InlineKernel() })
