@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
+import { execFileSync, spawn } from 'node:child_process'
 import fs from 'node:fs'
 import os from 'node:os'
 import path from 'node:path'
@@ -35,6 +35,18 @@ describe('NodeDisk', () => {
 
   afterEach(() => {
     fs.rmSync(folder, { recursive: true, force: true })
+  })
+
+  it('reports when its files take more than half of the descriptor limit', function () {
+    if (process.platform !== 'linux') this.skip()
+    const script = `
+      const disk = new (await import('${import.meta.resolve('./disk-node.ts')}')).NodeDisk()
+      const files = []
+      while (!disk.hasTooManyOpenFiles) files.push(await disk.open(process.execPath, 'read'))
+      await files[0].close()
+      console.log(files.length + ' ' + disk.hasTooManyOpenFiles)`
+    const command = 'ulimit -n 100 && exec "$0" --input-type=module -e "$1"'
+    assert.equal(execFileSync('sh', ['-c', command, process.execPath, script]).toString(), '51 false\n')
   })
 
   it('writes vectors larger than the kernel takes at once, and reads them at any position', async () => {

@@ -14,7 +14,13 @@ import type { Disk, DiskEntry, DiskFile, DiskLock, FileStat, OpenMode } from './
 const MAX_BUFFERS_PER_WRITE = 1024
 
 export class NodeDisk implements Disk {
-  readonly #counts = { reads: 0 }
+  readonly #counts = { reads: 0, openFiles: 0 }
+  /** The other half is for sockets, and for bursts of writes. */
+  readonly #maxOpenFiles = descriptorLimit() / 2
+
+  get hasTooManyOpenFiles(): boolean {
+    return this.#counts.openFiles > this.#maxOpenFiles
+  }
 
   get readCount(): number {
     return this.#counts.reads
@@ -126,13 +132,20 @@ export class NodeDisk implements Disk {
   }
 }
 
+/** RLIMIT_NOFILE. Where it cannot be read, this assumes macOS's OPEN_MAX. */
+function descriptorLimit(): number {
+  const limits = fs.existsSync('/proc/self/limits') ? fs.readFileSync('/proc/self/limits', 'utf8') : ''
+  return Number(/^Max open files +(\d+)/m.exec(limits)?.[1] ?? 10_240)
+}
+
 class NodeFile implements DiskFile {
   readonly #fd: number
-  readonly #counts: { reads: number }
+  readonly #counts: { reads: number; openFiles: number }
 
-  constructor(fd: number, counts: { reads: number }) {
+  constructor(fd: number, counts: { reads: number; openFiles: number }) {
     this.#fd = fd
     this.#counts = counts
+    counts.openFiles++
   }
 
   writev(buffers: readonly Uint8Array[], position: number, done: (error: Error | null) => void): void {
@@ -157,6 +170,7 @@ class NodeFile implements DiskFile {
   }
 
   async close(): Promise<void> {
+    this.#counts.openFiles--
     await promised((done) => fs.close(this.#fd, done))
   }
 }

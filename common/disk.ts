@@ -37,6 +37,8 @@ export interface Disk {
   space(path: string): Promise<{ freeBytes: number; totalBytes: number }>
   /** Reads of open files that were begun so far: tells long work from work that hangs. Absent where nobody asks. */
   readonly readCount?: number
+  /** The process's files exceed their share of its descriptor limit: close what can be closed. */
+  readonly hasTooManyOpenFiles?: boolean
 }
 
 /**

@@ -151,12 +151,15 @@ class ReplayedSegment {
   async write(): Promise<void> {
     const runs = this.#runs.splice(0)
     this.#isPresent ??= await this.#checkPresence()
-    if (!this.#isPresent) return
+    if (!this.#isPresent || runs.length === 0) return
     this.#file ??= await this.#directory.disk.open(this.path, 'write')
     for (const { buffers, position, end } of runs) {
       await writeFully(this.#file, buffers, position)
       this.writtenBytes += end - position
     }
+    if (this.#directory.disk.hasTooManyOpenFiles !== true) return
+    await this.sync()
+    await this.close()
   }
 
   async sync(): Promise<void> {
@@ -164,7 +167,9 @@ class ReplayedSegment {
   }
 
   async close(): Promise<void> {
-    await this.#file?.close()
+    const file = this.#file
+    this.#file = undefined
+    await file?.close()
   }
 
   /** False if retention has deleted the segment, or an administrator has moved or replaced the directory. */

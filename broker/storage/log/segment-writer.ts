@@ -299,6 +299,8 @@ export class SegmentWriter {
       this.#head = 0
     }
     while ((this.#writeWaiters[0]?.offset ?? Infinity) <= this.#logEndOffset) this.#writeWaiters.shift()?.resolve()
+    // Only an fsync unpins the file.
+    if (this.#disk.hasTooManyOpenFiles === true) this.#wantedOffset = Math.max(this.#wantedOffset, this.#logEndOffset)
     // The disk first, then whoever waits: their work overlaps with the next write.
     this.#pump()
     this.#flushIfDue()

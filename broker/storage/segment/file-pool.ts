@@ -27,10 +27,14 @@ export class FilePool {
     return this.#openCount
   }
 
+  get #isOverBudget(): boolean {
+    return this.#openCount > this.#maxOpenFiles || this.disk.hasTooManyOpenFiles === true
+  }
+
   opened(): void {
     this.#openCount++
     for (const file of this.#idle) {
-      if (this.#openCount <= this.#maxOpenFiles) break
+      if (!this.#isOverBudget) break
       file.closeIdle()
     }
   }
@@ -40,7 +44,7 @@ export class FilePool {
   }
 
   becameIdle(file: PooledFile): void {
-    if (this.#openCount > this.#maxOpenFiles) file.closeIdle()
+    if (this.#isOverBudget) file.closeIdle()
     else this.#idle.add(file)
   }
 
