@@ -11,12 +11,11 @@ import { StoreError, type ResourceStore, type WatchEvent } from '../../store/res
 import { standByControllers, type StandbyControllers } from '../controllers/controller-manager.ts'
 import { WorkQueue, type Outcome, type WorkObserver } from '../controllers/work-queue.ts'
 import { clusterProblem } from '../resources/cluster-problem.ts'
-import { startConfig } from '../resources/config-map.ts'
 import { canonicalText } from '../resources/hash.ts'
 import type { Installation } from '../resources/installation.ts'
 import { ordinalOf, selectorLabels, selectorText } from '../resources/names.ts'
 import { POD, STATEFUL_SET, type ContainerStatus, type Pod } from './api.ts'
-import { lastValidConfig } from './cluster-config.ts'
+import { hasSameStartConfig, lastValidConfig } from './cluster-config.ts'
 import { ClusterController } from './cluster-controller.ts'
 import { concernOf } from './cluster-view.ts'
 import type { Events } from './events.ts'
@@ -159,7 +158,7 @@ export class ClusterRuntime {
     if (cluster.metadata.uid !== this.#cluster.metadata.uid) return false
     // What is wrong changes nothing, until it is mended.
     if (clusterProblem(cluster) !== undefined) return true
-    return canonicalText(startConfig(this.#cluster)) === canonicalText(startConfig(cluster))
+    return hasSameStartConfig(this.#cluster, cluster)
   }
 
   get incidents(): readonly Incident[] {
