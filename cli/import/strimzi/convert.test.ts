@@ -108,6 +108,11 @@ describe('convertStrimzi', () => {
     [resource('KafkaTopic', '{partitions: many}'), /KafkaTopic k: spec.partitions: must be/],
     [resource('KafkaTopic', '{partitions: 20000}'), /from 1 to 10000/],
     [resource('KafkaTopic', '{config: {retention.ms: 1y}}'), /Invalid value 1y/],
+    [resource('KafkaTopic', '{config: {retention.sm: -1}}'), /did you mean retention\.ms/],
+    [
+      list(resource('KafkaTopic', '{topicName: k}', 'a'), resource('KafkaTopic', '{}')),
+      /KafkaTopic a also claims the topic k/,
+    ],
     [list(resource('KafkaTopic', '{}'), resource('KafkaTopic', '{}')), /appears twice/],
   ]
   for (const [text, message] of refused) {

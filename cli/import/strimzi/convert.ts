@@ -23,7 +23,11 @@ const CONVERTERS = new Map<string | undefined, Converter>([
 /** `notes` lists what was changed or left out. Errors: UsageError. */
 export function convertStrimzi(sources: readonly SourceField[]): { manifests: JsonObject[]; notes: string[] } {
   const byKind = Map.groupBy(sources, strimziKind)
-  const related = { kafkas: byKind.get('Kafka') ?? [], pools: byKind.get('KafkaNodePool') ?? [] }
+  const related = {
+    kafkas: byKind.get('Kafka') ?? [],
+    pools: byKind.get('KafkaNodePool') ?? [],
+    topicClaims: new Map<string, string>(),
+  }
   const manifests: JsonObject[] = []
   const seen = new Set<string>()
   for (const source of sources) {

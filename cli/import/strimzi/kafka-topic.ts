@@ -1,15 +1,16 @@
-import { ConfigError } from '../../../crds/config/config-def.ts'
-import { isTopicConfigName, parseTopicConfig } from '../../../crds/config/topic-configs.ts'
+import { closestName, ConfigError } from '../../../crds/config/config-def.ts'
+import { parseTopicConfig, TOPIC_CONFIGS } from '../../../crds/config/topic-configs.ts'
 import { DEFAULT_REPLICAS, isInternalTopic } from '../../../crds/topic.ts'
 import type { SourceField } from '../source-field.ts'
 import { belongsTo, convertConfig, type Converted, type Related } from './resource.ts'
 
 const STRIMZI_TOPIC = /^(__strimzi[-_]|strimzi\.cruisecontrol\.)/
 
-export function convertKafkaTopic(source: SourceField, { kafkas }: Related): Converted | undefined {
+export function convertKafkaTopic(source: SourceField, { kafkas, topicClaims }: Related): Converted | undefined {
   const spec = source.at('spec')
   const topicName = spec.at('topicName').string()
-  const name = topicName ?? source.at('metadata', 'name').string() ?? ''
+  const resourceName = source.at('metadata', 'name').string() ?? ''
+  const name = topicName ?? resourceName
   if (isInternalTopic(name) || STRIMZI_TOPIC.test(name)) {
     source.skip('not converted: an internal topic of Kafka or Strimzi')
     return undefined
@@ -18,6 +19,12 @@ export function convertKafkaTopic(source: SourceField, { kafkas }: Related): Con
     source.skip('not converted: Strimzi does not manage it, so its spec may be outdated')
     return undefined
   }
+  // Strimzi follows the oldest claim. New resources have no such order, so an ignored retention could take effect.
+  const claim = `${source.at('metadata', 'namespace').string() ?? ''}/${name}`
+  const other = topicClaims.get(claim)
+  if (other !== undefined)
+    throw source.error(`KafkaTopic ${other} also claims the topic ${name}: keep only the one that is Ready`)
+  topicClaims.set(claim, resourceName)
   const kafka = kafkas.find((each) => belongsTo(source, each))
   const count = (key: string, brokerConfig: string, fallback: number): number => {
     const value = spec.at(key).integer() ?? kafka?.at('spec', 'kafka', 'config', brokerConfig).string()
@@ -42,7 +49,8 @@ function configProblem(source: SourceField, name: string, value: string): string
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
     // Falling back to the default of a config such as retention.ms could delete records.
-    if (isTopicConfigName(name) && !name.startsWith('remote.')) throw source.error(error.message)
+    const intended = closestName(name, Object.keys(TOPIC_CONFIGS))
+    if (intended !== undefined && !intended.startsWith('remote.')) throw source.error(error.message)
     return error.message
   }
 }

@@ -15,6 +15,8 @@ export interface Converted {
 export interface Related {
   readonly kafkas: readonly SourceField[]
   readonly pools: readonly SourceField[]
+  /** The names of the KafkaTopics converted so far, by namespace and topic name. */
+  readonly topicClaims: Map<string, string>
 }
 
 /** Copying these would make Strimzi, Helm, Argo CD or Flux treat the new resource as theirs. */
