@@ -8,6 +8,8 @@ export type Environment = Readonly<Record<string, string | undefined>>
 
 const PREFIX = 'KAFKA_'
 const JVM_VARIABLE = /_OPTS$|^KAFKA_(JMX_|LOG4J_|TOOLS_|VERSION$|HOME$)/
+/** Applications' names for the broker's address, which would pass for typos of `broker.id`. */
+const CLIENT_SETTING = /^brokers?(\.(url|uri|host|port|list|addr|ip)s?)?$/
 const SEPARATORS: Readonly<Record<string, string>> = { _: '.', __: '_', ___: '-' }
 const LOG4J_LEVELS = new Map(Object.entries({ ALL: 'debug', TRACE: 'debug', FATAL: 'error', OFF: 'silent' }))
 
@@ -37,5 +39,6 @@ function isServiceLink(variable: string, value: string): boolean {
 }
 
 function resemblesConfig(name: string, value: string): boolean {
+  if (CLIENT_SETTING.test(name)) return false
   return SUPERSEDED_CONFIGS.has(name) || (unsupportedConfig(name, value) ?? suggestBrokerConfig(name)) !== undefined
 }

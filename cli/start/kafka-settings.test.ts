@@ -153,6 +153,12 @@ describe("Kafka's settings in ottla start", () => {
     assert.deepEqual(await optionsOf('--brokers 1', environment), await optionsOf('--brokers 1'))
   })
 
+  it("warns about applications' broker addresses, which resemble broker.id", async () => {
+    for (const name of ['KAFKA_BROKERS', 'KAFKA_BROKER_URL', 'KAFKA_BROKER_HOST', 'KAFKA_BROKER_LIST']) {
+      assert.match((await optionsOf('--container', { [name]: 'kafka:9092' })).warning ?? '', /not a broker config/)
+    }
+  })
+
   it('skips the variables of Kubernetes Services, and refuses typos and security configs', async () => {
     const links = {
       KAFKA_PORT: 'tcp://192.0.2.1:9092',

@@ -1,6 +1,5 @@
 /** The options of `ottla start`, from a config file, the environment and flags, in rising precedence. */
 import { existsSync } from 'node:fs'
-import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import type { LogLevel } from '../../common/logger.ts'
 import { checkStaticConfig, ignoredWarning, listProblems } from '../../crds/config/static-config.ts'
@@ -8,9 +7,10 @@ import { UsageError } from '../errors.ts'
 import { parseLogLevel } from '../log-level.ts'
 import { resolveAddresses, type Addresses } from './addresses.ts'
 import { readConfigFile } from './config-file.ts'
+import { resolveDataDir } from './data-dir.ts'
 import { readKafkaEnvironment, type Environment } from './kafka-environment.ts'
 import type { StartSecurity } from './security/options.ts'
-import { listItems, OPTION_FLAGS, OPTION_NAMES, overrides, Precedence, Settings } from './settings.ts'
+import { listItems, OPTION_FLAGS, OPTION_NAMES, Precedence, Settings } from './settings.ts'
 
 export interface StartOptions extends Addresses {
   readonly dataDir: string
@@ -46,7 +46,6 @@ stops and starts each by itself.
 
 const MAX_BROKERS = 100
 const CONTAINER_CONFIG_FILE = '/mnt/shared/config/server.properties'
-const CONTAINER_DATA_DIR = '/var/lib/kafka/data'
 
 /** Errors: {@link UsageError}, with all problems. Undefined: help was asked for. */
 export async function parseStartOptions(
@@ -59,7 +58,7 @@ export async function parseStartOptions(
   const settings = await readSettings(flags, environment)
   const brokers = settings.integer('brokers', 1, MAX_BROKERS) ?? 1
   const addresses = resolveAddresses(settings, brokers, isContainer)
-  const dataDir = resolveDataDir(settings, isContainer ? CONTAINER_DATA_DIR : './data')
+  const dataDir = resolveDataDir(settings, isContainer)
   const { value = 'info', origin } = settings.options.logLevel ?? {}
   const logLevel = settings.attempt(() => parseLogLevel(value, origin)) ?? 'info'
   checkSingleNode(settings)
@@ -145,26 +144,6 @@ async function resolveSecurity(
   if (securityKeys === undefined) return undefined
   const { parseStartSecurity } = await import('./security/options.ts')
   return settings.attempt(() => parseStartSecurity(securityKeys, listeners, brokers))
-}
-
-function resolveDataDir(settings: Settings, defaultDir: string): string {
-  const logDir = settings.takeConfig('log.dir')
-  const logDirs = settings.takeConfig('log.dirs') ?? logDir
-  const option = settings.options.dataDir
-  if (option && overrides(option, logDirs)) return settings.text('dataDir') ?? defaultDir
-  const [directory = defaultDir, ...others] = listItems(logDirs)
-  if (logDirs && others.length > 0) settings.refuse(logDirs, 'must name one directory; several are not supported')
-  if (option && logDirs?.precedence === option.precedence && resolve(option.value) !== resolve(directory)) {
-    settings.refuse(option, `differs from ${logDirs.origin}; set only one`)
-  }
-  // Starting empty next to Kafka's partitions would look like data loss.
-  if (existsSync(join(directory, 'meta.properties')) && !existsSync(join(directory, 'broker-0'))) {
-    settings.refuse(
-      logDirs ?? { origin: 'the default data directory' },
-      `is a Kafka log directory (${directory}), which Ottla cannot take over; use an empty one and see docs/migrating-from-kafka.md`,
-    )
-  }
-  return directory
 }
 
 /** The nodes of one Kafka cluster would become separate clusters, without replication between them. */

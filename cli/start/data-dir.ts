@@ -1,0 +1,39 @@
+/** Chooses the data directory of `ottla start`. */
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import { listItems, overrides, type Settings } from './settings.ts'
+
+const CONTAINER_DATA_DIR = '/var/lib/kafka/data'
+/** Kafka's default log directories. In the image, one exists only if a volume is mounted there. */
+const KAFKA_DATA_DIRS = ['/tmp/kafka-logs', '/tmp/kraft-combined-logs']
+
+export function resolveDataDir(
+  settings: Settings,
+  isContainer: boolean,
+  exists: (path: string) => boolean = existsSync,
+): string {
+  const defaultDir = isContainer ? CONTAINER_DATA_DIR : './data'
+  const logDir = settings.takeConfig('log.dir')
+  const logDirs = settings.takeConfig('log.dirs') ?? logDir
+  const option = settings.options.dataDir
+  if (option && overrides(option, logDirs)) return settings.text('dataDir') ?? defaultDir
+  const [directory = defaultDir, ...others] = listItems(logDirs)
+  if (logDirs && others.length > 0) settings.refuse(logDirs, 'must name one directory; several are not supported')
+  if (option && logDirs?.precedence === option.precedence && resolve(option.value) !== resolve(directory)) {
+    settings.refuse(option, `differs from ${logDirs.origin}; set only one`)
+  }
+  const volume = isContainer && logDirs === undefined && exists(directory) ? KAFKA_DATA_DIRS.find(exists) : undefined
+  if (volume !== undefined) {
+    settings.problems.push(
+      `${volume} exists, but records would go to ${directory} and could be lost with the container; set KAFKA_LOG_DIRS to the volume's path`,
+    )
+  }
+  // Starting empty next to Kafka's partitions would look like data loss.
+  if (exists(join(directory, 'meta.properties')) && !exists(join(directory, 'broker-0'))) {
+    settings.refuse(
+      logDirs ?? { origin: 'the default data directory' },
+      `is a Kafka log directory (${directory}), which Ottla cannot take over; use an empty one and see docs/migrating-from-kafka.md`,
+    )
+  }
+  return directory
+}
