@@ -19,6 +19,7 @@ Creates a topic, runs the steps in order (default: produce), and deletes the top
 Options, with their defaults:
   --bootstrap 127.0.0.1:9092  --partitions 6  --replication-factor 1  --seconds 3
   --record-bytes 1024  --batch-bytes 65536 (before compression)  --codec none
+  --connections 1  producer connections per leader
   --rate MB/S      offered load (default: as fast as possible)
   --pids PID,...   report the CPU and memory of these processes and their descendants
   --data-dir DIR   a directory that contains the brokers' logs
@@ -33,6 +34,7 @@ const flags = {
   'record-bytes': { type: 'string', default: '1024' },
   'batch-bytes': { type: 'string', default: '65536' },
   codec: { type: 'string', default: 'none' },
+  connections: { type: 'string', default: '1' },
   rate: { type: 'string' },
   pids: { type: 'string' },
   'data-dir': { type: 'string' },
@@ -69,6 +71,8 @@ async function main(): Promise<void> {
   const load = {
     batches: createBatches({ recordBytes, batchBytes: number('batch-bytes'), codec }),
     seconds: number('seconds'),
+    connections: Math.ceil(number('connections')),
+    isOrdered: values.rate !== undefined,
     bytesPerSecond: values.rate === undefined ? undefined : number('rate') * 1e6,
   }
   const topic = await createTopic(

@@ -1,12 +1,12 @@
 /**
- * Sends ready-made batches with acks=all in the Java producer's request shape: one connection per leader, five requests
- * in flight, each of up to 1 MiB with at most one batch per partition. Nothing is retried: any error fails the run.
+ * Sends ready-made batches with acks=all in the Java producer's request shape: five requests in flight per
+ * connection, each of up to 1 MiB with at most one batch per partition. Nothing is retried: any error fails the run.
  */
 import { produceRequest, produceResponse } from '../../../broker/protocol/messages/00-produce.ts'
 import { sleep } from '../../lib/wait.ts'
 import type { WireClient } from '../wire-client.ts'
 import type { Batches } from './batches.ts'
-import { checkError, type Topic, withConnection } from './topic.ts'
+import { checkError, type Leader, type Topic, withConnection } from './topic.ts'
 
 export interface ProduceOptions {
   readonly batches: Batches
@@ -15,6 +15,10 @@ export interface ProduceOptions {
   readonly maxBytes?: number | undefined
   /** Open loop: batches fall due at this rate, however slowly the broker responds. Default: as fast as possible. */
   readonly bytesPerSecond?: number | undefined
+  /** Per leader; default 1. Kafka serves one request per connection at a time, so one cannot saturate it. */
+  readonly connections?: number
+  /** Gives each partition to one connection, so that batches are appended in the order sent, as exact latencies need. */
+  readonly isOrdered?: boolean
   readonly onSend?: (partition: number, dueMs: number) => void
 }
 
@@ -31,7 +35,8 @@ const MAX_IN_FLIGHT = 5
 export async function produce(topic: Topic, options: ProduceOptions): Promise<Transfer> {
   const { batches, seconds, maxBytes = Infinity, bytesPerSecond, onSend } = options
   const { pool, valueBytes } = batches
-  const partitionCount = topic.leaders.reduce((sum, leader) => sum + leader.partitions.length, 0)
+  const assignments = topic.leaders.flatMap((leader) => assignConnections(leader, options))
+  const partitionCount = assignments.reduce((sum, leader) => sum + leader.partitions.length, 0)
   const maxBatches = Math.max(1, Math.floor(MAX_REQUEST_BYTES / Math.max(...pool.map((batch) => batch.length))))
   const startMs = performance.now()
   let bytes = 0
@@ -61,11 +66,23 @@ export async function produce(topic: Topic, options: ProduceOptions): Promise<Tr
   }
 
   await Promise.all(
-    topic.leaders.map(({ address, partitions }) =>
+    assignments.map(({ address, partitions }) =>
       withConnection(address, (connection) => produceTo(connection, partitions)),
     ),
   )
   return { bytes, seconds: (performance.now() - startMs) / 1000 }
+}
+
+function assignConnections(
+  { address, partitions }: Leader,
+  { connections = 1, isOrdered = false }: ProduceOptions,
+): Leader[] {
+  return Array.from({ length: connections }, (_, connection) => {
+    if (isOrdered) return { address, partitions: partitions.filter((_, index) => index % connections === connection) }
+    // Independent producers do not visit the partitions in step.
+    const first = Math.floor((connection * partitions.length) / connections)
+    return { address, partitions: [...partitions.slice(first), ...partitions.slice(0, first)] }
+  }).filter((assignment) => assignment.partitions.length > 0)
 }
 
 /** Sends one Produce request. The caller may await the result later: a rejection is kept until then. */

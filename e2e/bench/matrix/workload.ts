@@ -27,6 +27,9 @@ export class SampleTimeoutError extends Error {}
 const MAX_STORED_BYTES_PER_SECOND = 600e6
 /** A topic that has grown beyond this is replaced before the next sample. */
 const MAX_TOPIC_BYTES = 3e9
+const CONNECTIONS_PER_LEADER = 4
+/** Eviction runs one process per segment, which is too slow for wide topics. */
+const MAX_RECYCLED_PARTITIONS = 6
 const TIMEOUT_MS = 45_000
 /** Ottla may hold the last few MB in memory for two seconds before it writes them to segments. */
 const SEGMENT_WRITE_DELAY_MS = 2200
@@ -71,9 +74,13 @@ export class Workload {
   async #sample(options: SampleOptions): Promise<Sample> {
     const { address, logDirs } = this.#deployment
     if (this.#topic !== undefined && segmentBytes(logDirs, this.#topic.name) > MAX_TOPIC_BYTES) await this.clear()
+    // In a VM, pages that were just freed are cheaper to fill. Every sample gets some, not only one that follows a deletion.
+    const { kind, partitions } = this.#cell
+    const recyclesPages =
+      this.#topic !== undefined && (kind === 'produce' || kind === 'tail') && partitions <= MAX_RECYCLED_PARTITIONS
     const topic = this.#topic ?? (await this.#prepareTopic(options.seconds))
-    if (this.#cell.kind === 'cold') for (const logDir of logDirs) await evictTopic(logDir, topic.name)
-    if (this.#cell.kind === 'cached') await consume(topic, this.#cell.recordBytes)
+    if (kind === 'cold' || recyclesPages) for (const logDir of logDirs) await evictTopic(logDir, topic.name)
+    if (kind === 'cached') await consume(topic, this.#cell.recordBytes)
     const storedBefore = segmentBytes(logDirs, topic.name)
     const recordsBefore = isReadOnly(this.#cell) ? 0 : sumOffsets(await endOffsets(topic))
     const result = await measureUsage(this.#deployment, options.idlePids ?? [], () => this.#run(topic, options))
@@ -113,7 +120,13 @@ export class Workload {
     }
     const limits = { seconds, maxBytes: this.#maxBytes(seconds) }
     if (cell.client === 'generator') {
-      return (cell.kind === 'produce' ? produce : tail)(topic, { ...limits, batches: this.#batches, bytesPerSecond })
+      return (cell.kind === 'produce' ? produce : tail)(topic, {
+        ...limits,
+        batches: this.#batches,
+        bytesPerSecond,
+        connections: CONNECTIONS_PER_LEADER,
+        isOrdered: cell.kind === 'latency',
+      })
     }
     const load = { ...cell, ...limits, bootstrap, topic: topic.name }
     return cell.client === 'java' ? this.#clients.produceWithJava(load) : this.#clients.produceWithLibrdkafka(load)
