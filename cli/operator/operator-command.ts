@@ -159,6 +159,7 @@ function followAndLead(
     isLeader: leader !== undefined,
     clusters: leader?.clusters() ?? [],
     topics: leader?.topics() ?? [],
+    connectors: leader?.connectors() ?? [],
   }))
   const standby = (): Operator => {
     const operator = new Operator({

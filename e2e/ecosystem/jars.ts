@@ -28,7 +28,7 @@ const JAR_SETS = {
   streams: { coordinates: [SIMPLE_LOGGER, ...kafka('kafka-streams')] },
   connect: {
     coordinates: [
-      ...kafka('connect-runtime', 'connect-mirror'),
+      ...kafka('connect-runtime', 'connect-mirror', 'connect-basic-auth-extension'),
       ...artifacts('org.apache.logging.log4j', '2.25.4', 'log4j-slf4j-impl', 'log4j-core'),
     ],
   },

@@ -13,7 +13,7 @@ export interface Postgres {
   readonly query: (sql: string) => Promise<string>
 }
 
-async function installPostgres(): Promise<string> {
+export async function installPostgres(): Promise<string> {
   const find = (): string | undefined => globSync('/usr/lib/postgresql/*/bin/initdb')[0]
   if (find() === undefined) await installPackages(['postgresql'])
   const initdb = find()

@@ -3,7 +3,9 @@
  */
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import type { Clock } from '../../common/clock.ts'
+import type { Connector } from '../../crds/connect.ts'
 import type { WorkObserver } from '../controllers/work-queue.ts'
+import { registerConnectorMetrics } from './connect/metrics.ts'
 import type { Incident } from './incidents.ts'
 
 /** What there is, at the time of a scrape. */
@@ -11,6 +13,7 @@ export interface OperatorCounts {
   readonly isLeader: boolean
   readonly clusters: Iterable<Counted>
   readonly topics: Iterable<Counted>
+  readonly connectors?: Iterable<Connector>
 }
 
 export interface Counted {
@@ -73,6 +76,7 @@ export class OperatorMetrics implements WorkObserver {
     gauge('ottla_operator_leader', '1 on the replica that leads.', [], (it) => it.set(counts().isLeader ? 1 : 0))
     gauge('ottla_operator_clusters', 'Clusters.', ['namespace', 'ready'], (it) => count(it, counts().clusters))
     gauge('ottla_operator_topics', 'Topics.', ['namespace', 'ready'], (it) => count(it, counts().topics))
+    registerConnectorMetrics(this.registry, () => counts().connectors ?? [])
     // Prometheus sets `pod`, and often `node`, to those of the operator.
     const incidentLabels = ['namespace', 'broker_pod', 'broker_node', 'reason']
     gauge(

@@ -5,7 +5,7 @@ import { refOf } from '../../crds/resource.ts'
 import { StoreError } from '../../store/resource-store.ts'
 import { canonicalText, hashOf } from '../resources/hash.ts'
 import type { KubernetesObject, OwnerReference } from '../resources/kubernetes-object.ts'
-import { isOurs, labelsOf, selectorText } from '../resources/names.ts'
+import { isOurs, labelsOf, selectorText, type Owner } from '../resources/names.ts'
 import { quantityValue } from '../resources/quantity.ts'
 import { kindOf, type LiveObject } from './api.ts'
 
@@ -27,12 +27,12 @@ export class RefusedObjectError extends Error {
 const APPLIED_ANNOTATION = 'ottla.dev/applied'
 
 /** Answers whether the object was made, or its spec changed. Errors: StoreError, {@link RefusedObjectError}. */
-export async function applyObject(api: ApiClient, cluster: Cluster, wanted: KubernetesObject): Promise<boolean> {
+export async function applyObject(api: ApiClient, cluster: Owner, wanted: KubernetesObject): Promise<boolean> {
   const kind = kindOf(wanted)
   const live = await api.get(kind, refOf(wanted))
   const { name } = wanted.metadata
   if (live !== undefined && !isMadeFor(cluster, live)) {
-    const message = `${wanted.kind} ${name} exists and was not made by the operator: remove it, or give the Cluster another name`
+    const message = `${wanted.kind} ${name} exists and was not made by the operator: remove it, or give the ${cluster.kind} another name`
     throw new RefusedObjectError('NameConflict', message)
   }
   const hash = hashOf(wanted)
@@ -59,7 +59,7 @@ function refusalReason(error: unknown, isAtHome: boolean): RefusedObjectError['r
 }
 
 /** By its labels or its owner: either may have been edited. */
-function isMadeFor(cluster: Cluster, { metadata }: LiveObject): boolean {
+function isMadeFor(cluster: Owner, { metadata }: LiveObject): boolean {
   return isOurs(cluster, metadata.labels) || metadata.ownerReferences?.some(hasUid(cluster.metadata.uid)) === true
 }
 

@@ -2,6 +2,7 @@ import type { Clock } from '../../common/clock.ts'
 import type { TimerHandle } from '../../common/timers.ts'
 import type { Cluster } from '../../crds/cluster.ts'
 import { clusterStateRef } from '../../crds/cluster-state.ts'
+import type { Connector } from '../../crds/connect.ts'
 import { watchObjects, type ObjectEvent } from '../../store/kubernetes/watch-objects.ts'
 import { refOf } from '../../crds/resource.ts'
 import { StoreError } from '../../store/resource-store.ts'
@@ -12,6 +13,7 @@ import { CLUSTER_LABEL } from '../resources/names.ts'
 import { CLUSTER, CLUSTER_STATE, unlessEnding } from './api.ts'
 import { removeDeletedData } from './cluster-data.ts'
 import { ClusterRuntime, type RuntimeOptions } from './cluster-runtime.ts'
+import { ConnectController } from './connect/connect-controller.ts'
 import type { Counted } from './metrics.ts'
 import { UserController } from './security/user-controller.ts'
 import { removeGrants, removeLostGrants, withinReach } from './topic-grants.ts'
@@ -38,6 +40,7 @@ export class Operator {
   readonly #queue: WorkQueue
   readonly #unclaimed: UnclaimedTopics
   readonly #users: UserController
+  readonly #connect: ConnectController
   readonly #watches: { close(): void }[] = []
   readonly #unsynced: Set<string | undefined>
   /** By namespace that has Clusters: the one that has its data; undefined where that is of one that is gone. */
@@ -63,6 +66,7 @@ export class Operator {
       observer,
     })
     this.#unclaimed = new UnclaimedTopics({ ...options, clusterOf: (namespace) => this.#clusterOf(namespace) })
+    this.#connect = new ConnectController({ ...options, fetch, clusterOf: (namespace) => this.#clusterOf(namespace) })
     this.#users = new UserController({
       ...options,
       clusterOf: (namespace) => this.#clusterOf(namespace),
@@ -94,7 +98,7 @@ export class Operator {
     this.#isClosed = true
     for (const watch of this.#watches) watch.close()
     for (const timer of this.#rechecks.values()) timer.cancel()
-    await Promise.all([this.#queue.close(), this.#unclaimed.close(), this.#users.close()])
+    await Promise.all([this.#queue.close(), this.#unclaimed.close(), this.#users.close(), this.#connect.close()])
     await Promise.all([...this.#runtimes.values()].map((runtime) => runtime.close()))
     this.#runtimes.clear()
   }
@@ -110,6 +114,10 @@ export class Operator {
       const incidents = runtime?.cluster.metadata.uid === cluster.metadata.uid ? runtime.incidents : []
       return { ...counted(cluster), incidents }
     })
+  }
+
+  connectors(): Connector[] {
+    return this.#connect.connectors()
   }
 
   topics(): Counted[] {
@@ -134,6 +142,7 @@ export class Operator {
   #startControllers(): void {
     this.#unclaimed.start()
     this.#users.start()
+    this.#connect.start()
   }
 
   #clusterOf(namespace: string): Cluster | undefined | 'unknown' {

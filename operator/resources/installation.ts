@@ -35,10 +35,14 @@ function withoutDefaultIds(template: PodTemplate = {}): PodTemplate {
 
 /** The operator holds a connection to each broker, to notice at once when its process ends. */
 function withOperatorPeer(namespace: string, policy: ClusterNetworkPolicy = {}): InstalledNetworkPolicy {
-  const operator = {
+  const operator = operatorPeer(namespace)
+  const { kafkaPeers } = policy
+  return { ...policy, replicationPeers: [operator], ...(kafkaPeers && { kafkaPeers: [...kafkaPeers, operator] }) }
+}
+
+export function operatorPeer(namespace: string): NetworkPeer {
+  return {
     namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': namespace } },
     podSelector: { matchLabels: { 'app.kubernetes.io/name': 'ottla', 'app.kubernetes.io/component': 'operator' } },
   }
-  const { kafkaPeers } = policy
-  return { ...policy, replicationPeers: [operator], ...(kafkaPeers && { kafkaPeers: [...kafkaPeers, operator] }) }
 }

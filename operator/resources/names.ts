@@ -1,7 +1,11 @@
 /** Names, labels and ports of a cluster's objects; docs/design/kubernetes.md lists them. */
 import type { Cluster } from '../../crds/cluster.ts'
+import type { ConnectCluster } from '../../crds/connect.ts'
 import { API_GROUP, type ObjectRef } from '../../crds/resource.ts'
 import type { OwnerReference } from './kubernetes-object.ts'
+
+/** A resource for which the operator creates objects. */
+export type Owner = Cluster | ConnectCluster
 
 /** Who owns the fields that the operator applies. */
 export const FIELD_MANAGER = 'ottla-operator'
@@ -49,7 +53,7 @@ export function labelsOf(cluster: Cluster): Record<string, string> {
 }
 
 /** Whether the operator made an object of that name for this cluster, or somebody else did. */
-export function isOurs(cluster: Cluster, labels: Readonly<Record<string, string>> = {}): boolean {
+export function isOurs(cluster: Owner, labels: Readonly<Record<string, string>> = {}): boolean {
   return labels[MANAGER_LABEL] === FIELD_MANAGER && labels[INSTANCE_LABEL] === cluster.metadata.name
 }
 
@@ -59,7 +63,7 @@ export function selectorText(labels: Readonly<Record<string, string>>): string {
     .join(',')
 }
 
-export function ownerOf({ apiVersion, kind, metadata }: Cluster): OwnerReference {
+export function ownerOf({ apiVersion, kind, metadata }: Owner): OwnerReference {
   return { apiVersion, kind, name: metadata.name, uid: metadata.uid, controller: true, blockOwnerDeletion: true }
 }
 

@@ -1,0 +1,116 @@
+import assert from 'node:assert/strict'
+import { parse } from 'dot-properties'
+import { admitUsers } from '../../../crds/user-admission.ts'
+import { testCluster } from '../../resources/testing/test-cluster.ts'
+import { POD } from '../api.ts'
+import { USER } from '../security/user-controller.ts'
+import { SECURED } from '../testing/secure-world.ts'
+import { TOPIC } from './kafka-access.ts'
+import { DEPLOYMENT } from './kinds.ts'
+import { ConnectWorld } from './testing/connect-world.ts'
+
+describe('a ConnectCluster', () => {
+  let world: ConnectWorld
+  const config = async () =>
+    parse(Buffer.from((await world.files('main-connect-config'))['worker.properties'] ?? '').toString('latin1'))
+  const deployment = () => world.api.get(DEPLOYMENT, world.ref('main-connect'))
+
+  beforeEach(() => {
+    world = new ConnectWorld()
+  })
+  afterEach(() => world.controller.close())
+
+  it('runs workers, with compacted Topics that outlive it', async () => {
+    await world.applyCluster()
+    assert.match(await world.ready(), /^WorkersReady/)
+    assert.equal((await config())['bootstrap.servers'], 'ottla.kafka.svc:9092')
+    const { items } = await world.api.list(TOPIC)
+    assert.deepEqual(
+      items.map(({ metadata, spec }) => [metadata.name, spec.config['cleanup.policy'], 'ownerReferences' in metadata]),
+      ['configs', 'offsets', 'status'].map((suffix) => [`connect.main.${suffix}`, 'compact', false]),
+    )
+  })
+
+  it('admits only its workers and the operator to the REST port', async () => {
+    await world.applyCluster()
+    const policy = await world.api.get(
+      { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', plural: 'networkpolicies' },
+      world.ref('main-connect'),
+    )
+    const operator = {
+      namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'system' } },
+      podSelector: { matchLabels: { 'app.kubernetes.io/name': 'ottla', 'app.kubernetes.io/component': 'operator' } },
+    }
+    const podSelector = (await deployment())?.spec?.selector
+    const ingress = [{ ports: [{ port: 8083, protocol: 'TCP' }], from: [{ podSelector }, operator] }]
+    assert.deepEqual((policy as { spec: object }).spec, { podSelector, policyTypes: ['Ingress'], ingress })
+  })
+
+  it('passes any text in a config through unchanged', async () => {
+    const [key, value] = ['a\nb=c', ' é€\\\nadmin.listeners=x']
+    await world.applyCluster({ config: { [key]: value } })
+    assert.equal((await config())[key], value)
+  })
+
+  it('stays within the grant of an application namespace, and rolls when its credentials change', async () => {
+    const topicNamespaces = [{ namespace: 'shop', topicPrefix: 'shop.', users: true }]
+    world.namespace = 'shop'
+    await world.applyCluster({ clusterNamespace: 'kafka' })
+    assert.match(await world.ready(), /^NotGranted/)
+    world.cluster = testCluster({ ...SECURED, topicNamespaces })
+    world.putSecret('user', { 'client.properties': 'bootstrap.servers=b:9093\nsasl.jaas.config=login' })
+    await world.run(6)
+    assert.equal(
+      admitUsers((await world.api.list(USER)).items, { namespace: 'kafka', topicNamespaces }).admitted.length,
+      1,
+    )
+    assert.partialDeepStrictEqual(await config(), {
+      'group.id': 'shop.connect.main',
+      'producer.sasl.jaas.config': 'login',
+    })
+    await world.apply('a', { config: { topics: 'shop.t' }, clientConfigPrefixes: ['target.'] })
+    const live = world.connect.connectors.get('a')?.config ?? {}
+    assert.partialDeepStrictEqual(live, {
+      'consumer.override.group.id': 'shop.connect.main.a',
+      'target.bootstrap.servers': 'b:9093',
+    })
+    assert.notEqual(live['target.sasl.jaas.config'], 'login')
+    assert.equal(world.connect.resolve(live['target.sasl.jaas.config'] ?? ''), 'login')
+    assert.equal((await deployment())?.metadata.generation, 1)
+    world.putSecret('user', { 'client.properties': 'sasl.jaas.config=other' })
+    await world.run(31)
+    assert.equal((await deployment())?.metadata.generation, 2)
+  })
+
+  it('keeps serving Connectors while its config is refused', async () => {
+    await world.applyCluster()
+    await world.applyCluster({ config: { 'admin.listeners': 'http://:1', 'group.id': 'x' } })
+    assert.match(await world.ready(), /^InvalidConfig: .*admin.listeners, group.id/)
+    await world.restartOperator()
+    await world.run(1)
+    await world.apply('a')
+    assert.match(await world.ready('a'), /^Running/)
+  })
+
+  it('does not take over a Topic', async () => {
+    world.api.put(TOPIC, { metadata: world.ref('connect.main.configs') })
+    await world.applyCluster()
+    assert.match(await world.ready(), /^NameConflict: Topic connect.main.configs/)
+    assert.equal(await deployment(), undefined)
+  })
+
+  it('names the Helm value that it needs', async () => {
+    world.api.isAllowed = (_verb, resource) => resource !== 'secrets'
+    await world.applyCluster()
+    assert.match(await world.ready(), /^Forbidden: .*operator.manageSecrets/)
+  })
+
+  it('names a plugin image that cannot be pulled', async () => {
+    await world.applyCluster()
+    const initContainerStatuses = [{ name: 'plugin-jdbc', state: { waiting: { reason: 'ErrImagePull' } } }]
+    world.api.put(POD, { ...(await world.api.get(POD, world.ref('worker'))), status: { initContainerStatuses } })
+    await world.apply('a')
+    assert.match(await world.ready(), /^WorkerFailed: 0 of 1 .*plugin-jdbc.*ErrImagePull/)
+    assert.match(await world.ready('a'), /^WorkersUnavailable/)
+  })
+})
