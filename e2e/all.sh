@@ -11,6 +11,7 @@ fresh-codec  env -- OTTLA_TEST_SEED=$RANDOM mocha broker/protocol/codec-property
 mutations    simulate:mutations
 install      e2e:install
 upgrade      e2e:upgrade
+securing     e2e:kubernetes -- e2e/upgrade/security.e2e.ts
 bad-input    e2e:bad-input
 security     e2e:security
 differential e2e:differential

@@ -143,11 +143,9 @@ describe('a cluster with the production values', () => {
   })
 
   it('has no plaintext port, and keeps the protocol of a listener', async () => {
-    const address = await world.objects.kubectl(['get', 'pod', 'ottla-0', '-o', 'jsonpath={.status.podIP}'])
-    await assert.rejects(
-      app.exec(['wget', '-T', '3', '-O', '-', `http://${address}:9092`]),
-      /Connection refused|timed out/,
-    )
+    // From inside the pod, where no NetworkPolicy can hide an open port.
+    const connect = "net.connect(9092, '127.0.0.1', () => process.exit())"
+    await assert.rejects(world.objects.kubectl(['exec', 'ottla-0', '--', 'node', '-e', connect]), /ECONNREFUSED/)
     const patch = '[{"op":"remove","path":"/spec/listeners/0/authentication"}]'
     await assert.rejects(
       world.objects.kubectl(['patch', 'cluster.ottla.dev', 'ottla', '--type=json', '-p', patch]),
