@@ -2,7 +2,7 @@
 import type { RequestContext } from '../../network/api-handler.ts'
 import { framePool } from '../../network/frame-decoder.ts'
 import type { PartitionRecords } from '../../replication/append-partitions.ts'
-import { needsCodec } from '../../storage/log/log-validator.ts'
+import { needsCodec, type ValidatorConfig } from '../../storage/log/log-validator.ts'
 import type { ValidationTask } from '../../storage/validation/validation-thread.ts'
 import type { BrokerContext } from './broker-context.ts'
 
@@ -17,11 +17,15 @@ export function validateThen<T>(
   append: () => Promise<T>,
 ): Promise<T> {
   const tasks: ValidationTask[] = []
+  // One object per topic, because each distinct one is cloned for the thread.
+  const configs = new Map<string, ValidatorConfig>()
   const nowMs = clock.wallMs()
   for (const batch of batches) {
     const leader = replicas.findLeader(batch.topicName, batch.partition, -1)
     if (typeof leader === 'number' || !needsCodec(batch.records, leader.log.config)) continue
-    const { config, topicPartition } = leader.log
+    const { topicPartition } = leader.log
+    const config = configs.get(batch.topicName) ?? leader.log.config
+    configs.set(batch.topicName, config)
     tasks.push({ batch, config, context: { topicPartition, nowMs, origin: 'client', produceVersion } })
   }
   const remaining = validation.validateInline(tasks)

@@ -9,10 +9,11 @@ import { RecordsError } from '../../protocol/records/records-error.ts'
 import { tryValidateBatch } from '../log/log-validator.ts'
 import { settle, totalBytes, type ValidationTask, ValidationThread } from './validation-thread.ts'
 
-const MAX_INLINE_BYTES = 64 * 1024
-const MAX_INLINE_DECOMPRESSED_BYTES = 1024 * 1024
+/** Together, about two milliseconds of zstd. */
+const MAX_INLINE_BYTES = 128 * 1024
+const MAX_INLINE_DECOMPRESSED_BYTES = 2 * 1024 * 1024
 /** A group ends with the batch that reaches this size. */
-const GROUP_BYTES = 512 * 1024
+const GROUP_BYTES = 1024 * 1024
 const IDLE_MS = 30_000
 
 export class ValidationPool {

@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict'
+import * as zlib from 'node:zlib'
+import { randomInt, SeededRandom } from '../../../common/random.ts'
+import { ZstdContext } from './zstd-context.ts'
+
+describe('ZstdContext', () => {
+  it('decompresses whole frames on this Node release, and a damaged one leaves no trace', () => {
+    const random = new SeededRandom(1)
+    const context = new ZstdContext(zlib)
+    const { ZSTD_c_checksumFlag, ZSTD_c_contentSizeFlag } = zlib.constants
+    for (let round = 0; round < 300; round++) {
+      const plain = Buffer.alloc(2 ** randomInt(random, 1, 19), random.bytes(randomInt(random, 1, 300)))
+      const params = { [ZSTD_c_checksumFlag]: round & 1, [ZSTD_c_contentSizeFlag]: (round >> 1) & 1 }
+      const frame = zlib.zstdCompressSync(plain, { params })
+      assert.equal(context.tryDecompress(frame, plain.length - 1), undefined)
+      assert.deepEqual(context.tryDecompress(frame, Infinity), plain)
+      assert.equal(context.tryDecompress(frame.subarray(0, -1), Infinity), undefined)
+      const damaged = Buffer.from(frame)
+      damaged[randomInt(random, 0, frame.length - 1)] = randomInt(random, 0, 255)
+      const result = context.tryDecompress(damaged, Infinity)
+      if (result !== undefined) assert.deepEqual(result, zlib.zstdDecompressSync(damaged))
+      assert.deepEqual(context.tryDecompress(frame, Infinity), plain)
+    }
+  })
+})
