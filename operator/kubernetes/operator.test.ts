@@ -120,6 +120,16 @@ describe('the operator', () => {
     assert.equal(await api.get(STATEFUL_SET, ref('late')), undefined)
   })
 
+  it('works without the Connect CRDs', async () => {
+    api.failureOf = (_verb, resource) =>
+      resource.startsWith('connect') ? new ApiError('NotFound', resource, 404) : undefined
+    api.put(CLUSTER, cluster('ottla', '2026-01-01T00:00:00Z'))
+    begin()
+    await seconds(2)
+    assert.equal((await api.list(STATEFUL_SET)).items.length, 1)
+    assert.ok(operator.isReady)
+  })
+
   it('writes nothing while it stands by', async () => {
     api.put(CLUSTER, cluster('ottla', '2026-01-01T00:00:00Z'))
     api.put(CLUSTER, cluster('other', '2026-01-02T00:00:00Z'))
