@@ -52,10 +52,10 @@ async function joinNew(client: RawClient, groupId: string, body: Input<typeof jo
 async function sync(
   client: RawClient,
   groupId: string,
-  { memberId, generationId, members }: Joined,
+  { memberId, generationId, members, protocolType, protocolName }: Joined,
 ): Promise<Decoded<typeof syncGroupResponse>> {
   const assignments = members.map((member) => ({ memberId: member.memberId, assignment: Buffer.from(member.memberId) }))
-  const body = { groupId, memberId, generationId, assignments }
+  const body = { groupId, memberId, generationId, protocolType, protocolName, assignments }
   return client.call([syncGroupRequest, syncGroupResponse], 5, body)
 }
 
