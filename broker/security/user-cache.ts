@@ -14,7 +14,6 @@ import type { ScramCredential, ScramMechanism, ScramVerifier } from '../../store
 import type { VerifierStore } from '../../store/verifiers/verifier-store.ts'
 import type { Credentials } from './authentication/credentials.ts'
 import { AclIndex } from './authorization/acl-index.ts'
-import { aclsOf } from './authorization/acl.ts'
 
 /** Changes within this time share one rebuild of the index. */
 const REBUILD_DELAY_MS = 20
@@ -132,7 +131,7 @@ export class UserCache implements Credentials {
   #rebuild(): void {
     this.#rebuildTimer = undefined
     const { admitted } = admitUsers(this.#watched.values(), this.#options.store)
-    if (!hasSameSpecs(admitted, this.#users)) this.#acls = new AclIndex(admitted.flatMap(aclsOf))
+    this.#acls = new AclIndex(admitted.map((user) => [principalOf(user), user.spec.acls ?? []]))
     this.#users = admitted
     this.#principals = new Set(admitted.map(principalOf))
     this.#certificates = certificatesOf(admitted)
@@ -177,15 +176,6 @@ export class UserCache implements Credentials {
     }
     this.#events.emit('change')
   }
-}
-
-function hasSameSpecs(a: readonly User[], b: readonly User[]): boolean {
-  return (
-    a.length === b.length &&
-    a.every(
-      ({ metadata }, i) => metadata.uid === b[i]?.metadata.uid && metadata.generation === b[i].metadata.generation,
-    )
-  )
 }
 
 /** If two Users list a fingerprint, the first has it. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../../common/random.ts'
-import type { AclOperation } from '../../../crds/user.ts'
+import type { AclOperation, AclRule } from '../../../crds/user.ts'
 import { AclIndex } from './acl-index.ts'
 import { aclOf, OPERATION_BITS, type Acl } from './acl.ts'
 
@@ -18,6 +18,13 @@ const write = (name: string, more: Partial<Acl> = {}): Acl => ({
   ...aclOf('u', { resourceType: 'Topic', name }, 'Write'),
   ...more,
 })
+
+/** Spreads each principal's ACLs over two lists. */
+function indexOf(acls: readonly Acl[]): AclIndex {
+  const rules = acls.map((acl) => ({ ...acl, operations: [acl.operation] }))
+  const halves = [0, 1].map((half) => rules.filter((_rule, i) => i % 2 === half))
+  return new AclIndex(halves.flatMap((half) => [...Map.groupBy(half, ({ principal }) => principal)]))
+}
 
 function allowedByScan(
   acls: readonly Acl[],
@@ -55,7 +62,7 @@ describe('AclIndex', () => {
         permission: pick('Allow', 'Allow', 'Deny'),
       })
       const acls = Array.from({ length: seed }, randomAcl)
-      const index = new AclIndex(acls)
+      const index = indexOf(acls)
       for (const query of Array.from({ length: 30 }, randomAcl)) {
         const bits = index.operations(query.principal, query.host, query.resourceType, query.name)
         assert.deepEqual(
@@ -67,8 +74,22 @@ describe('AclIndex', () => {
     }
   })
 
+  it('does not read unchanged rules again, and keeps nothing of removed ones', () => {
+    const allow = Proxy.revocable<AclRule[]>(
+      [{ resourceType: 'Topic', name: 't', operations: ['Create', 'Describe'] }],
+      {},
+    )
+    const deny: AclRule[] = [{ resourceType: 'Topic', name: 't', operations: ['Create'], permission: 'Deny' }]
+    const bitsOf = (...lists: AclRule[][]): number =>
+      new AclIndex(lists.map((rules) => ['u', rules])).operations('u', '::1', 'Topic', 't')
+    assert.equal(bitsOf(allow.proxy, deny), OPERATION_BITS.Describe)
+    allow.revoke()
+    assert.equal(bitsOf(allow.proxy), OPERATION_BITS.Describe | OPERATION_BITS.Create)
+    assert.equal(bitsOf(), 0)
+  })
+
   it('matches an address however it is written', () => {
-    const index = new AclIndex([write('t', { host: '0:0:0:0:0:0:0:1' }), write('t', { host: '10.0.0.1' })])
+    const index = indexOf([write('t', { host: '0:0:0:0:0:0:0:1' }), write('t', { host: '10.0.0.1' })])
     assert.deepEqual(
       ['::1', '::ffff:10.0.0.1', 'fe80::1%eth0'].map((address) => index.operations('u', address, 'Topic', 't') !== 0),
       [true, true, false],
@@ -76,7 +97,7 @@ describe('AclIndex', () => {
   })
 
   it('finds a writable topic unless Deny rules cover every Allow', () => {
-    const allowsAny = (...acls: Acl[]): boolean => new AclIndex(acls).allowsAny('u', '::1', 'Topic', 'Write')
+    const allowsAny = (...acls: Acl[]): boolean => indexOf(acls).allowsAny('u', '::1', 'Topic', 'Write')
     const prefix = write('ab', { patternType: 'Prefixed' })
     assert.equal(allowsAny(prefix, write('ab', { permission: 'Deny' })), true)
     assert.equal(allowsAny(prefix, { ...prefix, name: 'a', permission: 'Deny' }), false)

@@ -1,13 +1,13 @@
 /**
  * An immutable set of ACLs, evaluated as Kafka's StandardAuthorizer does: Deny wins, and no match denies.
- * A lookup costs one map access per distinct prefix length of the principal, however many ACLs there are. Results for topics,
+ * A lookup costs one map access per distinct prefix length of the principal's Users, however many ACLs there are. Results for topics,
  * which the data path asks for, are cached.
  */
 import { isIPv6, SocketAddress } from 'node:net'
 import { withoutIpv4Mapping } from '../../../common/ip-address.ts'
 import { MAX_TOPIC_NAME_LENGTH } from '../../../crds/topic.ts'
-import { WILDCARD, type AclOperation, type AclResourceType } from '../../../crds/user.ts'
-import { EVERY_OPERATION, OPERATION_BITS, type Acl } from './acl.ts'
+import { WILDCARD, type AclOperation, type AclResourceType, type AclRule } from '../../../crds/user.ts'
+import { EVERY_OPERATION, OPERATION_BITS, withDefaults, type Acl } from './acl.ts'
 
 const MAX_CACHED_RESULTS = 50_000
 
@@ -23,25 +23,26 @@ const IMPLIED: Partial<Record<AclOperation, AclOperation>> = {
 /** Operation bits by permission. */
 type Permissions = Record<Acl['permission'], number>
 
-/** The ACLs of one principal, host and resource type. */
+/** The ACLs of one User, host and resource type. */
 interface Patterns extends Record<Acl['patternType'], Map<string, Permissions>> {
   readonly prefixLengths: Set<number>
 }
 
+/** One User's rules, by resource type and host. */
+type IndexedRules = ReadonlyMap<string, Patterns>
+
+/** Indexing all Users for each change would let one namespace stall every broker. */
+const indexedRules = new WeakMap<readonly AclRule[], IndexedRules>()
+
 export class AclIndex {
-  readonly #patterns = new Map<string, Patterns>()
+  readonly #byPrincipal = new Map<string, IndexedRules[]>()
   /** By principal, address and topic. */
   readonly #topicCache = new Map<string, Map<string, Map<string, number>>>()
   #cachedCount = 0
 
-  constructor(acls: Iterable<Acl>) {
-    for (const { principal, host, resourceType, patternType, name, permission, operation } of acls) {
-      const patterns = entryOf(this.#patterns, keyOf(resourceType, canonicalHost(host), principal), newPatterns)
-      if (patternType === 'Prefixed') patterns.prefixLengths.add(name.length)
-      const permissions = entryOf(patterns[patternType], name, () => ({ Allow: 0, Deny: 0 }))
-      permissions[permission] |= operation === 'All' ? EVERY_OPERATION : OPERATION_BITS[operation]
-      if (permission === 'Allow') permissions.Allow |= OPERATION_BITS[IMPLIED[operation] ?? operation]
-    }
+  /** A principal may occur more than once. Lists that an earlier index had are not indexed again, so they must not change. */
+  constructor(lists: Iterable<readonly [principal: string, rules: readonly AclRule[]]>) {
+    for (const [principal, rules] of lists) entryOf(this.#byPrincipal, principal, () => []).push(indexRules(rules))
   }
 
   /** The bits of the operations that a principal may perform on a resource. */
@@ -69,9 +70,8 @@ export class AclIndex {
   }
 
   #applicable(principal: string, address: string, type: AclResourceType): Patterns[] {
-    return [canonicalHost(address), WILDCARD].flatMap((host) =>
-      [principal, WILDCARD].flatMap((name) => this.#patterns.get(keyOf(type, host, name)) ?? []),
-    )
+    const lists = [principal, WILDCARD].flatMap((name) => this.#byPrincipal.get(name) ?? [])
+    return [keyOf(type, address), keyOf(type, WILDCARD)].flatMap((key) => lists.flatMap((list) => list.get(key) ?? []))
   }
 
   #cache(principal: string, address: string, name: string, operations: number): void {
@@ -82,6 +82,24 @@ export class AclIndex {
     const byAddress = entryOf(this.#topicCache, principal, () => new Map<string, Map<string, number>>())
     entryOf(byAddress, address, () => new Map<string, number>()).set(name, operations)
   }
+}
+
+function indexRules(rules: readonly AclRule[]): IndexedRules {
+  const known = indexedRules.get(rules)
+  if (known !== undefined) return known
+  const indexed = new Map<string, Patterns>()
+  for (const rule of rules) {
+    const { host, resourceType, patternType, name, permission } = withDefaults(rule)
+    const patterns = entryOf(indexed, keyOf(resourceType, host), newPatterns)
+    if (patternType === 'Prefixed') patterns.prefixLengths.add(name.length)
+    const permissions = entryOf(patterns[patternType], name, () => ({ Allow: 0, Deny: 0 }))
+    for (const operation of rule.operations) {
+      permissions[permission] |= operation === 'All' ? EVERY_OPERATION : OPERATION_BITS[operation]
+      if (permission === 'Allow') permissions.Allow |= OPERATION_BITS[IMPLIED[operation] ?? operation]
+    }
+  }
+  indexedRules.set(rules, indexed)
+  return indexed
 }
 
 /** With `Prefixed`, `name` stands for the names that start with it, which no literal ACL covers. */
@@ -104,8 +122,8 @@ function newPatterns(): Patterns {
   return { Literal: new Map(), Prefixed: new Map(), prefixLengths: new Set() }
 }
 
-function keyOf(type: AclResourceType, host: string, principal: string): string {
-  return `${type} ${host.length} ${host}${principal}`
+function keyOf(type: AclResourceType, host: string): string {
+  return `${type} ${canonicalHost(host)}`
 }
 
 /** Java writes IPv6 addresses in full, and Node compresses them. */

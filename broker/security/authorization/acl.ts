@@ -25,6 +25,10 @@ export const OPERATION_BITS = Object.fromEntries(
 export const EVERY_OPERATION = -1
 
 export function aclOf(principal: string, rule: Omit<AclRule, 'operations'>, operation: AclOperation): Acl {
+  return { principal, operation, ...withDefaults(rule) }
+}
+
+export function withDefaults(rule: Omit<AclRule, 'operations'>): Required<Omit<AclRule, 'operations'>> {
   const {
     resourceType,
     name = CLUSTER_RESOURCE_NAME,
@@ -32,7 +36,7 @@ export function aclOf(principal: string, rule: Omit<AclRule, 'operations'>, oper
     permission = 'Allow',
     host = WILDCARD,
   } = rule
-  return { principal, resourceType, name, patternType, operation, permission, host }
+  return { resourceType, name, patternType, permission, host }
 }
 
 export function aclsOf(user: User): Acl[] {
