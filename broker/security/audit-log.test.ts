@@ -22,4 +22,16 @@ describe('AuditLog', () => {
       { time: '2026-01-01T00:00:10.000Z', audit: 'Dropped', count: 6 },
     ])
   })
+
+  it('keeps room for ACL and password changes when allowed requests fill the window', () => {
+    const time = new ManualTime()
+    let last = ''
+    const audit = new AuditLog(time, time, (line) => (last = line))
+    const origin = { user: 'shop/app', remoteAddress: '10.0.0.1', listener: 'L' }
+    const event = { outcome: 'Allowed', api: 'DeleteGroups', operation: 'Delete' } as const
+    for (let i = 0; i <= 10_000; i++) audit.authorization(origin, { ...event, resource: `Group:shop.${i}` })
+    audit.authorization(origin, { ...event, api: 'DeleteAcls', resource: 'Topic:t', detail: 'Deny User:a Read' })
+    assert.match(last, /Deny User:a Read/)
+    assert.equal(audit.counts.Dropped, 1)
+  })
 })

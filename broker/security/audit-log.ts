@@ -2,7 +2,7 @@
  * The audit log: one JSON object a line, never with a secret or a record's contents.
  *
  * An event is written at once; its repeats within a window become one more line with their count. Each kind of event has its own
- * limit per window, so a flood of denials cannot displace an admin change. Whatever is dropped is counted.
+ * limit per window, so denials cannot displace an admin request, nor admin requests an ACL or password change. Drops are counted.
  */
 import { destination } from 'pino'
 import type { Clock } from '../../common/clock.ts'
@@ -26,6 +26,7 @@ export interface AuthorizationEvent {
   readonly api: string
   readonly operation: string
   readonly resource: string
+  /** Which ACL or password changed. */
   readonly detail?: string | undefined
 }
 
@@ -75,14 +76,20 @@ export class AuditLog {
     if (count > 0) this.#write({ audit: 'Dropped', count })
   }
 
-  #record(audit: string, outcome: Outcome, { user, remoteAddress, listener }: Origin, fields: object): void {
+  #record(
+    audit: string,
+    outcome: Outcome,
+    { user, remoteAddress, listener }: Origin,
+    fields: Readonly<Record<string, string | undefined>>,
+  ): void {
     this.#timer ??= this.#timers.schedule(WINDOW_MS, () => this.flush())
     const principal = user === undefined ? undefined : PRINCIPAL_TYPE + user
     const event = { audit, outcome, principal, address: withoutIpv4Mapping(remoteAddress), listener, ...fields }
-    let events = this.#seen.get(audit + outcome)
+    const kind = `${audit} ${outcome} ${fields['detail'] === undefined ? '' : 'detail'}`
+    let events = this.#seen.get(kind)
     if (events === undefined) {
       events = new Map()
-      this.#seen.set(audit + outcome, events)
+      this.#seen.set(kind, events)
     }
     const key = JSON.stringify(event)
     const seen = events.get(key)
