@@ -32,7 +32,10 @@ describe('a start that fails', () => {
   it('for what the user has to change exits with 2', () => {
     const inUse = Object.assign(new Error('in use'), { code: 'EADDRINUSE', port: 9092 })
     const told = asTold(inUse)
-    assert.equal(told.message, 'port 9092 on 127.0.0.1 is in use; choose another with --port or --http-port')
+    assert.equal(
+      told.message,
+      'port 9092 on 127.0.0.1 is in use; choose another with --port, --http-port, listeners or security.httpsPort',
+    )
     assert.equal(exitCodeOf(told), 2)
   })
 

@@ -20,9 +20,12 @@ export function asUsageError(error: unknown, { host, dataDir }: Pick<StartOption
   const { hostname = host, address = hostname } = error as { hostname?: string; address?: string }
   switch (code) {
     case 'EADDRINUSE':
-      return new UsageError(`port ${port ?? '?'} on ${address} is in use; choose another with --port or --http-port`, {
-        cause: error,
-      })
+      return new UsageError(
+        `port ${port ?? '?'} on ${address} is in use; choose another with --port, --http-port, listeners or security.httpsPort`,
+        {
+          cause: error,
+        },
+      )
     case 'EADDRNOTAVAIL':
     case 'ENOTFOUND':
       return new UsageError(
