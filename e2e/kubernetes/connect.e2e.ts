@@ -132,7 +132,12 @@ describe('Kafka Connect with the production values', () => {
       ['secret', { secretConfig: { 'database.password': { name: 'absent' } } }, /^SecretMissing .*absent/],
       ['database', { config: { 'database.port': 5433 } }, /^InvalidConfig .*postgres:5433 refused/],
     ]
-    await world.objects.apply(...cases.map(([name, spec]) => example(SOURCE, spec, { name })))
+    const deadSink = example(
+      SINK,
+      { config: { 'connection.url': 'jdbc:postgresql://postgres:5433/postgres' } },
+      { name: 'dead-sink' },
+    )
+    await world.objects.apply(deadSink, ...cases.map(([name, spec]) => example(SOURCE, spec, { name })))
     for (const [name, , expected] of cases) {
       await world.objects.until<Connector>(
         'connector',
@@ -193,5 +198,14 @@ describe('Kafka Connect with the production values', () => {
     await sql('TRUNCATE accounts_copy')
     await world.objects.apply(example(SINK))
     await untilEqual()
+  })
+
+  it('has restarted the sink whose database is dead, and names the cause', async () => {
+    const failed = await world.objects.until<Connector>(
+      'connector',
+      'dead-sink',
+      (each) => readyCondition(each)?.reason === 'TaskFailed' && each.status?.restarts !== undefined,
+    )
+    assert.match(readyCondition(failed)?.message ?? '', /refused/)
   })
 })

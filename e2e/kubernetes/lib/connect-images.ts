@@ -31,7 +31,7 @@ export async function postgresRoot(): Promise<string> {
     'debezium-postgres': await installJars('debezium-postgres'),
     'debezium-jdbc': await installJars('debezium-jdbc'),
   }
-  return await buildRoot('postgres-image', [bin, ...Object.values(plugins)], async (image) => {
+  return await buildRoot('postgres-image', [bin, ...Object.values(plugins)], (image) => {
     for (const [name, jars] of Object.entries(plugins))
       cpSync(join(jars, 'lib'), image.path(`/plugins/${name}`), { recursive: true })
     const programs = ['initdb', 'postgres', 'psql'].map((name) => join(bin, name))
@@ -40,14 +40,15 @@ export async function postgresRoot(): Promise<string> {
     for (const file of [...programs, ...modules, ...zones]) image.copy(file)
     for (const file of programs) symlinkSync(file, image.path(`/bin/${basename(file)}`))
     image.copyLibrariesOf(programs)
-    await runProgramOk('cp', ['-a', '--parents', `/usr/share/postgresql/${basename(dirname(bin))}`, image.folder])
+    const share = `/usr/share/postgresql/${basename(dirname(bin))}`
+    cpSync(share, image.path(share), { recursive: true, verbatimSymlinks: true })
   })
 }
 
 function buildRoot(
   kind: string,
   inputs: readonly string[],
-  fill: (image: RootFileSystem) => Promise<void>,
+  fill: (image: RootFileSystem) => Promise<void> | void,
 ): Promise<string> {
   return cachedDirectory(kind, hashOf([...inputs, readFileSync(import.meta.filename)]), async (directory) => {
     const image = new RootFileSystem(directory)

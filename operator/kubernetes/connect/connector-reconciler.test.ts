@@ -99,6 +99,29 @@ describe('a Connector', () => {
     assert.equal((await world.connector('a')).status?.restarts, undefined)
   })
 
+  it('keeps showing the cause until a restarted task runs', async () => {
+    live().trace = 'refused'
+    await world.run(5)
+    Object.assign(live(), { trace: undefined, state: 'RESTARTING' })
+    await world.run(5)
+    assert.match(await world.ready('a'), /^TaskFailed: .*refused/)
+    live().state = 'RUNNING'
+    await world.run(5)
+    assert.match(await world.ready('a'), /^Running/)
+  })
+
+  it('waits out a rebalance, and leaves the status of other connectors alone meanwhile', async () => {
+    world.connect.isRebalancing = true
+    await world.apply('b')
+    await world.run(5)
+    assert.match(await world.ready('a'), /^Running/)
+    await world.run(30)
+    assert.match(await world.ready('a'), /^WorkersUnavailable: a rebalance/)
+    world.connect.isRebalancing = false
+    await world.run(7)
+    assert.match(await world.ready('b'), /^Running/)
+  })
+
   it('leaves a failed task alone without autoRestart', async () => {
     await world.apply('a', { autoRestart: false })
     live().trace = 'failed'

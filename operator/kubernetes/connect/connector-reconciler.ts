@@ -20,7 +20,6 @@ const SETTLE_MS = 30_000
 const FIRST_RESTART_DELAY_MS = 5000
 const MAX_RESTART_DELAY_MS = 300_000
 const FORGET_RESTARTS_MS = 600_000
-const REBALANCING = 409
 
 interface Result extends Observed {
   readonly verdict: Verdict
@@ -34,8 +33,10 @@ export class ConnectorReconciler {
   readonly #config: ConfigSync
   readonly #loop: PollLoop
   #conditions: readonly Condition[]
+  #failure: Verdict | undefined
   #restarts: ConnectorRestarts | undefined
   #changedMs: number
+  #rebalancePolls = 0
   /** The generation whose `spec.state` was last sent to Connect. */
   #stateGeneration: number | undefined
 
@@ -66,10 +67,14 @@ export class ConnectorReconciler {
   async #reconcile(signal: AbortSignal): Promise<number> {
     const { api, clock } = this.#options
     const connector = this.object
-    const result = await this.#converge(connector, signal).catch((error: unknown): Result => ({
-      verdict: this.#verdictOf(error),
-    }))
+    const result = await this.#converge(connector, signal).catch((error: unknown): Result | undefined => {
+      // Any new connector causes a rebalance, which must not show in the status of the others.
+      const isBrief =
+        error instanceof RestError && error.isRebalancing && ++this.#rebalancePolls * FAST_POLL_MS < SETTLE_MS
+      return isBrief ? undefined : { verdict: this.#verdictOf(error) }
+    })
     if (result === undefined) return FAST_POLL_MS
+    this.#rebalancePolls = 0
     const { verdict, ...observed } = result
     const isPending = verdict.reason === PENDING
     if (isPending && !this.#conditions.some(({ reason }) => reason === PENDING)) this.#changedMs = clock.monotonicMs()
@@ -109,7 +114,10 @@ export class ConnectorReconciler {
       if (state === 'running') await this.#syncState(pass, runtime)
       await this.#restartIfDue(pass, failure !== undefined)
     }
-    const verdict = configVerdict ?? failure ?? progressOf(runtime, state, this.#isSettled)
+    // A task can take minutes to fail again.
+    const isRestarting = [runtime.connector, ...runtime.tasks].some((each) => each.state === 'RESTARTING')
+    this.#failure = failure ?? (isRestarting ? this.#failure : undefined)
+    const verdict = configVerdict ?? this.#failure ?? progressOf(runtime, state, this.#isSettled)
     return { ...observedOf(runtime, workers.pods, this.#redactor), verdict }
   }
 
@@ -177,7 +185,6 @@ export class ConnectorReconciler {
   #verdictOf(error: unknown): Verdict {
     if (!(error instanceof RestError)) return verdictOf(error)
     const message = this.#redactor.message(error.message)
-    if (error.status === REBALANCING) return notReady(PENDING, message)
     return notReady(error.status === 400 ? 'InvalidConfig' : 'WorkersUnavailable', message)
   }
 }

@@ -28,6 +28,11 @@ export class RestError extends Error {
     super(message)
     this.status = status
   }
+
+  /** Connect answers some requests during a rebalance with 500. */
+  get isRebalancing(): boolean {
+    return this.status === 409 || (this.status === 500 && this.message.includes('rebalance'))
+  }
 }
 
 export type Fetch = (url: string, init: RequestInit) => Promise<Response>

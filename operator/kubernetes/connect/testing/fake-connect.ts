@@ -19,12 +19,14 @@ export class FakeConnect {
   readonly writes: string[] = []
   /** What the workers see of their Secret volume. */
   files: Files = {}
+  isRebalancing = false
 
   readonly fetch: Fetch = async (url, { method = '', body, signal }) => {
     const [, root, name = '', action = ''] = new URL(url).pathname.split('/')
     const input: unknown = typeof body === 'string' ? JSON.parse(body) : undefined
     if (name === 'Hanging') await new Promise((_, reject) => signal?.addEventListener('abort', reject))
     if (root === 'connector-plugins') return this.#plugins(name, input as Config)
+    if (this.isRebalancing) return Response.json({ message: 'a rebalance is expected' }, { status: 500 })
     if (method !== 'GET') this.writes.push(`${method} ${name} ${action}`.trim())
     if (name !== '') return this.#connector(method, name, action, input as Config)
     if (method === 'POST') {
