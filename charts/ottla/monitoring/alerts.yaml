@@ -284,6 +284,17 @@ groups:
             Their conditions say what is wrong and what to do: kubectl describe clusters,topics -n {{ $labels.namespace }}.
           runbook: docs/monitoring.md#ottlanotready
 
+      - alert: OttlaConnectorNotReady
+        # The range bridges the moments in which a restarted task runs.
+        expr: max by (namespace, connector, reason) (max_over_time(ottla_operator_connector_status{ready="false"}[2m]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Connector {{ $labels.connector }} in {{ $labels.namespace }} is not ready: {{ $labels.reason }}'
+          description: >-
+            Its status has the task states and the cause: kubectl describe connector {{ $labels.connector }} -n {{ $labels.namespace }}.
+          runbook: docs/monitoring.md#ottlaconnectornotready
+
       - alert: OttlaReconciliationFails
         expr: >-
           sum by (controller) (rate(ottla_operator_reconciliations_failed_total[10m]))
