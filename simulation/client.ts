@@ -1,5 +1,6 @@
 /** A client of a simulated cluster: requests to brokers by name, and what every Kafka client knows of topics. */
 import type { Decoded, Input, Message } from '../broker/protocol/schema.ts'
+import { listOffsetsRequest, listOffsetsResponse } from '../broker/protocol/messages/02-list-offsets.ts'
 import { metadataRequest, metadataResponse } from '../broker/protocol/messages/03-metadata.ts'
 import { findCoordinatorRequest, findCoordinatorResponse } from '../broker/protocol/messages/10-find-coordinator.ts'
 import type { PeerApi, PeerConnection, PeerNetwork } from '../broker/replication/peer-network.ts'
@@ -8,10 +9,16 @@ import { endpointOf } from './network.ts'
 import type { SimProcess } from './sim-process.ts'
 import type { Trace } from './trace.ts'
 
+const EARLIEST_TIMESTAMP = -2
+/** Followers answer it too. */
+const DEBUGGING_REPLICA_ID = -2
+
+const listOffsetsApi = { apiVersion: 6, request: listOffsetsRequest, response: listOffsetsResponse }
 const metadataApi = { apiVersion: 12, request: metadataRequest, response: metadataResponse }
 const findCoordinatorApi = { apiVersion: 4, request: findCoordinatorRequest, response: findCoordinatorResponse }
 
 export interface TopicView {
+  readonly name: string
   readonly topicId: string
   /** By partition; undefined while there is none. */
   readonly leaders: ReadonlyMap<number, number>
@@ -96,7 +103,17 @@ export class SimClient {
         this.#leaders.set(key, newest)
         if (newest.leaderId >= 0) leaders.set(partitionIndex, newest.leaderId)
       }
-      return { topicId: topic.topicId, leaders }
+      return { name, topicId: topic.topicId, leaders }
+    })
+  }
+
+  /** Where a consumer resumes after OFFSET_OUT_OF_RANGE; undefined if the request fails. */
+  logStartOffset(brokerId: number, name: string, partitionIndex: number): Promise<number | undefined> {
+    const topics = [{ name, partitions: [{ partitionIndex, timestamp: EARLIEST_TIMESTAMP }] }]
+    const body = { replicaId: DEBUGGING_REPLICA_ID, isolationLevel: 0, topics }
+    return this.call(brokerId, listOffsetsApi, body, ({ topics: [topic] }) => {
+      const found = topic?.partitions[0]
+      return found?.errorCode === 0 ? found.offset : undefined
     })
   }
 

@@ -150,7 +150,7 @@ export class Workload {
   /** What one fetch brings; undefined if it fails. */
   async fetch(
     client: SimClient,
-    { topicId, leaders }: TopicView,
+    { name, topicId, leaders }: TopicView,
     partition: number,
     offset: number,
     maxWaitMs: number,
@@ -169,12 +169,10 @@ export class Workload {
       forgottenTopicsData: [],
       rackId: '',
     }
-    return await client.call(leader, fetchApi, body, ({ errorCode, responses }) => {
+    const read = await client.call(leader, fetchApi, body, ({ errorCode, responses }) => {
       const found = responses[0]?.partitions[0]
       const records = new Map<number, string>()
-      if (found?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && found.logStartOffset > offset) {
-        return { records, nextOffset: found.logStartOffset, highWatermark: found.highWatermark }
-      }
+      if (found?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return 'out of range'
       if (errorCode !== 0 || found?.errorCode !== 0) return undefined
       const buffer = found.records ?? Buffer.alloc(0)
       let nextOffset = offset
@@ -191,6 +189,10 @@ export class Workload {
       }
       return { records, nextOffset, highWatermark: found.highWatermark }
     })
+    if (read !== 'out of range') return read
+    const startOffset = await client.logStartOffset(leader, name, partition)
+    if (startOffset === undefined || startOffset <= offset) return undefined
+    return await this.fetch(client, { name, topicId, leaders }, partition, startOffset, maxWaitMs)
   }
 
   /** Commits growing offsets of a group for ever, each until it is acknowledged, and asks for them. */

@@ -18,7 +18,12 @@ export class SimConsumer {
   }
 
   /** From a leader or a follower; undefined if it fails. Below the log start it returns an empty range at the log start. */
-  fetch(brokerId: number, topic: string, fetchOffset: number, maxBytes = 2000): Promise<CommittedRead | undefined> {
+  async fetch(
+    brokerId: number,
+    topic: string,
+    fetchOffset: number,
+    maxBytes = 2000,
+  ): Promise<CommittedRead | undefined> {
     const { history, ledger, brokers } = this.#context
     const topics = [{ topic, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: maxBytes }] }]
     const body = {
@@ -32,17 +37,9 @@ export class SimConsumer {
       forgottenTopicsData: [],
       rackId: '',
     }
-    return this.client.call(brokerId, apis.fetch, body, ({ responses }): CommittedRead | undefined => {
+    const outcome = await this.client.call(brokerId, apis.fetch, body, ({ responses }) => {
       const found = responses[0]?.partitions[0]
-      if (found?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && found.logStartOffset > fetchOffset) {
-        return {
-          topic,
-          brokerId,
-          startOffset: found.logStartOffset,
-          endOffset: found.logStartOffset,
-          values: new Map(),
-        }
-      }
+      if (found?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return 'out of range'
       if (found?.errorCode !== ErrorCode.NONE) return undefined
       const read = {
         topic,
@@ -55,6 +52,10 @@ export class SimConsumer {
       history.read(read)
       return read
     })
+    if (outcome !== 'out of range') return outcome
+    const startOffset = await this.client.logStartOffset(brokerId, topic, 0)
+    if (startOffset === undefined || startOffset <= fetchOffset) return undefined
+    return { topic, brokerId, startOffset, endOffset: startOffset, values: new Map() }
   }
 
   /** The next input of the group. */
