@@ -187,7 +187,8 @@ describe('Kafka Connect with the production values', () => {
     assert.equal(texts.join('\n').match(/^.*change-me.*$/gm), null)
     await objects.until<ConnectCluster>('connectcluster', 'postgres', isTrue('Ready'))
     const address = await objects.kubectl(['get', 'pods', '-l', WORKERS, '-o', 'jsonpath={.items[0].status.podIP}'])
-    await assert.rejects(pod.exec(['wget', '-T', '10', '-O', '-', `http://${address}:8083/connectors`]), /401/)
+    const request = `console.log((await fetch('http://${address}:8083/connectors')).status)`
+    assert.match(await kubernetes.run(process.execPath, ['--input-type=module', '-e', request]), /401/)
   })
 
   it('rebuilds the copy after an offset reset', async () => {
