@@ -28,7 +28,8 @@ export class NodeDisk implements Disk {
 
   async open(file: string, mode: OpenMode): Promise<DiskFile> {
     const fd = await promised<number>((done) => fs.open(file, flagsOf(mode), 0o644, done))
-    if (mode === 'create-durable' && process.platform !== 'linux') return new SyncingFile(fd, this.#counts)
+    // Outside Linux, O_DSYNC is missing or leaves the bytes in the drive's cache.
+    if (mode === 'create-durable' && process.platform !== 'linux') return new NodeFile(fd, this.#counts, true)
     return new NodeFile(mode === 'create-durable' ? await preferDirect(file, fd) : fd, this.#counts)
   }
 
@@ -140,16 +141,20 @@ function descriptorLimit(): number {
 
 class NodeFile implements DiskFile {
   readonly #fd: number
+  readonly #syncsEachWrite: boolean
   readonly #counts: { reads: number; openFiles: number }
 
-  constructor(fd: number, counts: { reads: number; openFiles: number }) {
+  constructor(fd: number, counts: { reads: number; openFiles: number }, syncsEachWrite = false) {
+    this.#syncsEachWrite = syncsEachWrite
     this.#fd = fd
     this.#counts = counts
     counts.openFiles++
   }
 
   writev(buffers: readonly Uint8Array[], position: number, done: (error: Error | null) => void): void {
-    writeAll(this.#fd, buffers, position, done)
+    if (this.#syncsEachWrite)
+      writeAll(this.#fd, buffers, position, (error) => (error === null ? this.datasync(done) : done(error)))
+    else writeAll(this.#fd, buffers, position, done)
   }
 
   read(target: Uint8Array, position: number, done: (error: Error | null, bytesRead: number) => void): void {
@@ -242,13 +247,6 @@ async function preferDirect(file: string, fd: number): Promise<number> {
     for (const each of opened) if (each !== chosen) await promised((done) => fs.close(each, done))
   }
   return chosen
-}
-
-/** Outside Linux, O_DSYNC is missing or leaves the bytes in the drive's cache, so an fsync follows each write. */
-class SyncingFile extends NodeFile {
-  override writev(buffers: readonly Uint8Array[], position: number, done: (error: Error | null) => void): void {
-    super.writev(buffers, position, (error) => (error === null ? this.datasync(done) : done(error)))
-  }
 }
 
 function flagsOf(mode: OpenMode): number {
