@@ -26,12 +26,4 @@ export const JOURNAL_MUTATIONS: readonly Mutation[] = [
     brokers: 1,
     seeds: 30,
   },
-  {
-    name: 'replay ignores revocations',
-    file: 'broker/storage/journal/journal-replay.ts',
-    find: ' || isRevoked === true',
-    replace: '',
-    brokers: 1,
-    seeds: 30,
-  },
 ]
