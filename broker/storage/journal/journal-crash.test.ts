@@ -7,7 +7,7 @@ import { append, batchOf, logConfig, newManager, openManager, readAll, TOPIC_ID 
 
 const SEEDS = Number(process.env['JOURNAL_SEEDS'] ?? 100)
 const config = { ...logConfig, segmentBytes: 4000, indexIntervalBytes: 200 }
-const options = { config, journalBytes: 12 * 4096, journalStartAfterAppends: 1, tailCacheBytes: 4000, blockBytes: 2048 }
+const options = { config, journalStartAfterAppends: 1, tailCacheBytes: 4000, blockBytes: 2048 }
 
 /** One partition: a recovered log holds a prefix of `batches` (one record each) that reaches `flushedOffset`. */
 interface Model {
@@ -65,6 +65,8 @@ async function run(seed: number): Promise<boolean> {
   const models = Array.from({ length: 3 }, (): Model => ({ batches: [], flushedOffset: 0, isCutting: false }))
   const manager = await openManager(disk, {
     ...options,
+    // A small journal rotates often; a large one keeps its stale entries.
+    journalBytes: (seed % 2 === 0 ? 12 : 400) * 4096,
     listener: {
       onProgress: (log) => {
         const model = models[log.partitionIndex]
