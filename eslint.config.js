@@ -26,7 +26,7 @@ export default tseslint.config(
     rules: { '@typescript-eslint/explicit-module-boundary-types': 'off' },
   },
   {
-    files: ['e2e/**/*.ts', 'scripts/**/*.ts', 'simulation/**/*.ts'],
+    files: ['e2e/**/*.ts', 'examples/**/*.ts', 'scripts/**/*.ts', 'simulation/**/*.ts'],
     rules: { 'no-console': 'off' },
   },
 )

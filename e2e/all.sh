@@ -21,6 +21,7 @@ interop      e2e:interop
 crash        e2e:crash -- --kills 25
 robustness   e2e:robustness -- --seconds 180
 ecosystem    e2e:ecosystem
+examples     e2e:examples
 kubernetes   e2e:kubernetes
 "
 names=$(awk 'NF { printf "%s ", $1 }' <<<"$SUITES")

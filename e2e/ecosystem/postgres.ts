@@ -21,7 +21,7 @@ export async function installPostgres(): Promise<string> {
   return dirname(initdb)
 }
 
-export async function startPostgres(world: World): Promise<Postgres> {
+export async function startPostgres(world: Pick<World, 'directory' | 'defer' | 'until'>): Promise<Postgres> {
   const bin = await installPostgres()
   const data = join(world.directory, 'postgres')
   mkdirSync(data)
