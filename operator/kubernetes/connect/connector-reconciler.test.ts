@@ -122,6 +122,12 @@ describe('a Connector', () => {
     assert.match(await world.ready('b'), /^Running/)
   })
 
+  it('is not ready while a task hangs in its start', async () => {
+    live().isStarting = true
+    await world.run(60)
+    assert.match(await world.ready('a'), /^Pending: 0 of 1 tasks have started/)
+  })
+
   it('leaves a failed task alone without autoRestart', async () => {
     await world.apply('a', { autoRestart: false })
     live().trace = 'failed'

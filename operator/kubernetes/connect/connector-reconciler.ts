@@ -97,7 +97,7 @@ export class ConnectorReconciler {
     } = connector
     const rest = anyClient(workers, this.#options.random, signal)
     const pass = { connector, workers, rest, signal }
-    const live = await rest.config(name)
+    const { config: live, tasks = [] } = (await rest.info(name)) ?? {}
     const runtime = live && (await rest.status(name))
     // A connector halts before its config changes, even if that is invalid, and resumes only afterwards.
     if (runtime !== undefined && state !== 'running') await this.#syncState(pass, runtime)
@@ -117,7 +117,7 @@ export class ConnectorReconciler {
     // A task can take minutes to fail again.
     const isRestarting = [runtime.connector, ...runtime.tasks].some((each) => each.state === 'RESTARTING')
     this.#failure = failure ?? (isRestarting ? this.#failure : undefined)
-    const verdict = configVerdict ?? this.#failure ?? progressOf(runtime, state, this.#isSettled)
+    const verdict = configVerdict ?? this.#failure ?? progressOf(runtime, tasks.length, state, this.#isSettled)
     return { ...observedOf(runtime, workers.pods, this.#redactor), verdict }
   }
 

@@ -32,7 +32,18 @@ export function failureOf({ connector, tasks }: RuntimeStatus, redactor: Redacto
 }
 
 /** `isSettled`: the connector has had time to create tasks. One with nothing to do never does. */
-export function progressOf({ connector, tasks }: RuntimeStatus, desired: ConnectorState, isSettled: boolean): Verdict {
+export function progressOf(
+  { connector, tasks }: RuntimeStatus,
+  taskCount: number,
+  desired: ConnectorState,
+  isSettled: boolean,
+): Verdict {
+  if (desired === 'running' && tasks.length < taskCount) {
+    return notReady(
+      PENDING,
+      `${tasks.length} of ${taskCount} tasks have started. If this lasts, check that the workers can reach the systems in the config.`,
+    )
+  }
   const isReached = [connector, ...tasks].every(({ state }) => state === desired.toUpperCase())
   const lacksTasks = desired === 'running' && tasks.length === 0
   if (!isReached || (lacksTasks && !isSettled))

@@ -13,6 +13,12 @@ export interface RuntimeStatus {
   readonly tasks: readonly (InstanceState & { readonly id: number })[]
 }
 
+export interface ConnectorInfo {
+  readonly config: Config
+  /** Includes tasks that are still starting, which {@link RuntimeStatus} omits. */
+  readonly tasks: readonly unknown[]
+}
+
 export interface ValidatedValue {
   readonly name: string
   readonly value: string | null
@@ -67,8 +73,8 @@ export class RestClient {
     return plugins.map((plugin) => plugin.class)
   }
 
-  async config(name: string): Promise<Config | undefined> {
-    return (await this.#call('GET', `${pathOf(name)}/config`).catch(ignoreNotFound)) as Config | undefined
+  async info(name: string): Promise<ConnectorInfo | undefined> {
+    return (await this.#call('GET', pathOf(name)).catch(ignoreNotFound)) as ConnectorInfo | undefined
   }
 
   async status(name: string): Promise<RuntimeStatus | undefined> {

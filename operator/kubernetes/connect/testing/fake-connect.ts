@@ -6,6 +6,8 @@ import type { Fetch } from '../rest-client.ts'
 interface FakeConnector {
   config: Config
   state: string
+  /** Its task exists, but has no status yet. */
+  isStarting?: boolean
   /** Makes its task FAILED. */
   trace?: string | undefined
 }
@@ -56,7 +58,10 @@ export class FakeConnect {
     if (connector === undefined) return Response.json({ message: 'not found' }, { status: 404 })
     const { state, trace } = connector
     const task = { id: 0, worker_id: '192.0.2.1:8083', state: trace === undefined ? state : 'FAILED', trace }
-    if (action === 'status') return Response.json({ connector: { state }, tasks: state === 'STOPPED' ? [] : [task] })
+    const tasks = state === 'STOPPED' ? [] : [task]
+    if (method === 'GET' && action === '') return Response.json({ config: connector.config, tasks })
+    if (action === 'status')
+      return Response.json({ connector: { state }, tasks: connector.isStarting === true ? [] : tasks })
     if (method === 'PUT' && action === 'config') connector.config = input
     if (method === 'DELETE' && action === '') this.connectors.delete(name)
     connector.state = STATES[action] ?? state
