@@ -19,6 +19,9 @@ import { readSecurityLevel } from './lifecycle/secured-volume.ts'
 import type { AccessControlOptions } from './security/access-control.ts'
 import { StallDetector } from './lifecycle/stall-detector.ts'
 import type { BrokerControl } from './web/broker-control.ts'
+import { ReadGate } from './web/api/read-gate.ts'
+import { ConsolePeers } from './web/cluster/console-peers.ts'
+import { isLoopback } from './web/security.ts'
 import { SECURE_WEB_ENDPOINT, WEB_ENDPOINT } from './web/web-endpoint.ts'
 import { WebServer } from './web/web-server.ts'
 import type { WebSources } from './web/web-sources.ts'
@@ -41,6 +44,8 @@ export interface BrokerServerOptions extends Omit<BrokerOptions, 'interBrokerLis
   /** Maps another broker's advertised address to the one to connect to. */
   readonly resolvePeer?: (advertised: Endpoint) => Endpoint
   readonly httpPort: number
+  /** Further host names of the web port. */
+  readonly webHosts?: readonly string[]
 }
 
 /** What a broker is given that is not all of its process. */
@@ -80,6 +85,7 @@ export class BrokerServer {
   readonly #dependencies: Omit<BrokerDependencies, 'peers'>
   readonly #broker: Broker
   readonly #server: SocketServer
+  readonly #consolePeers: ConsolePeers
   readonly #web: WebServer
   readonly #webApp: () => Promise<RequestListener>
   #secureWeb: WebServer | undefined
@@ -109,7 +115,15 @@ export class BrokerServer {
       ? REPLICATION_LISTENER
       : (options.listeners[0]?.name ?? INTERNAL_LISTENER)
     const boundListeners = options.listeners.map(({ name, host = options.host, port }) => ({ name, host, port }))
-    const broker = new Broker({ ...options, interBrokerListener, boundListeners }, { ...dependencies, peers, logger })
+    this.#consolePeers = new ConsolePeers(peers, interBrokerListener)
+    const answerConsoleQuery = async (query: string): Promise<string> => {
+      const { answerQuery } = await import('./web/cluster/operations.ts')
+      return answerQuery(webSources, query)
+    }
+    const broker = new Broker(
+      { ...options, interBrokerListener, boundListeners },
+      { ...dependencies, peers, logger, answerConsoleQuery },
+    )
     this.#broker = broker
     const { requestBytes, receiveBytes } = budgetSizesOf(config)
     const memory = new MemoryBudget(requestBytes, receiveBytes, config.get('ottla.unreplicated.bytes.max'))
@@ -134,7 +148,10 @@ export class BrokerServer {
       brokerId: options.brokerId,
       clusterId: options.clusterId,
       version: options.version,
-      hosts: [options.host, options.advertisedHost],
+      hosts: [options.host, options.advertisedHost, ...(options.webHosts ?? [])],
+      peers: this.#consolePeers,
+      readGate: new ReadGate(),
+      isLocalOnly: options.pod === undefined && isLoopback(options.host),
       broker,
       security: broker.access && {
         access: broker.access,
@@ -229,6 +246,7 @@ export class BrokerServer {
       groupTimer.cancel()
       await this.#broker.close()
     } finally {
+      this.#consolePeers.close()
       // A port that stays open keeps the process alive, although it has said that it stopped.
       if (this.#isWebOwn) await this.#web.close()
       await this.#secureWeb?.close()

@@ -39,6 +39,7 @@ import type { BrokerContext } from './handlers/support/broker-context.ts'
 import { ConfigAdmin } from './admin/config-admin.ts'
 import { controlledShutdown } from './lifecycle/controlled-shutdown.ts'
 import { FetchSessionCache } from './handlers/support/fetch-session.ts'
+import { withConsoleQueries, type AnswerConsoleQuery } from './handlers/support/console-query.ts'
 import { createHandlers } from './handlers/handlers.ts'
 import { OfflineReporter } from './lifecycle/offline-reporter.ts'
 import { PartitionEnds } from './replication/partition-ends.ts'
@@ -86,6 +87,7 @@ export interface Pod {
 export interface BrokerDependencies {
   readonly store: ResourceStore
   readonly peers: PeerNetwork
+  readonly answerConsoleQuery?: AnswerConsoleQuery
   readonly disk: Disk
   readonly clock: Clock
   readonly timers: Timers
@@ -296,7 +298,9 @@ export class Broker {
         for (const name of INTERNAL_TOPICS) await restoreInternalTopic(store, metadata, topicToCreate(context, name))
       },
     })
-    this.handlers = createHandlers(context)
+    this.handlers = createHandlers(context).map((handler) =>
+      withConsoleQueries(handler, access !== undefined, dependencies.answerConsoleQuery),
+    )
     this.processor = new RequestProcessor(this.handlers, this.requests, clock, clientLogger, this.quotas)
   }
 

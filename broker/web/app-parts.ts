@@ -9,25 +9,29 @@ import { readPageFiles, type PageFile } from './page-files.ts'
 import { isKnownHost, SECURITY_HEADERS } from './security.ts'
 import { accessOf } from './web-login.ts'
 
-/** The only paths with which something can be changed, and only where brokers can be controlled. */
+/** Served only where brokers can be controlled. */
 const CHANGE_PATH = /^\/api\/v1\/brokers\/[^/]*\/(?:stop|start)$/
 
-/** An app that answers GET and HEAD, and POST where brokers can be stopped and started. */
+function allowedMethods(path: string, canControlBrokers: boolean): string[] {
+  if (path === '/api/v1/group/offsets' || (canControlBrokers && CHANGE_PATH.test(path))) return ['POST']
+  return /^\/api\/v1\/topics\/[^/]+\/records$/.test(path) ? ['GET', 'HEAD', 'POST'] : ['GET', 'HEAD']
+}
+
+/** `mayChange`: whether brokers can be stopped and started. */
 export function createApp({ mayChange }: { readonly mayChange: boolean }): Express {
   const app = express()
   app.disable('x-powered-by')
   app.disable('etag')
   app.use((request, response, next) => {
     response.set(SECURITY_HEADERS)
-    const isChange = mayChange && CHANGE_PATH.test(request.path)
-    if (isChange ? request.method === 'POST' : request.method === 'GET' || request.method === 'HEAD') next()
+    const allowed = allowedMethods(request.path, mayChange)
+    if (allowed.includes(request.method)) next()
     else {
-      const allowed = isChange ? ['POST'] : ['GET', 'HEAD']
       response
         .set('Allow', allowed.join(', '))
         .status(405)
         .type('text/plain')
-        .send(`Only ${allowed.join(' and ')} ${isChange ? 'is' : 'are'} answered here.\n`)
+        .send(`Only ${allowed.join(' and ')} ${allowed.length === 1 ? 'is' : 'are'} answered here.\n`)
     }
   })
   return app

@@ -62,6 +62,8 @@ export interface ReadRecordsLimits {
   readonly decompression: { leftBytes: number }
   /** Shown of a key or value. */
   readonly maxValueBytes: number
+  /** Keeps only records whose key or value contains these bytes. */
+  readonly search?: Buffer
 }
 
 export interface PartitionRecords {
@@ -75,7 +77,7 @@ const MAX_HEADERS = 50
 const MAX_HEADER_KEY_LENGTH = 200
 const MAX_HEADER_VALUE_BYTES = 1024
 const MAX_ATTEMPTS = 12
-const YIELD_BYTES = 1024 * 1024
+const TURN_MS = 2
 
 /** The last `limits.maxRecords` committed records, fewer when they would exceed the limits. */
 export async function readNewestRecords(
@@ -122,6 +124,35 @@ export async function readRecordsFrom(
   return scanRecords(log, partition, first, log.highWatermark, limits, 'first')
 }
 
+/** Searches from `startOffset` on, or else the end of the log. A note gives the range if the limits cut it short. */
+export async function searchRecords(
+  log: ReadableRecords,
+  partition: number,
+  startOffset: number | undefined,
+  limits: ReadRecordsLimits & { readonly maxOffsets: number },
+): Promise<PartitionRecords> {
+  const { logStartOffset, highWatermark } = log
+  const isTail = startOffset === undefined
+  let first = Math.max(logStartOffset, startOffset ?? highWatermark - limits.maxOffsets)
+  const end = Math.min(highWatermark, first + limits.maxOffsets)
+  while (isTail && end - first > 1 && log.estimateBytesBetween(first, end) > limits.maxBytes)
+    first += Math.ceil((end - first) / 4)
+  const { records, notes, nextOffset } = await scanRecords(
+    log,
+    partition,
+    first,
+    end,
+    limits,
+    isTail ? 'newest' : 'first',
+  )
+  const reached = Math.min(nextOffset, end)
+  const isComplete = isTail
+    ? first === logStartOffset && reached === highWatermark
+    : reached === highWatermark || records.length >= limits.maxRecords
+  if (isComplete || reached <= first) return { records, notes }
+  return { records, notes: [`Searched only offsets ${first} to ${reached - 1} of partition ${partition}.`, ...notes] }
+}
+
 /** Says that there are older records that would have been wanted. */
 function withNote(
   { records, notes }: PartitionRecords,
@@ -136,6 +167,7 @@ function withNote(
 }
 
 interface Scan extends PartitionRecords {
+  readonly nextOffset: number
   /** Whether all was read, more than may be read at once would have to be, or the log could not be read. */
   readonly end: 'complete' | 'too-much' | 'failed'
 }
@@ -153,18 +185,18 @@ async function scanRecords(
   const notes: string[] = []
   let bytesLeft = limits.maxBytes
   let offset = startOffset
+  let turnEndMs = performance.now() + TURN_MS
   while (offset < endOffset) {
     if (kept === 'first' && records.length >= limits.maxRecords) break
     const result = await read(log, offset, endOffset, bytesLeft)
     if (!result.ok) {
       notes.push(`Partition ${partition} can't be read at offset ${offset}: ${result.message}.`)
-      return { records, notes, end: 'failed' }
+      return { records, notes, nextOffset: offset, end: 'failed' }
     }
     try {
       for (const buffer of result.buffers) {
         for (const position of recordBatch.batchPositions(buffer)) {
           if (kept === 'first' && records.length >= limits.maxRecords) break
-          const leftBytes = limits.decompression.leftBytes
           const transaction = recordBatch.isTransactional(buffer, position)
             ? await outcomeOf(log, buffer, position)
             : undefined
@@ -172,7 +204,9 @@ async function scanRecords(
           const problem = addRecords(buffer, position, range, limits, kept, records)
           if (problem !== undefined) notes.push(problem)
           // Each batch that costs time leaves the event loop to others.
-          if (leftBytes - limits.decompression.leftBytes > YIELD_BYTES) await nextTurn()
+          if (performance.now() < turnEndMs) continue
+          await nextTurn()
+          turnEndMs = performance.now() + TURN_MS
         }
       }
     } finally {
@@ -184,12 +218,12 @@ async function scanRecords(
       if (bytesLeft === limits.maxBytes) {
         notes.push(`The batch at offset ${offset} of partition ${partition} is ${limit}, and is not shown.`)
       }
-      return { records, notes, end: 'too-much' }
+      return { records, notes, nextOffset: offset, end: 'too-much' }
     }
     bytesLeft -= result.sizeBytes
     offset = result.nextOffset
   }
-  return { records, notes, end: 'complete' }
+  return { records, notes, nextOffset: offset, end: 'complete' }
 }
 
 async function outcomeOf(log: ReadableRecords, buffer: Buffer, position: number): Promise<RecordView['transaction']> {
@@ -218,7 +252,7 @@ function addRecords(
 ): string | undefined {
   if (recordBatch.isControlBatch(buffer, position)) return undefined
   const { partition, startOffset, endOffset, transaction } = range
-  const { maxRecords, maxValueBytes } = limits
+  const { maxRecords, maxValueBytes, search } = limits
   try {
     const compression = compressionTypeOf(recordBatch.compressionId(buffer, position))
     const timestampType = recordBatch.isLogAppendTime(buffer, position) ? 'LogAppendTime' : 'CreateTime'
@@ -226,6 +260,8 @@ function addRecords(
     while (cursor.next()) {
       if (cursor.offset < startOffset || cursor.offset >= endOffset) continue
       if (kept === 'first' && records.length >= maxRecords) break
+      if (search !== undefined && cursor.key()?.includes(search) !== true && cursor.value()?.includes(search) !== true)
+        continue
       const headers = cursor.headerCount === 0 ? [] : cursor.headers(MAX_HEADERS)
       records.push({
         partition,

@@ -3,7 +3,7 @@
  * - the policy of its content: scripts and styles of its own files alone, no other origin, no frame around it;
  * - no other origin can read the API (there are no CORS headers), and none can pose as this one by letting its name
  *   point here (DNS rebinding): the Host header must be an address or a name that is known here;
- * - nothing changes state but the stops and starts of brokers that share a process, which `cross-site.ts` guards.
+ * - `cross-site.ts` guards every request that changes state.
  */
 import { isIP } from 'node:net'
 
@@ -39,6 +39,10 @@ export function isKnownHost(hostHeader: string | undefined, names: readonly stri
   const host = hostName(hostHeader)
   if (isIP(host) !== 0 || host === 'localhost' || host.endsWith('.localhost')) return true
   return names.some((name) => name.toLowerCase() === host)
+}
+
+export function isLoopback(host: string): boolean {
+  return host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'))
 }
 
 /** `[::1]:8080` -> `::1`, `Broker.Example.:8080` -> `broker.example` */

@@ -1,23 +1,24 @@
 /**
  * What the web port answers: /livez and /readyz for probes, /metrics for Prometheus, the page at /, and the JSON API that
- * the page reads (/api/v1). Read-only, but for the stops and starts of brokers where several share a process.
+ * the page reads (/api/v1).
  */
 import { once } from 'node:events'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import express, { type Express, type Request, type Response, type Router } from 'express'
 import { ApiError } from './api/api-error.ts'
 import { restrictedSources } from './api/authorize.ts'
-import { describeGroup, listGroups } from './api/groups.ts'
-import { overview } from './api/overview.ts'
-import { ReadGate, readRecords } from './api/records.ts'
-import { describeTopic, listTopics } from './api/topics.ts'
+import { replicaMap } from './api/replicas.ts'
 import { answer, checkHost, createApp, endApi, endApp, param, sendApiError, serveBrokers, tell } from './app-parts.ts'
+import { produceToLeader, resetOffsets } from './cluster/changes.ts'
+import * as views from './cluster/views.ts'
+import { requireSameSite } from './cross-site.ts'
 import { MetricsText } from './metrics-text.ts'
 import { accessOf, requireLogin } from './web-login.ts'
 import type { ApiSources, WebSources } from './web-sources.ts'
 
 /** Scrapes at once, of which each holds its numbers until it was sent. */
 const MAX_SCRAPES = 8
+const MAX_BODY_BYTES = 256 * 1024
 
 /** `startedMs`: when the broker started, by the monotonic clock. */
 export async function createWebApp(sources: WebSources, startedMs: number): Promise<Express> {
@@ -38,7 +39,6 @@ const WHILE_STARTING = ['/overview', '/brokers']
 
 function apiRouter(sources: WebSources, startedMs: number): Router {
   const router = express.Router()
-  const gate = new ReadGate()
   const sourcesOf = (request: Request): ApiSources => restrictedSources(sources, accessOf(request))
   router.use('/v1', (request, _response, next) => {
     const isOfBrokers = request.path.startsWith('/brokers/')
@@ -47,30 +47,37 @@ function apiRouter(sources: WebSources, startedMs: number): Router {
     }
     next()
   })
-  router.get(
-    '/v1/overview',
-    answer((request) => overview(sourcesOf(request), startedMs)),
+  const get = (path: string, view: (restricted: ApiSources, query: URLSearchParams) => unknown): void => {
+    router.get(
+      path,
+      answer((request, query) => {
+        query.set('topic', param(request, 'topic'))
+        return view(sourcesOf(request), query)
+      }),
+    )
+  }
+  const post = (path: string, change: (request: Request, query: URLSearchParams) => unknown): void => {
+    router.post(
+      path,
+      express.json({ limit: MAX_BODY_BYTES, inflate: false }),
+      answer((request, query) => {
+        requireSameSite(request.headers)
+        return change(request, query)
+      }),
+    )
+  }
+  get('/v1/overview', (restricted) => views.clusterOverview(restricted, startedMs))
+  get('/v1/topics', views.clusterTopics)
+  get('/v1/topics/:topic', views.clusterTopic)
+  get('/v1/topics/:topic/records', views.clusterRecords)
+  get('/v1/groups', views.clusterGroups)
+  get('/v1/group', views.clusterGroup)
+  get('/v1/transactions', views.clusterTransactions)
+  get('/v1/replicas', replicaMap)
+  post('/v1/topics/:topic/records', (request) =>
+    produceToLeader(sourcesOf(request), param(request, 'topic'), request.body),
   )
-  router.get(
-    '/v1/topics',
-    answer((request, query) => listTopics(sourcesOf(request), query)),
-  )
-  router.get(
-    '/v1/topics/:topic',
-    answer((request, query) => describeTopic(sourcesOf(request), param(request, 'topic'), query)),
-  )
-  router.get(
-    '/v1/topics/:topic/records',
-    answer((request, query) => readRecords(sourcesOf(request), gate, param(request, 'topic'), query)),
-  )
-  router.get(
-    '/v1/groups',
-    answer((request, query) => listGroups(sourcesOf(request), query)),
-  )
-  router.get(
-    '/v1/group',
-    answer((request, query) => describeGroup(sourcesOf(request), query.get('id') ?? '')),
-  )
+  post('/v1/group/offsets', (request, query) => resetOffsets(sourcesOf(request), query.get('id') ?? '', request.body))
   serveBrokers(router, sources)
   endApi(router)
   return router

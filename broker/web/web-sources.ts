@@ -8,6 +8,8 @@ import type { TlsFiles } from '../security/tls-files.ts'
 import type { AccessControl } from '../security/access-control.ts'
 import type { Authenticator } from '../security/authentication/authenticator.ts'
 import type { Access } from '../security/authorization/access.ts'
+import type { ReadGate } from './api/read-gate.ts'
+import type { ConsolePeers } from './cluster/console-peers.ts'
 import type { BrokerControl } from './broker-control.ts'
 
 export interface WebSecurity {
@@ -25,6 +27,10 @@ export interface WebSources {
   /** Names and addresses under which the web port can be reached, as far as the broker was told. */
   readonly hosts: readonly string[]
   readonly broker: Broker
+  readonly peers: ConsolePeers
+  readonly readGate: ReadGate
+  /** `ottla start` on a loopback address: the console may write without security. */
+  readonly isLocalOnly: boolean
   readonly security?: WebSecurity | undefined
   readonly groups: GroupViews
   readonly server: SocketServer

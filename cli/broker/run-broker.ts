@@ -101,6 +101,7 @@ export async function runBroker(
       ...{ brokerId, clusterId, folder, host, advertisedHost, httpPort, version: VERSION, config },
       listeners: listenersOf(file, port, advertisedHost),
       security: file.security && { ...file.security, ...opened.security },
+      webHosts: serviceNames(pod, options.clusterDomain),
       pod: { podUid: pod.uid, startedAt },
     },
     { disk, clock: systemClock, timers, random: systemRandom, logger, store, probe: new DiskCanary(folder) },
@@ -167,4 +168,17 @@ function takeConfig(configs: LiveConfig, { config, warning }: BrokerFile, logger
 const answerWhileWaiting: RequestListener = (request, response) => {
   const isLive = request.url === '/livez'
   response.writeHead(isLive ? 200 : 503, { 'Content-Type': 'text/plain' }).end(isLive ? 'ok\n' : 'starting\n')
+}
+
+/** The DNS names of the bootstrap Service and of this broker's Service. */
+function serviceNames(
+  { name: podName, namespace }: { name: string; namespace: string },
+  clusterDomain = 'cluster.local',
+): string[] {
+  return [podName.replace(/-\d+$/, ''), podName].flatMap((name) => [
+    name,
+    `${name}.${namespace}`,
+    serviceHost({ name, namespace }),
+    serviceHost({ name, namespace }, clusterDomain),
+  ])
 }

@@ -148,6 +148,10 @@ export class Cluster {
     return cluster
   }
 
+  webUrlOf(brokerId: number): string {
+    return `http://127.0.0.1:${this.storePort + 1 + 2 * BROKER_COUNT + brokerId}`
+  }
+
   /** Everything runs and every link is whole. */
   async heal(): Promise<void> {
     for (const member of [this.store, this.operator, ...this.brokers]) member.thaw()

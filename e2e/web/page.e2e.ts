@@ -123,7 +123,7 @@ describe('the page', () => {
       await open('#/topics')
       await tab.waitForText('numbers')
       await tab.page.evaluate(
-        `[...document.querySelectorAll('thead button')].find((b) => b.innerText === 'Records').click()`,
+        `[...document.querySelectorAll('thead button')].find((b) => b.innerText === 'Offsets').click()`,
       )
       assert.equal((await cells())[0]?.[0], 'numbers')
       assert.equal(
@@ -249,7 +249,7 @@ describe('the page', () => {
       // A group or topic of any name may be asked for.
       for (const groupId of [HOSTILE_KEY, '..', '']) {
         await open(`#/group?id=${encodeURIComponent(groupId)}`)
-        await tab.waitForText(`coordinates no group '${groupId}'`)
+        await tab.waitForText(`There is no group '${groupId}'`)
       }
       assert.equal(await tab.page.evaluate('typeof globalThis.hacked'), 'undefined')
       tab.problems.length = 0

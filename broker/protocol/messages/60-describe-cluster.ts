@@ -1,7 +1,20 @@
 /**
  * DescribeCluster (API key 60): the brokers of the cluster, without any topics (KIP-700).
  */
-import { array, bool, int16, int32, int8, request, response, string, type Decoded, type Input } from '../schema.ts'
+import {
+  array,
+  bool,
+  bytes,
+  FIRST_PRIVATE_TAG,
+  int16,
+  int32,
+  int8,
+  request,
+  response,
+  string,
+  type Decoded,
+  type Input,
+} from '../schema.ts'
 
 export const describeClusterRequest = request(60, {
   name: 'DescribeClusterRequest',
@@ -11,6 +24,7 @@ export const describeClusterRequest = request(60, {
     includeClusterAuthorizedOperations: bool('0+'),
     endpointType: int8('1+', { default: 1, about: '1: brokers; 2: controllers.' }),
     includeFencedBrokers: bool('2+'),
+    consoleQuery: bytes('0+', { tag: FIRST_PRIVATE_TAG, about: 'JSON between brokers, for the web console.' }),
   },
 })
 export type DescribeClusterRequest = Decoded<typeof describeClusterRequest>
@@ -38,6 +52,7 @@ export const describeClusterResponse = response(60, {
       default: -2147483648,
       about: 'A bit per operation that the client may perform; the lowest int32 if it did not ask.',
     }),
+    consoleReply: bytes('0+', { tag: FIRST_PRIVATE_TAG, about: 'JSON between brokers, for the web console.' }),
   },
 })
 export type DescribeClusterResponse = Decoded<typeof describeClusterResponse>

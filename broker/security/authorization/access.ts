@@ -38,6 +38,10 @@ export class Access {
     this.#api = api
   }
 
+  get client(): Client {
+    return this.#client
+  }
+
   allows(operation: AclOperation, type: AclResourceType, name = CLUSTER_RESOURCE_NAME): boolean {
     return this.#decide(this.isGranted(operation, type, name), operation, type, name)
   }

@@ -6,12 +6,14 @@ import { produceRequest, produceResponse } from '../../protocol/messages/00-prod
 import { encodeBatch, type EncodeBatchOptions } from '../../protocol/records/encode-batch.ts'
 import { committed, fakeGroup, fakeGroups } from '../../testing/fake-groups.ts'
 import { TestCluster } from '../../testing/test-cluster.ts'
+import { ConsolePeers } from '../cluster/console-peers.ts'
 import type { ApiSources } from '../web-sources.ts'
 import { ApiError } from './api-error.ts'
 import { describeGroup, listGroups } from './groups.ts'
 import { overview } from './overview.ts'
 import { namePage } from './query.ts'
-import { ReadGate, readRecords, type RecordsView } from './records.ts'
+import { ReadGate } from './read-gate.ts'
+import { readRecords, type RecordsView } from './records.ts'
 import { describeTopic, listTopics } from './topics.ts'
 
 const query = (text = ''): URLSearchParams => new URLSearchParams(text)
@@ -38,6 +40,9 @@ describe('the API of the web port', () => {
     groups: fakeGroups(groups),
     clock: systemClock,
     logger: silentLogger,
+    peers: new ConsolePeers(cluster.network, 'PLAINTEXT'),
+    readGate: gate,
+    isLocalOnly: false,
     isStarting: () => false,
     notReadyReason: () => undefined,
   })
@@ -196,6 +201,22 @@ describe('the API of the web port', () => {
       assert.ok(JSON.stringify(view).length < 6_000_000)
     })
 
+    it('are searched within a bound, which a note reports', async () => {
+      await start()
+      await cluster.createTopic('a')
+      await produce('a', 0, ['old needle'])
+      for (let i = 0; i < 20; i++) await produce('a', 0, ['x'.repeat(1_000_000)])
+      await produce('a', 0, ['new needle'])
+      const tail = await records('a', 'search=needle')
+      assert.deepEqual(valuesOf(tail), ['new needle'])
+      assert.match(tail.notes.join(), /Searched only offsets \d+ to 21 /)
+      const head = await records('a', 'search=needle&timestamp=0')
+      assert.deepEqual(
+        [valuesOf(head), head.notes],
+        [['old needle'], ['Searched only offsets 0 to 16 of partition 0.']],
+      )
+    })
+
     it('can be switched off', async () => {
       await start({ 'ottla.web.records.enable': 'false' })
       await cluster.createTopic('a')
@@ -302,7 +323,7 @@ describe('the API of the web port', () => {
         members.map(({ clientId }) => clientId),
         ['client-m1', 'client-m2'],
       )
-      await assert.rejects(describeGroup(sources(), 'none'), isApiError(404, /coordinates no group 'none'/))
+      await assert.rejects(describeGroup(sources(), 'none'), isApiError(404, /no group 'none'/))
     })
   })
 

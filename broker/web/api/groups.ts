@@ -82,8 +82,7 @@ export async function describeGroup(sources: ApiSources, groupId: string): Promi
   await sources.broker.ends.refresh(new Set([...committed, ...assigned.map(({ topicName }) => topicName)]))
   const group = sources.groups.group(groupId)
   if (group === undefined) {
-    const others = otherBrokers(sources).length === 0 ? '' : ' Another broker may.'
-    throw notFound(`This broker coordinates no group '${groupId.slice(0, 300)}'.${others}`)
+    throw notFound(`There is no group '${groupId.slice(0, 300)}'.`)
   }
   const members = group.members()
   const partitions = partitionsOf(sources, group, members)

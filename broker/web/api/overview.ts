@@ -42,8 +42,22 @@ export interface BrokerView {
   readonly webUrl: string | null
 }
 
+export type Totals = Pick<OverviewView, 'groupCount' | 'sizeBytes' | 'recordsIn' | 'bytesIn' | 'bytesOut'>
+
+export function brokerTotals(sources: ApiSources): Totals {
+  const sums = { sizeBytes: 0, recordsIn: 0, bytesIn: 0, bytesOut: 0 }
+  for (const { topicName, log, stats } of sources.broker.replicas.partitions()) {
+    if (sources.access?.sees('Describe', 'Topic', topicName) === false) continue
+    sums.sizeBytes += log.sizeBytes
+    sums.recordsIn += stats.recordsIn
+    sums.bytesIn += stats.bytesIn
+    sums.bytesOut += stats.bytesOut
+  }
+  return { groupCount: sources.groups.groupCount, ...sums }
+}
+
 export function overview(sources: ApiSources, startedMs: number): OverviewView {
-  const { broker, brokerId, clusterId, version, clock, groups } = sources
+  const { broker, brokerId, clusterId, version, clock } = sources
   const { metadata, replicas } = broker
   let partitionCount = 0
   let offlinePartitionCount = 0
@@ -55,14 +69,6 @@ export function overview(sources: ApiSources, startedMs: number): OverviewView {
       if (entry.leader === NO_LEADER) offlinePartitionCount++
       if (isUnderReplicated(entry)) underReplicatedPartitionCount++
     }
-  }
-  const sums = { sizeBytes: 0, recordsIn: 0, bytesIn: 0, bytesOut: 0 }
-  for (const { topicName, log, stats } of replicas.partitions()) {
-    if (sources.access?.sees('Describe', 'Topic', topicName) === false) continue
-    sums.sizeBytes += log.sizeBytes
-    sums.recordsIn += stats.recordsIn
-    sums.bytesIn += stats.bytesIn
-    sums.bytesOut += stats.bytesOut
   }
   const notReadyReason = sources.notReadyReason() ?? null
   const monotonicMs = clock.monotonicMs()
@@ -85,9 +91,8 @@ export function overview(sources: ApiSources, startedMs: number): OverviewView {
     partitionCount,
     offlinePartitionCount,
     underReplicatedPartitionCount,
-    groupCount: groups.groupCount,
     replicaCount: replicas.partitionCount,
-    ...sums,
+    ...brokerTotals(sources),
     monotonicMs,
   }
 }

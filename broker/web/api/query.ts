@@ -52,3 +52,18 @@ function firstAfter(sorted: readonly string[], name: string): number {
   }
   return low
 }
+
+/** A JSON body as parameters, without its nulls. `types` lists the allowed types of each field. Throws ApiError. */
+export function bodyParams(body: unknown, types: Readonly<Record<string, readonly string[]>>): URLSearchParams {
+  const fields = new Map<string, unknown>(Object.entries(body ?? {}))
+  const query = new URLSearchParams()
+  for (const name of fields.keys())
+    if (!Object.hasOwn(types, name)) throw invalidArgument(`Unknown field '${name.slice(0, 100)}'.`)
+  for (const [name, allowed] of Object.entries(types)) {
+    const value = fields.get(name)
+    if (!allowed.includes(value === null ? 'null' : typeof value))
+      throw invalidArgument(`${name} must be a ${allowed.join(' or ')}.`)
+    if (typeof value === 'string' || typeof value === 'number') query.set(name, String(value))
+  }
+  return query
+}

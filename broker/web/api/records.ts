@@ -1,17 +1,18 @@
 /**
- * GET /api/v1/topics/{name}/records: the newest records of a topic, or of one partition from an offset on.
+ * GET /api/v1/topics/{name}/records: the partitions that this broker leads, newest first or from an offset or time on.
  *
  * Bounded: a few requests read at a time and a few more wait; each reads so many partitions and bytes; the answer is cut
  * to a size, so that a value that is larger must be asked for by itself.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Partition } from '../../replication/partition.ts'
-import { readNewestRecords, readRecordsFrom, type RecordView } from '../read-records.ts'
+import { readNewestRecords, readRecordsFrom, searchRecords, type RecordView } from '../read-records.ts'
 import type { ApiSources } from '../web-sources.ts'
 import { ApiError, invalidArgument } from './api-error.ts'
 import { authorize } from './authorize.ts'
 import { leaderReplica } from './leader-replica.ts'
 import { integerParam } from './query.ts'
+import type { ReadGate } from './read-gate.ts'
 import { findTopic } from './topics.ts'
 
 export interface RecordsView {
@@ -28,37 +29,13 @@ const MAX_VALUE_BYTES = 1024 * 1024
 /** Keys and values in one answer, before they become JSON. */
 const MAX_ANSWER_BYTES = 4 * 1024 * 1024
 const MAX_READ_BYTES = 16 * 1024 * 1024
-const MIN_READ_BYTES_OF_PARTITION = 256 * 1024
 /** Decompression runs on the event loop: this much takes some 50 ms. */
 const MAX_DECOMPRESSED_BYTES = 16 * 1024 * 1024
 const MAX_DECOMPRESSED_BYTES_IN_ALL = 64 * 1024 * 1024
 const MAX_NOTES = 10
 const MAX_PARTITIONS = 64
-const MAX_READING = 2
-const MAX_WAITING = 16
-
-/** Lets a few in at a time, and turns away who would wait too long. */
-export class ReadGate {
-  readonly #waiting: (() => void)[] = []
-  #reading = 0
-
-  async run<T>(read: () => Promise<T>): Promise<T> {
-    if (this.#reading >= MAX_READING) {
-      if (this.#waiting.length >= MAX_WAITING) {
-        throw new ApiError(503, 'BUSY', 'Too many requests for records at once. Try again in a moment.')
-      }
-      await new Promise<void>((resolve) => this.#waiting.push(resolve))
-    } else this.#reading++
-    try {
-      return await read()
-    } finally {
-      // Who waits takes over this place.
-      const next = this.#waiting.shift()
-      if (next === undefined) this.#reading--
-      else next()
-    }
-  }
-}
+const MAX_SEARCH_LENGTH = 1000
+const MAX_SEARCHED_OFFSETS = 200_000
 
 export async function readRecords(
   sources: ApiSources,
@@ -94,27 +71,46 @@ export async function readRecords(
   if (offset !== undefined && partition === undefined) {
     throw invalidArgument('An offset needs a partition: add partition=N.')
   }
+  const timestamp = integerParam(query, 'timestamp', [0, Number.MAX_SAFE_INTEGER], undefined)
+  if (offset !== undefined && timestamp !== undefined) throw invalidArgument('Give an offset or a time, not both.')
+  const search = query.get('search') ?? ''
+  if (search.length > MAX_SEARCH_LENGTH) throw invalidArgument(`search is limited to ${MAX_SEARCH_LENGTH} characters.`)
+  const read = async ({ log, partition: index }: Partition, count: number): Promise<RecordsView> => {
+    const share = { ...limits, maxBytes: Math.floor(limits.maxBytes / count) }
+    const start =
+      timestamp === undefined ? offset : ((await log.offsetForTimestamp(timestamp))?.offset ?? log.highWatermark)
+    if (search !== '') {
+      const maxOffsets = Math.floor(MAX_SEARCHED_OFFSETS / count)
+      return searchRecords(log, index, start, { ...share, maxOffsets, search: Buffer.from(search) })
+    }
+    return start === undefined ? readNewestRecords(log, index, share) : readRecordsFrom(log, index, start, share)
+  }
+  const indexes = partition === undefined ? [...topic.partitions.keys()].sort((a, b) => a - b) : [partition]
   return gate.run(async () => {
-    if (partition === undefined) {
-      return withFewNotes(await newestOfTopic(sources, topicName, [...topic.partitions.keys()], limits))
+    const { replicas, notes } = chooseReplicas(sources, topicName, indexes)
+    let records: readonly RecordView[] = []
+    for (const replica of replicas) {
+      const found = await read(replica, replicas.length)
+      if (found.notes.length > 0 && replicas.length > 1) notes.unshift('Choose a partition to have more of it read.')
+      notes.push(...found.notes)
+      records = mergeRecords([{ records, notes: [] }, found], query).records
+      await nextTurn()
     }
-    const replica = readableReplica(sources, topicName, partition)
-    if (replica === undefined) {
-      const leader = topic.partitions.get(partition)?.leader ?? -1
-      return { records: [], notes: [elsewhere(`Partition ${partition}`, leader)] }
-    }
-    if (offset !== undefined) return withFewNotes(await readRecordsFrom(replica.log, partition, offset, limits))
-    const { records, notes } = await readNewestRecords(replica.log, partition, limits)
-    return withFewNotes({ records: records.toReversed(), notes })
+    return mergeRecords([{ records, notes }], query)
   })
 }
 
-/** The leader's replica, unless the leader is another broker that shows no records. */
-function readableReplica(sources: ApiSources, topicName: string, partition: number): Partition | undefined {
-  const replica = leaderReplica(sources, topicName, partition)
-  if (replica === undefined || sources.broker.replicas.partition(topicName, partition) === replica) return replica
-  const leader = sources.control?.broker(replica.entry.leader)
-  return leader?.configs.current.get('ottla.web.records.enable') === true ? replica : undefined
+/** Sorts one partition by offset and several by time, and applies the limit. */
+export function mergeRecords(views: readonly RecordsView[], query: URLSearchParams): RecordsView {
+  const has = (name: string): boolean => (query.get(name) ?? '') !== ''
+  const records = views
+    .flatMap((view) => view.records)
+    .sort(has('partition') ? (a, b) => b.offset - a.offset : newestFirst)
+  if (has('offset') || has('timestamp')) records.reverse()
+  return withFewNotes({
+    records: records.slice(0, integerParam(query, 'limit', [1, MAX_RECORDS], DEFAULT_RECORDS)),
+    notes: [...new Set(views.flatMap(({ notes }) => notes))],
+  })
 }
 
 function withFewNotes({ records, notes }: RecordsView): RecordsView {
@@ -122,48 +118,29 @@ function withFewNotes({ records, notes }: RecordsView): RecordsView {
   return { records, notes: [...notes.slice(0, MAX_NOTES), `And ${notes.length - MAX_NOTES} more like these.`] }
 }
 
-type Limits = Parameters<typeof readNewestRecords>[2]
-
-async function newestOfTopic(
+function chooseReplicas(
   sources: ApiSources,
   topicName: string,
   indexes: readonly number[],
-  limits: Limits,
-): Promise<RecordsView> {
+): { replicas: Partition[]; notes: string[] } {
   const notes: string[] = []
-  const led = indexes
-    .toSorted((a, b) => a - b)
-    .flatMap((index) => {
-      const replica = readableReplica(sources, topicName, index)
-      return replica === undefined ? [] : [replica]
-    })
-  if (led.length < indexes.length) notes.push(elsewhere(`${indexes.length - led.length} of the partitions`, undefined))
-  const filled = led.filter(({ log }) => log.highWatermark > log.logStartOffset)
-  const chosen = filled.slice(0, MAX_PARTITIONS)
-  if (chosen.length < filled.length) {
-    const last = chosen.at(-1)?.partition ?? 0
-    notes.push(`Only partitions up to ${last} were read: choose a partition to see the records of the others.`)
+  const filled = indexes.flatMap((index) => {
+    const replica = leaderReplica(sources, topicName, index)
+    if (replica !== undefined) return replica.log.highWatermark > replica.log.logStartOffset ? [replica] : []
+    if (sources.broker.metadata.partition(topicName, index)?.leader === sources.brokerId)
+      notes.push(`The leader of partition ${index} is not ready.`)
+    return []
+  })
+  const replicas = filled.slice(0, MAX_PARTITIONS)
+  if (replicas.length < filled.length) {
+    const last = replicas.at(-1)?.partition ?? 0
+    notes.push(
+      `Only partitions up to ${last} were read on broker ${sources.brokerId}: choose a partition to see the others.`,
+    )
   }
-  const maxBytes = Math.max(MIN_READ_BYTES_OF_PARTITION, Math.floor(limits.maxBytes / Math.max(1, chosen.length)))
-  let newest: RecordView[] = []
-  let hasLeftOut = false
-  for (const { log, partition } of chosen) {
-    const found = await readNewestRecords(log, partition, { ...limits, maxBytes })
-    notes.push(...found.notes)
-    hasLeftOut ||= found.notes.length > 0
-    newest = [...newest, ...found.records].sort(newestFirst).slice(0, limits.maxRecords)
-    await nextTurn()
-  }
-  if (hasLeftOut && chosen.length > 1) notes.unshift('Choose a partition to have more of it read.')
-  return { records: newest, notes }
+  return { replicas, notes }
 }
 
 function newestFirst(a: RecordView, b: RecordView): number {
   return b.timestampMs - a.timestampMs || a.partition - b.partition || b.offset - a.offset
-}
-
-function elsewhere(what: string, leader: number | undefined): string {
-  if (leader === -1) return `${what} has no leader at the moment, so nothing can be read.`
-  const where = leader === undefined ? 'other brokers' : `broker ${leader}`
-  return `${what} can be read on the page of ${where}, which leads there.`
 }

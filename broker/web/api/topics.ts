@@ -17,17 +17,17 @@ export interface TopicsView {
   readonly monotonicMs: number
 }
 
-/** Sums over the partitions that a broker of this process leads; of the others it knows only where they are. */
+/** One broker's share, or the sum of all shares. */
 export interface TopicSummary {
   readonly name: string
   readonly topicId: string
   readonly isInternal: boolean
   readonly partitionCount: number
-  /** Partitions that are led by this broker, or by another one of its process. */
+  /** Partitions that `records` and `sizeBytes` cover. */
   readonly ledHereCount: number
   readonly offlineCount: number
   readonly underReplicatedCount: number
-  /** Offsets between the start and the end of the partitions: more than the records after compaction. */
+  /** Offsets between the start and the end of the partitions: includes markers, aborted and compacted records. */
   readonly records: number
   readonly sizeBytes: number
   /** Since the broker's start. */
@@ -60,7 +60,7 @@ export interface PartitionView {
   readonly minIsr: number
   /** The replicas but for the leader, in the order of assignment. */
   readonly followers: readonly FollowerView[]
-  /** The rest is null where a broker outside of this process leads, or none. */
+  /** The rest is null where no leader reported it. */
   readonly logStartOffset: number | null
   readonly highWatermark: number | null
   readonly logEndOffset: number | null
@@ -126,15 +126,17 @@ function summaryOf(sources: ApiSources, { name, topicId, partitions }: TopicImag
   for (const [index, entry] of partitions) {
     if (entry.leader === NO_LEADER) sums.offlineCount++
     if (isUnderReplicated(entry)) sums.underReplicatedCount++
-    const replica = leaderReplica(sources, name, index)
+    const replica = sources.broker.replicas.partition(name, index)
     if (replica === undefined) continue
     const { log, stats } = replica
-    sums.ledHereCount++
-    led.records += Math.max(0, log.highWatermark - log.logStartOffset)
-    led.sizeBytes += log.sizeBytes
+    // Former leaders count too, so that rates do not jump when leadership moves.
     led.recordsIn += stats.recordsIn
     led.bytesIn += stats.bytesIn
     led.bytesOut += stats.bytesOut
+    if (!replica.isLeader) continue
+    sums.ledHereCount++
+    led.records += Math.max(0, log.highWatermark - log.logStartOffset)
+    led.sizeBytes += log.sizeBytes
   }
   return { name, topicId, isInternal: isInternalTopic(name), partitionCount: partitions.size, ...sums, ...led }
 }

@@ -1,4 +1,5 @@
 /** The broker's JSON API. */
+import { missingBrokers } from './coverage.js'
 
 /** @typedef {Readonly<Record<string, string | number | undefined>>} Params */
 
@@ -13,7 +14,7 @@ export class ApiFailure extends Error {
   }
 }
 
-/** @param {AbortSignal} signal @returns {Promise<import('../api/overview.ts').OverviewView>} */
+/** @param {AbortSignal} signal @returns {Promise<import('../cluster/views.ts').ClusterOverview>} */
 export function getOverview(signal) {
   return getJson(['overview'], {}, signal)
 }
@@ -22,7 +23,7 @@ export function getOverview(signal) {
  * @param {string} name
  * @param {{ fromPartition?: number }} params
  * @param {AbortSignal} signal
- * @returns {Promise<import('../api/topics.ts').TopicView>}
+ * @returns {Promise<import('../cluster/views.ts').ClusterTopic>}
  */
 export function getTopic(name, params, signal) {
   return getJson(['topics', name], params, signal)
@@ -38,7 +39,7 @@ export function getRecords(topic, params, signal) {
   return getJson(['topics', topic, 'records'], params, signal)
 }
 
-/** @param {string} groupId @param {AbortSignal} signal @returns {Promise<import('../api/groups.ts').GroupDetails>} */
+/** @param {string} groupId @param {AbortSignal} signal @returns {Promise<import('../cluster/views.ts').ClusterGroup>} */
 export function getGroup(groupId, signal) {
   return getJson(['group'], { id: groupId }, signal)
 }
@@ -90,7 +91,7 @@ export async function getGroups(max, filter, signal) {
     )
     groups.push(...page.groups)
     if (page.next === null || groups.length >= max) {
-      return { groups: groups.slice(0, max), total: page.total, otherBrokers: page.otherBrokers }
+      return { groups: groups.slice(0, max), total: page.total }
     }
     after = page.next
   }
@@ -101,6 +102,34 @@ export function getBrokers(signal) {
   return getJson(['brokers'], {}, signal)
 }
 
+/** @param {number} max @param {string} filter @param {AbortSignal} signal */
+export async function getTransactions(max, filter, signal) {
+  /** @type {import('../api/transactions.ts').TransactionView[]} */
+  const rows = []
+  for (;;) {
+    /** @type {import('../api/transactions.ts').TransactionsPage} */
+    const page = await getJson(
+      ['transactions'],
+      { limit: PAGE_SIZE, filter, after: rows.at(-1)?.transactionalId },
+      signal,
+    )
+    rows.push(...page.transactions)
+    if (page.next === null || rows.length >= max) return { rows, total: page.total }
+  }
+}
+
+/** @param {Params} params @param {AbortSignal} signal @returns {Promise<import('../api/replicas.ts').ReplicaMap>} */
+export function getReplicas(params, signal) {
+  return getJson(['replicas'], params, signal)
+}
+
+/** @template Answer @param {string} path below /api/v1 @param {object} [body] @returns {Promise<Answer>} */
+export function post(path, body = {}) {
+  // The header tells the broker that no form of another site sent this.
+  const headers = { 'Content-Type': 'application/json' }
+  return ask(`/api/v1/${path}`, { method: 'POST', headers, body: JSON.stringify(body) })
+}
+
 /**
  * Begins to stop or start a broker, where brokers share a process.
  *
@@ -109,9 +138,7 @@ export function getBrokers(signal) {
  * @returns {Promise<import('../api/brokers.ts').BrokerChangeView>}
  */
 export function changeBroker(brokerId, change) {
-  // The header tells the broker that no form of another site sent this.
-  const headers = { 'Content-Type': 'application/json' }
-  return ask(`/api/v1/brokers/${brokerId}/${change}`, { method: 'POST', headers })
+  return post(`brokers/${brokerId}/${change}`)
 }
 
 /**
@@ -145,8 +172,9 @@ async function ask(url, request) {
     throw new ApiFailure('The broker does not answer.', 'UNREACHABLE')
   }
   if (response.ok) {
-    /** @type {Answer} */
+    /** @type {Answer & Partial<import('../cluster/fan-out.ts').Coverage>} */
     const answer = parse(text)
+    for (const { brokerId, reason } of answer.missingBrokers ?? []) missingBrokers.set(brokerId, reason)
     return answer
   }
   const { code, message } = errorOf(text) ?? {}

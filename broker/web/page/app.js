@@ -4,15 +4,18 @@
  */
 import { ApiFailure } from './api.js'
 import { brokersView } from './brokers.js'
+import { missingBrokers } from './coverage.js'
 import { byId, h, replace, setText } from './dom.js'
 import { formatTime } from './format.js'
 import { groupView } from './group.js'
 import { groupsView } from './groups.js'
 import { overviewView } from './overview.js'
 import { emptyState } from './parts.js'
+import { replicasView } from './replicas.js'
 import { parseRoute } from './route.js'
 import { topicView } from './topic.js'
 import { topicsView } from './topics.js'
+import { transactionsView } from './transactions.js'
 
 const REFRESH_MS = 5000
 /** Rates need two looks: the second comes soon. */
@@ -38,6 +41,8 @@ function viewOf(route) {
   if (first === 'groups') return groupsView(route)
   if (first === 'group') return groupView(route)
   if (first === 'brokers') return brokersView()
+  if (first === 'replicas') return replicasView()
+  if (first === 'transactions') return transactionsView(route)
   return overviewView()
 }
 
@@ -65,12 +70,17 @@ async function refresh() {
   if (shown === undefined || document.hidden) return
   const everyMs = shown.refreshMs?.() ?? REFRESH_MS
   try {
+    missingBrokers.clear()
     await shown.refresh(signal)
     if (signal.aborted) return
     // What was missing is there.
     if (!shown.element.isConnected) replace(main, shown.element)
     main.classList.remove('stale')
-    alertLine.hidden = true
+    alertLine.hidden = missingBrokers.size === 0
+    setText(
+      alertLine,
+      missingBrokers.size === 0 ? '' : `This page may be incomplete. ${[...missingBrokers.values()].join(' ')}`,
+    )
     setText(status, `Updated ${formatTime(Date.now()).slice(11, 19)}`)
   } catch (error) {
     if (signal.aborted) return
@@ -119,7 +129,7 @@ function moveInRows(step) {
 function escape() {
   const active = document.activeElement
   if (view?.escape?.() === true) return
-  if (active instanceof HTMLInputElement || active instanceof HTMLSelectElement) active.blur()
+  if (active instanceof HTMLElement && active.matches('input, select, textarea')) active.blur()
   else if (view?.parent !== undefined) location.hash = view.parent
 }
 
@@ -135,6 +145,8 @@ const keys = {
   2: () => (location.hash = '#/topics'),
   3: () => (location.hash = '#/groups'),
   4: () => (location.hash = '#/brokers'),
+  5: () => (location.hash = '#/replicas'),
+  6: () => (location.hash = '#/transactions'),
   '?': () => help.showModal(),
 }
 
@@ -153,7 +165,7 @@ addEventListener('keydown', (event) => {
     return
   }
   if (target instanceof HTMLInputElement && target.type !== 'checkbox') return
-  if (target instanceof HTMLSelectElement) return
+  if (target instanceof HTMLSelectElement || target instanceof HTMLTextAreaElement) return
   const action = keys[event.key]
   if (action === undefined) return
   event.preventDefault()

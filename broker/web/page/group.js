@@ -2,12 +2,14 @@
 import { getGroup } from './api.js'
 import { h, replace, setText } from './dom.js'
 import { formatCount, formatTime } from './format.js'
+import { resetForm } from './forms.js'
 import { lagText, toneOfState } from './groups.js'
 import { emptyState, facts } from './parts.js'
+import { plot } from './plot.js'
 import { routeTo } from './route.js'
 import { Table } from './table.js'
 
-/** @typedef {import('../api/groups.ts').GroupDetails} Group */
+/** @typedef {import('../cluster/views.ts').ClusterGroup} Group */
 /** @typedef {import('../api/groups.ts').GroupPartitionView} Partition */
 /** @typedef {Group['members'][number]} Member */
 
@@ -81,6 +83,8 @@ export function groupView({ params }) {
     keyOf: (row) => row.memberId,
     sort: { column: 'client', isDescending: false },
   })
+  const lag = plot('Lag', ['All partitions'], formatCount)
+  const reset = resetForm(groupId)
   const noMembers = h('div')
   const noPartitions = h('div')
   const note = h('p', { class: 'note' })
@@ -88,6 +92,8 @@ export function groupView({ params }) {
   /** @param {Group} group */
   const draw = (group) => {
     members = new Map(group.members.map((member) => [member.memberId, member]))
+    lag.add(group.unknownLagCount === 0 ? group.lag : undefined)
+    reset.hidden = !group.canReset
     numbers.set('State', group.state, toneOfState(group.state))
     numbers.set('Lag', lagText(group))
     numbers.set('Members', formatCount(group.memberCount))
@@ -122,6 +128,8 @@ export function groupView({ params }) {
       h('p', { class: 'crumbs' }, h('a', { href: routeTo(['groups']) }, 'Groups')),
       h('div', { class: 'head' }, h('h1', { class: 'name' }, groupId || '(no name)')),
       numbers.element,
+      lag.element,
+      reset,
       h('h2', {}, 'Partitions'),
       partitions.element,
       noPartitions,

@@ -1,6 +1,6 @@
-/** `#/groups`: the groups that this broker coordinates. */
+/** `#/groups`: the groups of the cluster. */
 import { getGroups } from './api.js'
-import { h, replace } from './dom.js'
+import { h } from './dom.js'
 import { formatCount } from './format.js'
 import { listView, MAX_ROWS } from './list.js'
 import { emptyState } from './parts.js'
@@ -10,7 +10,6 @@ import { routeTo } from './route.js'
 
 /** @param {import('./route.js').Route} route @returns {import('./parts.js').View} */
 export function groupsView({ params }) {
-  const elsewhere = h('p', { class: 'note' })
   /** @type {import('./list.js').ListOptions<Group>} */
   const options = {
     page: 'groups',
@@ -43,19 +42,13 @@ export function groupsView({ params }) {
         value: (row) => row.lag,
         text: lagText,
         tip: (row) =>
-          row.unknownLagCount > 0 ? `without ${row.unknownLagCount} partitions that other brokers lead` : '',
+          row.unknownLagCount > 0 ? `without ${row.unknownLagCount} partitions whose leader did not respond` : '',
         isNumeric: true,
       },
     ],
     keyOf: (row) => row.groupId,
     load: async (filter, signal) => {
-      const { groups, total, otherBrokers } = await getGroups(MAX_ROWS, filter, signal)
-      replace(
-        elsewhere,
-        otherBrokers.length > 0 && 'These are the groups that this broker coordinates. ',
-        otherBrokers.length > 0 &&
-          h('a', { href: '#/' }, `The pages of the others (${otherBrokers.join(', ')}) show theirs`),
-      )
+      const { groups, total } = await getGroups(MAX_ROWS, filter, signal)
       return { rows: groups, total }
     },
     whenEmpty: () =>
@@ -63,7 +56,6 @@ export function groupsView({ params }) {
         'No groups yet',
         h('p', {}, 'A consumer with a group.id makes one when it subscribes or commits its first offset.'),
       ),
-    after: elsewhere,
   }
   return listView(options)
 }

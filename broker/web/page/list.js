@@ -16,7 +16,7 @@ const TYPING_MS = 250
 /**
  * @template Row
  * @typedef {object} ListOptions
- * @property {'topics' | 'groups'} page also the address
+ * @property {'topics' | 'groups' | 'transactions'} page also the address
  * @property {string} title
  * @property {string} noun of one of them
  * @property {URLSearchParams} params of the address
@@ -25,11 +25,10 @@ const TYPING_MS = 250
  * @property {(filter: string, signal: AbortSignal) => Promise<{ rows: Row[], total: number }>} load up to
  *   {@link MAX_ROWS}; `total` is how many the filter lets pass
  * @property {(signal: AbortSignal) => Promise<Node> | Node} whenEmpty what is shown where there is nothing at all
- * @property {Node} [after] shown below
  */
 
 /** @template Row @param {ListOptions<Row>} options @returns {import('./parts.js').View} */
-export function listView({ page, title, noun, params, columns, keyOf, load, whenEmpty, after }) {
+export function listView({ page, title, noun, params, columns, keyOf, load, whenEmpty }) {
   const [first] = columns
   const firstColumn = first?.id ?? ''
   let filterText = params.get('filter') ?? ''
@@ -85,14 +84,7 @@ export function listView({ page, title, noun, params, columns, keyOf, load, when
     page,
     title,
     filter,
-    element: h(
-      'section',
-      {},
-      h('div', { class: 'head' }, h('h1', {}, title), count, filter),
-      table.element,
-      empty,
-      after,
-    ),
+    element: h('section', {}, h('div', { class: 'head' }, h('h1', {}, title), count, filter), table.element, empty),
     refresh: async (signal) => {
       const asked = isPartial ? filterText.trim() : ''
       let found = await load(asked, signal)

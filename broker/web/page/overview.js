@@ -3,10 +3,11 @@ import { getOverview } from './api.js'
 import { h, replace } from './dom.js'
 import { formatByteRate, formatBytes, formatCount, formatDuration } from './format.js'
 import { commandLine, emptyState, facts } from './parts.js'
+import { plot } from './plot.js'
 import { Rates } from './rates.js'
 import { Table } from './table.js'
 
-/** @typedef {import('../api/overview.ts').OverviewView} Overview */
+/** @typedef {import('../cluster/views.ts').ClusterOverview} Overview */
 /** @typedef {import('../api/overview.ts').BrokerView} Broker */
 
 /** @returns {import('./parts.js').View} */
@@ -15,11 +16,12 @@ export function overviewView() {
   const numbers = facts(['Topics', 'Partitions', 'Groups', 'Data', 'In', 'Out', 'Records in', 'Uptime'])
   const identity = facts(['Broker', 'Cluster id', 'Version'])
   const rates = new Rates()
+  const throughput = plot('Throughput', ['In', 'Out'], byteRate)
   /** @type {Table<Broker>} */
   const brokers = new Table({
     caption: 'Brokers of the cluster',
     columns: [
-      { id: 'broker', title: 'Broker', value: (row) => row.brokerId, href: (row) => row.webUrl ?? '#/' },
+      { id: 'broker', title: 'Broker', value: (row) => row.brokerId, href: () => '#/brokers' },
       {
         id: 'state',
         title: 'State',
@@ -40,6 +42,7 @@ export function overviewView() {
     health,
     numbers.element,
     start,
+    throughput.element,
     h('h2', {}, 'Brokers'),
     brokers.element,
     h('h2', {}, 'This broker'),
@@ -59,15 +62,18 @@ export function overviewView() {
 
   /** @param {Overview} now */
   const draw = (now) => {
-    rates.add(now.monotonicMs, [['broker', { in: now.bytesIn, out: now.bytesOut, records: now.recordsIn }]])
+    rates.add(now.monotonicMs, [
+      ['broker', { in: now.cluster.bytesIn, out: now.cluster.bytesOut, records: now.cluster.recordsIn }],
+    ])
     const rate = (/** @type {string} */ name) => rates.perSecond('broker', name)
+    throughput.add(rate('in'), rate('out'))
     const problem = problemOf(now)
     health.className = `health ${problem === undefined ? 'good' : 'bad'}`
     replace(health, problem ?? 'Healthy: every partition has a leader and all its replicas.')
     numbers.set('Topics', formatCount(now.topicCount))
     numbers.set('Partitions', formatCount(now.partitionCount))
-    numbers.set('Groups', formatCount(now.groupCount))
-    numbers.set('Data', formatBytes(now.sizeBytes))
+    numbers.set('Groups', formatCount(now.cluster.groupCount))
+    numbers.set('Data', formatBytes(now.cluster.sizeBytes))
     numbers.set('In', byteRate(rate('in')))
     numbers.set('Out', byteRate(rate('out')))
     numbers.set('Records in', recordRate(rate('records')))

@@ -1,6 +1,7 @@
 /**
  * Rates from counters that only grow: how fast each grew over the last seconds. A counter that went back was started anew.
  */
+import { missingBrokers } from './coverage.js'
 
 const WINDOW_MS = 15_000
 const MIN_SPAN_MS = 800
@@ -10,6 +11,7 @@ const MIN_SPAN_MS = 800
 export class Rates {
   /** @type {{ atMs: number, counters: Map<string, Counters> }[]} */
   #samples = []
+  #missing = ''
 
   /**
    * Takes the counters of all things as of `atMs`, by the broker's monotonic clock.
@@ -18,6 +20,10 @@ export class Rates {
    * @param {Iterable<readonly [string, Counters]>} counters
    */
   add(atMs, counters) {
+    // Sums over different brokers cannot be compared.
+    const missing = [...missingBrokers.keys()].join()
+    if (missing !== this.#missing) this.#samples = []
+    this.#missing = missing
     const last = this.#samples.at(-1)
     // The broker was started anew.
     if (last !== undefined && atMs < last.atMs) this.#samples = []

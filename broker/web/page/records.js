@@ -37,6 +37,19 @@ export function recordsPanel(topicName, params) {
   const empty = h('div')
   const partition = numberBox('Partition', 'all', params.get('partition'))
   const offset = numberBox('From offset', 'newest', params.get('offset'))
+  const time = h('input', { type: 'datetime-local', step: 1 })
+  if (params.has('timestamp')) time.value = formatTime(Number(params.get('timestamp'))).slice(0, 19)
+  const search = h('input', {
+    type: 'text',
+    maxlength: 1000,
+    placeholder: 'key or value',
+    value: params.get('search') ?? '',
+  })
+  const readFilters = () => ({
+    timestamp: time.value === '' ? undefined : Date.parse(time.value),
+    search: search.value || undefined,
+  })
+  let filters = readFilters()
   const limit = h('select', {}, ...LIMITS.map((count) => h('option', { value: count }, count)))
   limit.value = LIMITS.some((count) => String(count) === params.get('limit')) ? (params.get('limit') ?? '50') : '50'
   const live = h('input', { type: 'checkbox' })
@@ -54,6 +67,8 @@ export function recordsPanel(topicName, params) {
     },
     h('label', {}, 'Partition ', partition),
     h('label', {}, 'From offset ', offset),
+    h('label', {}, 'From time ', time),
+    h('label', {}, 'Search ', search),
     h('label', {}, 'Show ', limit),
     h('button', { type: 'submit' }, 'Read'),
     h('label', { class: 'check' }, live, ' Live'),
@@ -61,6 +76,7 @@ export function recordsPanel(topicName, params) {
   )
 
   const reload = () => {
+    filters = readFilters()
     hasLoaded = false
     rows = new Map()
     replace(body)
@@ -68,6 +84,7 @@ export function recordsPanel(topicName, params) {
       routeTo(['topics', topicName, 'records'], {
         partition: partition.value,
         offset: offset.value,
+        ...filters,
         limit: limit.value === '50' ? undefined : limit.value,
         live: live.checked ? undefined : 'off',
       }),
@@ -104,7 +121,14 @@ export function recordsPanel(topicName, params) {
     rows = next
     wrapper.hidden = records.length === 0
     replace(notes, ...said.map((note) => h('li', {}, note)))
-    replace(empty, records.length === 0 && said.length === 0 && noRecords(partition.value, offset.value))
+    replace(
+      empty,
+      records.length === 0 &&
+        said.length === 0 &&
+        ((filters.search ?? filters.timestamp) === undefined
+          ? noRecords(partition.value, offset.value)
+          : emptyState('No matching records')),
+    )
   }
 
   return {
@@ -112,12 +136,15 @@ export function recordsPanel(topicName, params) {
     refresh: async (_topic, signal) => {
       const isReading = openRows().length > 0
       replace(paused, live.checked && isReading && hasLoaded && 'Paused while a record is open')
-      if (hasLoaded && (!live.checked || isReading)) return
+      // A search is too costly to repeat with every refresh.
+      live.disabled = filters.search !== undefined
+      if (hasLoaded && (live.disabled || !live.checked || isReading)) return
       try {
         const { records, notes: said } = await getRecords(
           topicName,
           {
             limit: limit.value,
+            ...filters,
             ...(partition.value !== '' && { partition: partition.value }),
             ...(offset.value !== '' && { offset: offset.value }),
           },

@@ -2,12 +2,15 @@
 import { getTopic } from './api.js'
 import { h, replace, setText } from './dom.js'
 import { formatBytes, formatCount } from './format.js'
+import { produceForm } from './forms.js'
 import { byteRate } from './overview.js'
 import { emptyState, facts } from './parts.js'
+import { plot } from './plot.js'
 import { Rates } from './rates.js'
 import { recordsPanel } from './records.js'
 import { routeTo } from './route.js'
 import { Table } from './table.js'
+import { known } from './topics.js'
 
 /** @typedef {import('../api/topics.ts').TopicView} Topic */
 /** @typedef {import('../api/topics.ts').PartitionView} Partition */
@@ -39,8 +42,10 @@ export function topicView({ path, params }) {
   const name = path[1] ?? ''
   const [tab] = TABS.find(([id]) => id === path[2]) ?? ['records']
   const panel = panelOf(tab, name, params)
-  const numbers = facts(['Partitions', 'Records', 'Size', 'In', 'Out'])
+  const numbers = facts(['Partitions', 'Offsets', 'Size', 'In', 'Out'])
   const rates = new Rates()
+  const throughput = plot('Throughput', ['In', 'Out'], byteRate)
+  const produce = produceForm(name)
   const tag = h('span', { class: 'tag', hidden: true }, 'internal')
   const topicId = h('span', { class: 'count mono' })
   const tabs = TABS.map(([id, title]) =>
@@ -56,10 +61,11 @@ export function topicView({ path, params }) {
     if (topic.offlineCount > 0) partitions.push(`${topic.offlineCount} offline`)
     if (topic.underReplicatedCount > 0) partitions.push(`${topic.underReplicatedCount} under-replicated`)
     numbers.set('Partitions', partitions.join(', '), isBad ? 'bad' : '')
-    numbers.set('Records', formatCount(topic.records))
-    numbers.set('Size', formatBytes(topic.sizeBytes))
+    numbers.set('Offsets', known(topic, formatCount(topic.records)))
+    numbers.set('Size', known(topic, formatBytes(topic.sizeBytes)))
     numbers.set('In', byteRate(rates.perSecond('topic', 'in')))
     numbers.set('Out', byteRate(rates.perSecond('topic', 'out')))
+    throughput.add(rates.perSecond('topic', 'in'), rates.perSecond('topic', 'out'))
     setText(topicId, `id ${topic.topicId}`)
   }
 
@@ -77,10 +83,13 @@ export function topicView({ path, params }) {
       h('div', { class: 'head' }, h('h1', { class: 'name' }, name), tag, topicId),
       numbers.element,
       h('nav', { class: 'tabs', 'aria-label': 'Parts of the topic' }, ...tabs),
+      tab === 'records' && produce,
+      tab === 'partitions' && throughput.element,
       panel.element,
     ),
     refresh: async (signal) => {
       const topic = await getTopic(name, {}, signal)
+      produce.hidden = !topic.canProduce
       draw(topic)
       await panel.refresh(topic, signal)
     },
@@ -163,8 +172,8 @@ function partitionsPanel(name) {
       },
       {
         id: 'records',
-        title: 'Records',
-        hint: 'Offsets between start and end; after compaction fewer records',
+        title: 'Offsets',
+        hint: 'End minus start offset. Includes transaction markers, aborted records and records removed by compaction',
         value: (row) => (row.highWatermark ?? 0) - (row.logStartOffset ?? 0),
         text: (row) => (row.highWatermark === null ? '–' : formatCount(row.highWatermark - (row.logStartOffset ?? 0))),
         isNumeric: true,
@@ -203,7 +212,7 @@ function partitionsPanel(name) {
       table.update(partitions)
       count = partitions.length
       const isElsewhere = topic.ledHereCount + topic.offlineCount < topic.partitionCount
-      setText(note, isElsewhere ? 'Offsets, lags and sizes are shown for the partitions that this broker leads.' : '')
+      setText(note, isElsewhere ? 'Offsets, lags and sizes are missing where the leader did not report.' : '')
     },
   }
 }

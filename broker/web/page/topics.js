@@ -29,8 +29,8 @@ export function topicsView({ params }) {
       { id: 'partitions', title: 'Partitions', value: (row) => row.partitionCount, isNumeric: true },
       {
         id: 'records',
-        title: 'Records',
-        hint: 'Offsets between start and end; after compaction fewer records',
+        title: 'Offsets',
+        hint: 'End minus start offset. Includes transaction markers, aborted records and records removed by compaction',
         value: (row) => row.records,
         text: (row) => known(row, formatCount(row.records)),
         isNumeric: true,
@@ -75,7 +75,7 @@ export function topicsView({ params }) {
   return listView(options)
 }
 
-/** A dash where other brokers lead all partitions. @param {Topic} topic @param {string} text */
-function known(topic, text) {
-  return topic.ledHereCount === 0 ? '–' : text
+/** A dash if no leader reported, and a lower bound if only some did. @param {Topic} topic @param {string} text */
+export function known(topic, text) {
+  return topic.ledHereCount === 0 ? '–' : topic.ledHereCount < topic.partitionCount ? `≥ ${text}` : text
 }

@@ -1,0 +1,30 @@
+/**
+ * Brokers query each other for the web console in a private tagged field of DescribeCluster. An older broker skips the tag,
+ * whereas an unknown API key would close the connection.
+ */
+import { REPLICATION_LISTENER } from '../../../crds/security-settings.ts'
+import type { ApiHandler } from '../../network/api-handler.ts'
+import { ApiKey } from '../../protocol/api-keys.ts'
+import { ErrorCode } from '../../protocol/error-codes.ts'
+import type { DescribeClusterRequest } from '../../protocol/messages/60-describe-cluster.ts'
+
+/** Takes and returns JSON. */
+export type AnswerConsoleQuery = (query: string) => Promise<string>
+
+const MAX_QUERY_BYTES = 4 * 1024 * 1024
+
+export function withConsoleQueries(handler: ApiHandler, isSecured: boolean, answer?: AnswerConsoleQuery): ApiHandler {
+  if (handler.apiKey !== ApiKey.DescribeCluster || answer === undefined) return handler
+  return {
+    ...handler,
+    handle: (request, context) => {
+      const { consoleQuery } = request as DescribeClusterRequest
+      if (consoleQuery.length === 0) return handler.handle(request, context)
+      // A query names its user, so plaintext peers are not trusted even while the cluster is being secured.
+      if (!context.isPeer || (isSecured && context.listener !== REPLICATION_LISTENER))
+        return { errorCode: ErrorCode.CLUSTER_AUTHORIZATION_FAILED }
+      if (consoleQuery.length > MAX_QUERY_BYTES) return { errorCode: ErrorCode.INVALID_REQUEST }
+      return answer(consoleQuery.toString()).then((reply) => ({ consoleReply: Buffer.from(reply) }))
+    },
+  }
+}

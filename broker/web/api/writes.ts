@@ -1,0 +1,118 @@
+/** Producing a record and resetting offsets, on the leader or coordinator. */
+import type { AclOperation, AclResourceType } from '../../../crds/user.ts'
+import type { TopicImage } from '../../metadata/metadata-cache.ts'
+import { ErrorCode, errorInfo } from '../../protocol/error-codes.ts'
+import { produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts'
+import { listOffsetsRequest, listOffsetsResponse } from '../../protocol/messages/02-list-offsets.ts'
+import { offsetCommitRequest, offsetCommitResponse } from '../../protocol/messages/08-offset-commit.ts'
+import { encodeBatch } from '../../protocol/records/encode-batch.ts'
+import type { ApiSources } from '../web-sources.ts'
+import { ApiError, invalidArgument, notFound } from './api-error.ts'
+import { authorize } from './authorize.ts'
+import { leaderReplica } from './leader-replica.ts'
+import { localRequest } from './local-request.ts'
+import { integerParam } from './query.ts'
+import { findTopic } from './topics.ts'
+
+export interface PartitionOffset {
+  readonly partition: number
+  readonly offset: number
+}
+
+type Permission = [operation: AclOperation, type: AclResourceType, name: string]
+
+const PRODUCE_TIMEOUT_MS = 5000
+const LATEST = -1
+const EARLIEST = -2
+
+/** The ACL is required in every authorization mode: otherwise enabling TLS alone would open the HTTP port to writes. */
+export function canWrite({ access, isLocalOnly }: ApiSources, ...permission: Permission): boolean {
+  return access?.isGranted(...permission) ?? isLocalOnly
+}
+
+export function authorizeWrite(sources: ApiSources, ...permission: Permission): void {
+  authorize(sources.access, ...permission)
+  if (canWrite(sources, ...permission)) return
+  throw sources.access === undefined
+    ? new ApiError(403, 'READ_ONLY', 'Without security, only `ottla start` on a loopback address accepts changes.')
+    : new ApiError(403, 'FORBIDDEN', `This needs an ACL that allows ${permission[0]} on the ${permission[1]}.`)
+}
+
+export function partitionParam({ partitions }: TopicImage, query: URLSearchParams): number {
+  return integerParam(query, 'partition', [0, partitions.size - 1], 0)
+}
+
+export async function produceRecord(sources: ApiSources, query: URLSearchParams): Promise<PartitionOffset> {
+  const name = query.get('topic') ?? ''
+  authorizeWrite(sources, 'Write', 'Topic', name)
+  const partition = partitionParam(findTopic(sources, name), query)
+  sources.access?.record('Write', 'Topic', name)
+  const records = encodeBatch({
+    records: [{ timestamp: sources.clock.wallMs(), key: query.get('key'), value: query.get('value') }],
+  })
+  const { responses } = await localRequest(sources, [produceRequest, produceResponse], 9, {
+    acks: -1,
+    timeoutMs: PRODUCE_TIMEOUT_MS,
+    topicData: [{ name, partitionData: [{ index: partition, records }] }],
+  })
+  const result = responses[0]?.partitionResponses[0]
+  if (result?.errorCode !== ErrorCode.NONE)
+    throw kafkaFailure(result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR, result?.errorMessage)
+  return { partition, offset: result.baseOffset }
+}
+
+/** The target of a reset in each partition that this broker leads. A time after the last record means the end. */
+export async function findOffsets(sources: ApiSources, query: URLSearchParams): Promise<PartitionOffset[]> {
+  const name = query.get('topic') ?? ''
+  authorizeWrite(sources, 'Read', 'Topic', name)
+  const to = query.get('to') ?? ''
+  if (!/^(earliest|latest|\d{1,15})$/.test(to))
+    throw invalidArgument('to must be earliest, latest or milliseconds since 1970.')
+  const led = [...findTopic(sources, name).partitions.keys()].filter(
+    (index) => leaderReplica(sources, name, index) !== undefined,
+  )
+  const list = async (timestamp: number): Promise<Map<number, number>> => {
+    const { topics } = await localRequest(sources, [listOffsetsRequest, listOffsetsResponse], 7, {
+      replicaId: -1,
+      topics: [{ name, partitions: led.map((partitionIndex) => ({ partitionIndex, timestamp })) }],
+    })
+    const offsets = new Map<number, number>()
+    for (const { partitionIndex, errorCode, offset } of topics[0]?.partitions ?? []) {
+      if (errorCode !== ErrorCode.NONE) throw kafkaFailure(errorCode)
+      if (offset >= 0) offsets.set(partitionIndex, offset)
+    }
+    return offsets
+  }
+  const ends = await list(LATEST)
+  const found = to === 'latest' ? ends : await list(to === 'earliest' ? EARLIEST : Number(to))
+  return [...ends].map(([partition, end]) => ({ partition, offset: found.get(partition) ?? end }))
+}
+
+/** `offsets` lists one offset for each partition, in order. */
+export async function commitOffsets(sources: ApiSources, query: URLSearchParams): Promise<null> {
+  const groupId = query.get('id') ?? ''
+  const name = query.get('topic') ?? ''
+  authorizeWrite(sources, 'Read', 'Group', groupId)
+  authorizeWrite(sources, 'Read', 'Topic', name)
+  if (sources.groups.group(groupId) === undefined) throw notFound(`There is no group '${groupId.slice(0, 300)}'.`)
+  const offsets = (query.get('offsets') ?? '').split(',')
+  if (offsets.length > findTopic(sources, name).partitions.size || !offsets.every((text) => /^\d{1,16}$/.test(text)))
+    throw invalidArgument('offsets must list one integer for each partition.')
+  sources.access?.record('Read', 'Group', groupId, `reset offsets of ${name}`)
+  const partitions = offsets.map((text, partitionIndex) => ({ partitionIndex, committedOffset: Number(text) }))
+  const { topics } = await localRequest(sources, [offsetCommitRequest, offsetCommitResponse], 9, {
+    groupId,
+    topics: [{ name, partitions }],
+  })
+  for (const { errorCode } of topics[0]?.partitions ?? []) {
+    if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID)
+      throw new ApiError(409, 'GROUP_NOT_EMPTY', 'The group has members. Stop its consumers first.')
+    if (errorCode !== ErrorCode.NONE) throw kafkaFailure(errorCode)
+  }
+  return null
+}
+
+function kafkaFailure(errorCode: number, detail?: string | null): ApiError {
+  const { name, message, retriable } = errorInfo(errorCode)
+  return new ApiError(retriable ? 503 : 400, name, detail ?? message)
+}

@@ -1,0 +1,111 @@
+/** Merges the brokers' shares into views of the whole cluster. */
+import { NO_LEADER } from '../../../crds/partition-slice.ts'
+import { authorize } from '../api/authorize.ts'
+import type { GroupDetails, GroupsPage } from '../api/groups.ts'
+import { overview, type OverviewView, type Totals } from '../api/overview.ts'
+import { integerParam, namePage, type NamePage } from '../api/query.ts'
+import { mergeRecords, type RecordsView } from '../api/records.ts'
+import { findTopic, type TopicsView, type TopicView } from '../api/topics.ts'
+import type { TransactionsPage } from '../api/transactions.ts'
+import { canWrite } from '../api/writes.ts'
+import type { ApiSources } from '../web-sources.ts'
+import { gather, runOn, type Coverage } from './fan-out.ts'
+
+export type ClusterOverview = OverviewView & Coverage & { readonly cluster: Totals }
+export type ClusterTopic = TopicView & Coverage & { readonly canProduce: boolean }
+export type ClusterGroup = GroupDetails & { readonly canReset: boolean }
+
+const COUNTERS = ['sizeBytes', 'recordsIn', 'bytesIn', 'bytesOut'] as const
+const TOPIC_SUMS = [...COUNTERS, 'records', 'ledHereCount'] as const
+
+export async function clusterOverview(sources: ApiSources, startedMs: number): Promise<ClusterOverview> {
+  const { shares, missingBrokers } = await gather(sources, 'totals', new URLSearchParams())
+  return { ...overview(sources, startedMs), cluster: sum(shares, [...COUNTERS, 'groupCount']), missingBrokers }
+}
+
+export async function clusterTopics(sources: ApiSources, query: URLSearchParams): Promise<TopicsView & Coverage> {
+  const { shares, missingBrokers } = await gather(sources, 'topics', query)
+  const byId = Map.groupBy(
+    shares.flatMap(({ topics }) => topics),
+    ({ topicId }) => topicId,
+  )
+  const topics = shares[0].topics.map((topic) => ({ ...topic, ...sum(byId.get(topic.topicId) ?? [], TOPIC_SUMS) }))
+  return { ...shares[0], topics, missingBrokers }
+}
+
+export async function clusterTopic(sources: ApiSources, query: URLSearchParams): Promise<ClusterTopic> {
+  const { shares, missingBrokers } = await gather(sources, 'topic', query)
+  const [own] = shares
+  const current = shares.filter(({ topicId }) => topicId === own.topicId)
+  const led = current.flatMap(({ partitions }) => partitions).filter(({ highWatermark }) => highWatermark !== null)
+  const byIndex = new Map(led.sort((a, b) => a.leaderEpoch - b.leaderEpoch).map((view) => [view.partition, view]))
+  return {
+    ...own,
+    ...sum(current, TOPIC_SUMS),
+    partitions: own.partitions.map((view) => byIndex.get(view.partition) ?? view),
+    canProduce: !own.isInternal && canWrite(sources, 'Write', 'Topic', own.name),
+    missingBrokers,
+  }
+}
+
+export async function clusterRecords(sources: ApiSources, query: URLSearchParams): Promise<RecordsView & Coverage> {
+  const partition = integerParam(query, 'partition', [0, 2 ** 31 - 1], undefined)
+  const ledBy = (brokerId: number): number[] =>
+    [...findTopic(sources, query.get('topic') ?? '').partitions]
+      .filter(([index, { leader }]) => leader === brokerId && index === (partition ?? index))
+      .map(([index]) => index)
+  const { shares, missingBrokers } = await gather(sources, 'records', query, (id) => ledBy(id).length > 0)
+  const notes = [
+    ...missingBrokers.map(({ reason }) => `Records are missing. ${reason}`),
+    ...ledBy(NO_LEADER).map((index) => `Partition ${index} has no leader at the moment, so nothing can be read.`),
+  ]
+  return { ...mergeRecords([{ records: [], notes }, ...shares], query), missingBrokers }
+}
+
+export async function clusterGroups(sources: ApiSources, query: URLSearchParams): Promise<GroupsPage & Coverage> {
+  const { shares, missingBrokers } = await gather(sources, 'groups', query)
+  const byId = new Map(shares.flatMap(({ groups }) => groups).map((group) => [group.groupId, group]))
+  const { rows: groups, ...page } = mergePages(shares, byId, query)
+  return { ...page, groups, otherBrokers: missingBrokers.map(({ brokerId }) => brokerId), missingBrokers }
+}
+
+export async function clusterGroup(sources: ApiSources, query: URLSearchParams): Promise<ClusterGroup> {
+  const groupId = query.get('id') ?? ''
+  authorize(sources.access, 'Describe', 'Group', groupId)
+  const group = await runOn(sources, coordinatorOf(sources, groupId), 'group', query)
+  return { ...group, canReset: canWrite(sources, 'Read', 'Group', groupId) }
+}
+
+export async function clusterTransactions(
+  sources: ApiSources,
+  query: URLSearchParams,
+): Promise<TransactionsPage & Coverage> {
+  const { shares, missingBrokers } = await gather(sources, 'transactions', query)
+  const byId = new Map(shares.flatMap(({ transactions }) => transactions).map((each) => [each.transactionalId, each]))
+  const { rows: transactions, ...page } = mergePages(shares, byId, query)
+  return { ...page, transactions, missingBrokers }
+}
+
+/** Without an offsets topic there are no groups, and this broker can report that itself. */
+export function coordinatorOf({ broker: { groups }, brokerId }: ApiSources, groupId: string): number | undefined {
+  return groups.partitionFor(groupId) === undefined ? brokerId : groups.coordinatorOf(groupId)
+}
+
+function mergePages<Row>(
+  pages: readonly Omit<NamePage, 'names'>[],
+  byName: ReadonlyMap<string, Row>,
+  query: URLSearchParams,
+): Omit<NamePage, 'names'> & { rows: Row[] } {
+  const merged = namePage(byName.keys(), query)
+  const hasMore = [merged, ...pages].some(({ next }) => next !== null)
+  const rows = merged.names.flatMap((name) => byName.get(name) ?? [])
+  return { ...sum(pages, ['total']), next: hasMore ? (merged.names.at(-1) ?? null) : null, rows }
+}
+
+function sum<Key extends string>(
+  rows: readonly Record<NoInfer<Key>, number>[],
+  keys: readonly Key[],
+): Record<Key, number> {
+  const sums = keys.map((key) => [key, rows.reduce((total, row) => total + row[key], 0)])
+  return Object.fromEntries(sums) as Record<Key, number>
+}
