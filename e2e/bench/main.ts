@@ -9,6 +9,7 @@ import { MissingRequirementError, requireProgram } from '../lib/requirements.ts'
 import { acls } from './acls.ts'
 import { baseline } from './baseline.ts'
 import { compaction } from './compaction.ts'
+import { webConsole } from './console.ts'
 import { Contestant } from './contestants.ts'
 import { deploymentOf } from './deployment.ts'
 import { failover } from './failover.ts'
@@ -48,6 +49,7 @@ const sideParts: Readonly<Partial<Record<Part, SidePart>>> = {
   baseline: { run: baseline, brokers: 'none' },
   growth: { run: growth, brokers: 'none' },
   acls: { run: acls, brokers: 'none' },
+  console: { run: webConsole, brokers: 'none' },
 } satisfies Record<Exclude<Part, Cell['part']>, SidePart>
 
 /** Returns the path of the results. */

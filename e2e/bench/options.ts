@@ -22,6 +22,7 @@ export const allParts = [
   'growth',
   'tls',
   'acls',
+  'console',
 ] as const
 
 export type Part = (typeof allParts)[number]

@@ -1,7 +1,11 @@
 /** The chart with values-production.yaml, and applications that mount nothing but their User's Secret and a projected token. */
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { ClusterTopic } from '../../broker/web/cluster/views.ts'
 import type { Topic } from '../../crds/topic.ts'
 import type { AclRule } from '../../crds/user.ts'
+import { makeRunFolder } from '../lib/paths.ts'
 import { waitFor } from '../lib/wait.ts'
 import { ClientPod, toolCommand } from './lib/clients.ts'
 import { KubernetesCluster } from './lib/cluster.ts'
@@ -28,6 +32,8 @@ describe('a cluster with the production values', () => {
   let shop: Objects
   let other: Objects
   let app: ClientPod
+  let admin: ClientPod
+  let ends: string
   let acknowledged: number
   stopAtFirstFailure(NAME)
   after(() => cleanup.disposeAsync())
@@ -127,8 +133,8 @@ describe('a cluster with the production values', () => {
   })
 
   it('shows an administrator with a generated password exactly the acknowledged records', async () => {
-    const admin = await startPod(world.objects, 'admin', await createUser(world.objects, 'admin', { password: {} }))
-    const ends = await admin.run('kafka-get-offsets', [
+    admin = await startPod(world.objects, 'admin', await createUser(world.objects, 'admin', { password: {} }))
+    ends = await admin.run('kafka-get-offsets', [
       '--bootstrap-server',
       BOOTSTRAP,
       '--command-config',
@@ -140,6 +146,32 @@ describe('a cluster with the production values', () => {
       [...ends.matchAll(/:(\d+)$/gm)].reduce((sum, [, end]) => sum + Number(end), 0),
       acknowledged,
     )
+  })
+
+  it("shows the same totals as Kafka's tools through one port-forward", async () => {
+    let port: string | undefined
+    const forward = world.kubernetes.start('kubectl', ['-n', NAME, 'port-forward', 'pod/ottla-0', ':8443'], {
+      onLine: (line) => (port ??= /127\.0\.0\.1:(\d+)/.exec(line)?.[1]),
+    })
+    try {
+      const localPort = await waitFor('the port-forward', 30_000, () => port)
+      const caFile = join(makeRunFolder('console'), 'ca.crt')
+      writeFileSync(caFile, await admin.exec(['cat', '/etc/kafka-user/ca.crt']))
+      const user = await shell(admin, 'cd /etc/kafka-user; echo "$(cat username):$(cat password)"')
+      const topic = JSON.parse(
+        await world.kubernetes.run('curl', [
+          ...['-sSf', '--noproxy', '*', '--cacert', caFile, '-u', user.trim()],
+          ...['--connect-to', `::127.0.0.1:${localPort}`, `https://ottla/api/v1/topics/${TOPIC}`],
+        ]),
+      ) as ClusterTopic
+      assert.deepEqual([topic.records, topic.missingBrokers], [acknowledged, []])
+      assert.deepEqual(
+        topic.partitions.map(({ partition, highWatermark }) => `${TOPIC}:${partition}:${String(highWatermark)}`),
+        ends.trim().split('\n'),
+      )
+    } finally {
+      await forward.stop()
+    }
   })
 
   it('has no plaintext port, and keeps the protocol of a listener', async () => {

@@ -117,9 +117,10 @@ export class Cluster {
     config: Readonly<Record<string, string>>,
     hasLinks = true,
     checkout = rootFolder,
+    checkoutByBroker: Readonly<Record<number, string>> = {},
   ): Promise<Cluster> {
     const first = await freePort(1 + 3 * BROKER_COUNT)
-    const main = (name: string): string => join(checkout, 'e2e', 'robustness', `${name}-main.ts`)
+    const main = (name: string, root = checkout): string => join(root, 'e2e', 'robustness', `${name}-main.ts`)
     const configText = JSON.stringify(config)
     const storePort = first
     const ids = Array.from({ length: BROKER_COUNT }, (_, brokerId) => brokerId)
@@ -129,7 +130,7 @@ export class Cluster {
       const port = first + 1 + BROKER_COUNT + brokerId
       const ports = [port, port + BROKER_COUNT, advertised[brokerId], storePort].map(String)
       return new Member(`broker ${brokerId}`, [
-        main('broker'),
+        main('broker', checkoutByBroker[brokerId]),
         String(brokerId),
         folders[brokerId] ?? '',
         ...ports,
