@@ -42,7 +42,7 @@ export async function webConsole({ options, recorder, folder }: BenchContext): P
     'console',
     `console at ${topicCount * 1000} partitions`,
     options.rounds,
-    [{ name: 'ottla', pids }],
+    [{ name: 'ottla-fsync', pids }],
     async () => {
       const cpuBefore = cpuSecondsOf([process.pid])
       let slowestMs = 0

@@ -7,7 +7,9 @@ import { Cluster } from '../robustness/cluster.ts'
 describe('the console during a rolling upgrade', () => {
   it('names the brokers that still run the released version', async () => {
     const released = await releasedCheckout()
-    const cluster = await Cluster.start(makeRunFolder('upgrade-console'), {}, false, rootFolder, { 2: released })
+    // A new cluster would otherwise enable features that shut the released broker out.
+    const config = { 'ottla.features.finalize': 'false' }
+    const cluster = await Cluster.start(makeRunFolder('upgrade-console'), config, false, rootFolder, { 2: released })
     try {
       const response = await fetch(`${cluster.webUrlOf(0)}/api/v1/overview`)
       assert.deepEqual(((await response.json()) as ClusterOverview).missingBrokers, [

@@ -91,7 +91,7 @@ describe('the console of a cluster', () => {
       const sentMs = Date.now()
       await waitFor('a distinct timestamp', 1000, () => Date.now() > sentMs || undefined, 1)
     }
-    tab = new Tab(await world().browser.newPage({ viewport: { width: 1280, height: 720 } }))
+    tab = new Tab(await world().browser.newPage({ viewport: { width: 1280, height: 800 } }))
   })
   after(async () => {
     await cluster.abandon()
@@ -212,7 +212,9 @@ describe('the console of a cluster', () => {
     await tab.waitForText('incomplete. Broker 2', '#alert')
     assert.equal((await get<ClusterTopic>('topics/orders')).missingBrokers[0]?.brokerId, 2)
     await tab.waitUntil(`document.querySelector('.plot path')`)
+    assert.doesNotMatch(await tab.text('.health'), /Healthy/)
     await inspect('overview')
+    await tab.page.setViewportSize({ width: 1280, height: 350 })
     await open('replicas', '(down)')
     await tab.waitUntil(`document.querySelectorAll('td .outOfSync').length === 12`)
     await inspect('replicas')

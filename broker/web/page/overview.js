@@ -126,6 +126,7 @@ function problemOf(now) {
     problems.push(`${formatCount(under)} ${under === 1 ? 'partition is' : 'partitions are'} under-replicated`)
   const fenced = now.brokers.filter(({ isAlive }) => !isAlive)
   if (fenced.length > 0) problems.push(`broker ${fenced.map(({ brokerId }) => brokerId).join(', ')} is not there`)
+  if (now.missingBrokers.length > fenced.length) problems.push('not every broker reported its state')
   if (problems.length === 0) return undefined
   const sentence = problems.join(', ')
   return `${sentence[0]?.toUpperCase() ?? ''}${sentence.slice(1)}.`
