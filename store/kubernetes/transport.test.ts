@@ -19,7 +19,7 @@ import { LibraryTransport } from './library-transport.ts'
 
 const KINDS: readonly ApiKind<{ readonly metadata: { readonly name: string } }>[] = [
   { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', plural: 'networkpolicies' },
-  { apiVersion: 'ottla.dev/v1alpha1', kind: 'Topic', plural: 'topics' },
+  { apiVersion: 'ottla.dev/v1alpha1', kind: 'Broker', plural: 'brokers' },
 ]
 const ref = { namespace: 'kafka', name: 'a' }
 
@@ -29,7 +29,7 @@ async function listen(server: http.Server): Promise<number> {
 }
 
 for (const kind of KINDS) {
-  const isBuiltIn = kind.kind !== 'Topic'
+  const isBuiltIn = kind.kind !== 'Broker'
   describe(`API requests through the ${isBuiltIn ? 'client library' : 'store transport'}`, () => {
     let directory: string
     let server: https.Server
