@@ -2,6 +2,7 @@
  * What the commands have in common that run until they are told to stop: signals, the order of the stop, the exit code, and
  * the end of the process where a bug has left it half working.
  */
+import { limitHeapGrowth } from '../common/heap.ts'
 import type { Logger } from '../common/logger.ts'
 import { endEarly } from './early-end.ts'
 
@@ -27,6 +28,7 @@ export async function runService({ logger, run, explain }: Service): Promise<num
   try {
     const started = run(closers).then(() => {
       start.isDone = true
+      limitHeapGrowth()
       return stopSignal
     })
     const signal = await Promise.race([started, stopSignal])

@@ -5,6 +5,7 @@
  */
 import { systemClock } from '../../common/clock.ts'
 import { NodeDisk } from '../../common/disk-node.ts'
+import { limitHeapGrowth } from '../../common/heap.ts'
 import { createLogger } from '../../common/logger.ts'
 import { systemRandom } from '../../common/random.ts'
 import { TimingWheel } from '../../common/timing-wheel.ts'
@@ -71,4 +72,5 @@ process.on('SIGTERM', () => {
 await server.listen()
 await server.join()
 server.serve()
+limitHeapGrowth()
 console.log('ready')
