@@ -57,6 +57,13 @@ describe('Journal', () => {
     })
   }
 
+  it('fsyncs a journaled segment after each MiB', async () => {
+    const { disk, log } = await journaled()
+    const calls = recordCalls(disk)
+    for (let i = 0; i < 60; i++) await commit(log, 40_000)
+    assert.equal(calls.filter((call) => call === `datasync ${SEGMENT}`).length, 2)
+  })
+
   it('writes the recovery points once for a round of checkpoints', async () => {
     const { disk, time, manager } = await journaled()
     await Promise.all((await createLogs(manager, 30)).map((log) => commit(log, 70_000)))

@@ -32,6 +32,8 @@ export interface LogWriterOptions extends Omit<SegmentWriterOptions, 'events'> {
 
 /** A larger write is hardly cheaper per byte. */
 const MAX_BUFFERED_BYTES = 512 * 1024
+/** The journal's writes queue behind a segment's fsync, so that has to be short. */
+const MAX_UNSYNCED_BYTES = 1024 * 1024
 
 export class LogWriter implements JournaledLog, BufferingLog {
   readonly key: Buffer
@@ -46,6 +48,8 @@ export class LogWriter implements JournaledLog, BufferingLog {
   #bufferedBytes = 0
   #pendingBytes = 0
   #unwrittenBytes = 0
+  /** Handed to the segment writer since this class last asked it for an fsync. */
+  #unsyncedBytes = 0
   /** Where the pending appends start in their segment. */
   #pendingPosition = 0
   #flushesEachAppend: boolean
@@ -162,7 +166,7 @@ export class LogWriter implements JournaledLog, BufferingLog {
     this.#clearPending()
     this.writeBuffered()
     this.#bypassedOffset = this.#nextOffset
-    if (this.#flushesEachAppend) this.#segments.requestFlush(this.#nextOffset)
+    this.#requestSync()
   }
 
   async syncJournaled(): Promise<void> {
@@ -179,8 +183,15 @@ export class LogWriter implements JournaledLog, BufferingLog {
     if (this.#buffered.length === 0) return
     if (this.failure === undefined) for (const append of this.#buffered) this.#segments.enqueue(append)
     this.#writeBuffer.remove(this, this.#bufferedBytes)
+    this.#unsyncedBytes += this.#bufferedBytes
     this.#buffered = []
     this.#bufferedBytes = 0
+    if (this.#unsyncedBytes >= MAX_UNSYNCED_BYTES) this.#requestSync()
+  }
+
+  #requestSync(): void {
+    this.#unsyncedBytes = 0
+    if (this.#flushesEachAppend) this.#segments.requestFlush(this.#nextOffset)
   }
 
   /** Resolves once the segment files hold all appends so far. */
