@@ -4,6 +4,9 @@ import type { AwaitedPartition, FetchSource } from './fetch-source.ts'
 import { upperBoundOf, type FetchParams, type FetchPartition } from './fetch-types.ts'
 import type { Partition, ReadWaiter } from './partition.ts'
 
+/** How long a new high watermark waits for records to travel with. Sent alone, it costs a round trip per commit. */
+const HIGH_WATERMARK_LINGER_MS = 10
+
 /**
  * A fetch that found less than its `minBytes` and waits: for more data, for a change of leadership, for its deadline, or
  * for its client to leave; a follower also for news of the high watermark and of the log start. Completes exactly once,
@@ -15,6 +18,8 @@ export class DelayedFetch implements ReadWaiter {
   readonly #read: () => void
   readonly #signal: ClientSignal
   readonly #timer: TimerHandle
+  readonly #timers: Timers
+  #lingerTimer: TimerHandle | undefined
   #isCompleted = false
 
   constructor(
@@ -27,6 +32,7 @@ export class DelayedFetch implements ReadWaiter {
     this.#source = source
     this.#params = params
     this.#read = read
+    this.#timers = timers
     this.#signal = signal
     this.#timer = timers.schedule(params.maxWaitMs, () => this.#complete())
     source.addReader(this)
@@ -43,16 +49,23 @@ export class DelayedFetch implements ReadWaiter {
         this.#complete()
         return
       }
+      this.#lingerIfCommitted(replica, wanted)
     }
   }
 
   partitionChanged(changed: Partition): void {
     const wanted = this.#isCompleted ? undefined : this.#source.wantedOf(changed)
     if (wanted === undefined) return
+    this.#lingerIfCommitted(changed, wanted)
     const availableBytes = this.#availableBytes(changed, wanted)
     if (availableBytes >= this.#minBytes || this.#hasUrgentNews(changed, wanted)) this.#complete()
     // What others have counts only where one record is not enough.
     else if (availableBytes > 0) this.completeIfReady()
+  }
+
+  #lingerIfCommitted(changed: Partition, wanted: AwaitedPartition): void {
+    if (this.#params.follower === undefined || changed.highWatermark === wanted.highWatermark) return
+    this.#lingerTimer ??= this.#timers.schedule(HIGH_WATERMARK_LINGER_MS, () => this.#complete())
   }
 
   get #minBytes(): number {
@@ -64,7 +77,7 @@ export class DelayedFetch implements ReadWaiter {
     if (isFollowerAllowed === true) return changed.checkReplica(-1) !== 0
     if (follower === undefined) return changed.checkLeader(-1) !== 0
     if (changed.checkFollower(follower.brokerId, follower.brokerEpoch) !== 0) return true
-    return changed.highWatermark !== wanted.highWatermark || changed.log.logStartOffset !== wanted.logStartOffset
+    return changed.log.logStartOffset !== wanted.logStartOffset
   }
 
   /** Bytes that a read of this partition would find now; 1 where any record will do. */
@@ -81,6 +94,7 @@ export class DelayedFetch implements ReadWaiter {
     if (this.#isCompleted) return
     this.#isCompleted = true
     this.#timer.cancel()
+    this.#lingerTimer?.cancel()
     this.#signal.offClose(this.#onClose)
     this.#source.removeReader(this)
     this.#read()

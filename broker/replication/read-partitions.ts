@@ -10,7 +10,7 @@ export interface ReadPass {
   /** In the order of the requested partitions. */
   readonly results: readonly FetchPartitionResult[]
   readonly sizeBytes: number
-  /** Whether something must be told at once: an error, a diverging epoch, a follower's new high watermark. */
+  /** Whether something must be told at once: an error, a diverging epoch, a follower's new log start. */
   readonly isUrgent: boolean
   /** What the records lie in, and their share of the budget: to be released once they were sent. */
   readonly held: readonly Releasable[]
@@ -44,7 +44,7 @@ export function readPartitions(
     sizeBytes += result.sizeBytes
     if (result.errorCode !== ErrorCode.NONE || result.divergingEpoch !== undefined) isUrgent = true
     if (result.preferredReadReplica !== NO_REPLICA) isUrgent = true
-    if (params.follower !== undefined && isMoved(request, result)) isUrgent = true
+    if (params.follower !== undefined && result.logStartOffset !== request.logStartOffset) isUrgent = true
   }
   const next = (): void => {
     while (results.length < wanted.length) {
@@ -146,10 +146,6 @@ function readPartition(
   const options = { maxBytes, minOneMessage, upperBoundOffset }
   if (params.isReadCommitted && params.follower === undefined) log.readCommitted(request.fetchOffset, options, onRead)
   else log.read(request.fetchOffset, options, onRead)
-}
-
-function isMoved(before: FetchPartition, { highWatermark, logStartOffset }: FetchPartitionResult): boolean {
-  return highWatermark !== before.highWatermark || logStartOffset !== before.logStartOffset
 }
 
 function checkReadable(
