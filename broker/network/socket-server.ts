@@ -59,7 +59,8 @@ const SOCKET_OPTIONS = {
   keepAliveInitialDelay: 300_000,
 }
 
-const READ_BUFFER_BYTES = 1024 * 1024
+/** The rest of a longer frame is read in place, which saves a copy. */
+const READ_BUFFER_BYTES = 256 * 1024
 
 /** How often connections are looked at. */
 const CHECK_INTERVAL_MS = 10_000

@@ -4,12 +4,15 @@
  *     frame: generation id (22 bytes), CRC-32C of the rest (uint32), length (uint32), sequence (uint48), entries
  *     entry: type (uint8), key length (uint16), base offset (float64), position (uint48), size (uint32), key, records
  *
+ * The CRC skips the bytes that a large batch's own CRC covers, and covers that CRC instead. A reader checks both.
+ *
  * The key is the topic id followed by the name of the log's directory. Generation ids are random, so neither the old frames of a
  * reused file nor the bytes of a record can pass for a frame.
  */
 import { crc32c } from '@node-rs/crc32'
 import { alignUp } from '../../../common/aligned-buffer.ts'
 import type { Disk } from '../../../common/disk.ts'
+import * as recordBatch from '../../protocol/records/record-batch.ts'
 
 export const MAX_FRAME_BYTES = 4 * 1024 * 1024
 const INITIAL_FRAME_BYTES = 64 * 1024
@@ -24,6 +27,10 @@ const BASE_OFFSET = KEY_LENGTH + 2
 const POSITION = BASE_OFFSET + 8
 const SIZE = POSITION + 6
 const ENTRY_HEADER_BYTES = SIZE + 4
+
+const LARGE_BATCH_BYTES = 4096
+/** The start of a batch, up to and including its CRC. */
+const BATCH_PREFIX_BYTES = 21
 
 const WRITE = 1
 const REVOKE = 2
@@ -78,7 +85,7 @@ export class FrameBuilder {
     frame.write(generationId, 0, ID_BYTES, 'latin1')
     frame.writeUInt32BE(length, LENGTH)
     frame.writeUIntBE(sequence, SEQUENCE, 6)
-    frame.writeUInt32BE(crc32c(frame.subarray(LENGTH, length)), CRC)
+    frame.writeUInt32BE(checksumOf(frame.subarray(0, length)), CRC)
     this.#length = FRAME_HEADER_BYTES
     return frame
   }
@@ -106,7 +113,36 @@ export function frameAt(bytes: Buffer, generationId: string): Buffer | undefined
   if (bytes.length < FRAME_HEADER_BYTES || bytes.toString('latin1', 0, ID_BYTES) !== generationId) return undefined
   const length = bytes.readUInt32BE(LENGTH)
   if (length < FRAME_HEADER_BYTES || length > bytes.length) return undefined
-  return crc32c(bytes.subarray(LENGTH, length)) === bytes.readUInt32BE(CRC) ? bytes.subarray(0, length) : undefined
+  const frame = bytes.subarray(0, length)
+  if (checksumOf(frame) !== frame.readUInt32BE(CRC)) return undefined
+  return largeBatchPositions(frame).every((position) => recordBatch.isValid(frame, position)) ? frame : undefined
+}
+
+function checksumOf(frame: Buffer): number {
+  let crc = 0
+  let start = LENGTH
+  for (const position of largeBatchPositions(frame)) {
+    crc = crc32c(frame.subarray(start, position + BATCH_PREFIX_BYTES), crc)
+    start = position + recordBatch.sizeInBytes(frame, position)
+  }
+  return start === frame.length ? crc : crc32c(frame.subarray(start), crc)
+}
+
+/** Takes any bytes: a damaged length ends the walk or misleads it, and the checksum then differs. */
+function largeBatchPositions(frame: Buffer): number[] {
+  const positions: number[] = []
+  for (let start = FRAME_HEADER_BYTES; start + ENTRY_HEADER_BYTES <= frame.length;) {
+    let position = start + ENTRY_HEADER_BYTES + frame.readUInt16BE(start + KEY_LENGTH)
+    const end = Math.min(position + frame.readUInt32BE(start + SIZE), frame.length)
+    while (position + LARGE_BATCH_BYTES <= end) {
+      const size = recordBatch.sizeInBytes(frame, position)
+      if (size <= 0 || position + size > end) break
+      if (size >= LARGE_BATCH_BYTES) positions.push(position)
+      position += size
+    }
+    start = end
+  }
+  return positions
 }
 
 export function sequenceOf(frame: Buffer): number {
