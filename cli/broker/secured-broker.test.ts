@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import type { TLSSocket } from 'node:tls'
+import { TLSSocket } from 'node:tls'
 import type { BrokerServer } from '../../broker/broker-server.ts'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
 import { AUTHENTICATE, HANDSHAKE, saslLogin } from '../../broker/testing/sasl-client.ts'
@@ -121,7 +121,8 @@ describe('a secured broker', () => {
     )
     const client = await pods.connect('TLS', { maxVersion: 'TLSv1.2' })
     await describeTopic(client)
-    ;(client.socket as TLSSocket).renegotiate({}, () => undefined)
+    assert.ok(client.socket instanceof TLSSocket)
+client.socket.renegotiate({}, () => undefined)
     await client.ended(5000)
   })
 
@@ -200,7 +201,11 @@ describe('a secured broker', () => {
   })
 
   it('keeps its certificate while the files are broken, then loads and reports the new one', async () => {
-    const served = async () => ((await pods.connect('TLS')).socket as TLSSocket).getPeerCertificate().fingerprint256
+    const served = async () => {
+const { socket } = await pods.connect('TLS')
+assert.ok(socket instanceof TLSSocket)
+return socket.getPeerCertificate().fingerprint256
+}
     const metrics = async () => (await fetch(`http://127.0.0.1:${server.httpPort}/metrics`)).text()
     const reported = () => server.broker.metadata.brokerResource(0)?.status?.security
     const nowMs = Date.now()

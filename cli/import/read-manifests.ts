@@ -47,7 +47,7 @@ function parseDocuments(file: string, bytes: Buffer): unknown[] {
     const text = new TextDecoder(encoding, { fatal: true }).decode(bytes).replace(/\r\n?/g, '\n')
     return parseAllDocuments(text, { intAsBigInt: true, merge: true }).map((document): unknown => {
       if (document.errors[0] !== undefined) throw document.errors[0]
-      return document.toJS()
+      return document.toJS() as unknown
     })
   } catch (cause) {
     throw unreadable(file, cause)

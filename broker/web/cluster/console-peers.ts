@@ -24,26 +24,28 @@ export class ConsolePeers {
   /** Errors: ApiError (503). */
   send(peer: BrokerImage, query: string, timeoutMs: number): Promise<string> {
     return new Promise((resolve, reject) => {
-      const fail = (problem: string, code = 'BROKER_UNAVAILABLE'): void =>
-        reject(new ApiError(503, code, `Broker ${peer.brokerId} ${problem}.`))
+      const failure = (problem: string, code = 'BROKER_UNAVAILABLE'): ApiError => new ApiError(503, code, `Broker ${peer.brokerId} ${problem}.`)
       const endpoint = peerEndpoint(peer, this.#listenerName)
-      if (peer.isFenced) return fail('is down')
-      if (endpoint === undefined || this.#isClosed) return fail('cannot be reached')
+      if (peer.isFenced) throw failure('is down')
+      if (endpoint === undefined || this.#isClosed) throw failure('cannot be reached')
       // It would not apply the user's ACLs.
-      if (endpoint.isFallback === true) return fail('has not restarted with security yet')
+      if (endpoint.isFallback === true) throw failure('has not restarted with security yet')
       const pool = this.#pools.get(authority(endpoint)) ?? []
       this.#pools.set(authority(endpoint), pool)
       if (pool.length < MAX_QUERIES_PER_BROKER && pool.every(({ isBusy }) => isBusy))
         pool.push({ connection: this.#network.connect(endpoint), isBusy: false })
       const slot = pool.find(({ isBusy }) => !isBusy)
-      if (slot === undefined) return fail('has too many console requests', 'BUSY')
+      if (slot === undefined) throw failure('has too many console requests', 'BUSY')
       slot.isBusy = true
       slot.connection.send(API, { consoleQuery: Buffer.from(query) }, timeoutMs, (outcome) => {
         slot.isBusy = false
-        if (!outcome.ok) return fail(`did not respond (${outcome.error.message})`, 'NO_RESPONSE')
+        if (!outcome.ok) {
+reject(failure(`did not respond (${outcome.error.message})`, 'NO_RESPONSE'))
+return
+}
         const { errorCode, consoleReply } = outcome.response
-        if (errorCode !== ErrorCode.NONE) fail(`returned ${errorInfo(errorCode).name}`)
-        else if (consoleReply.length === 0) fail('runs an older version; its own console shows its data')
+        if (errorCode !== ErrorCode.NONE) reject(failure(`returned ${errorInfo(errorCode).name}`))
+        else if (consoleReply.length === 0) reject(failure('runs an older version; its own console shows its data'))
         else resolve(consoleReply.toString())
       })
     })

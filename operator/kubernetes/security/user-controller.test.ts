@@ -70,7 +70,7 @@ describe('the User controller', () => {
   })
   afterEach(async () => {
     await controller.close()
-    await world.store.close()
+    world.store.close()
   })
 
   it('generates a password once, and restores its lost verifier', async () => {
