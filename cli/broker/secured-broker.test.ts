@@ -122,7 +122,7 @@ describe('a secured broker', () => {
     const client = await pods.connect('TLS', { maxVersion: 'TLSv1.2' })
     await describeTopic(client)
     assert.ok(client.socket instanceof TLSSocket)
-client.socket.renegotiate({}, () => undefined)
+    client.socket.renegotiate({}, () => undefined)
     await client.ended(5000)
   })
 
@@ -202,10 +202,10 @@ client.socket.renegotiate({}, () => undefined)
 
   it('keeps its certificate while the files are broken, then loads and reports the new one', async () => {
     const served = async () => {
-const { socket } = await pods.connect('TLS')
-assert.ok(socket instanceof TLSSocket)
-return socket.getPeerCertificate().fingerprint256
-}
+      const { socket } = await pods.connect('TLS')
+      assert.ok(socket instanceof TLSSocket)
+      return socket.getPeerCertificate().fingerprint256
+    }
     const metrics = async () => (await fetch(`http://127.0.0.1:${server.httpPort}/metrics`)).text()
     const reported = () => server.broker.metadata.brokerResource(0)?.status?.security
     const nowMs = Date.now()

@@ -24,7 +24,8 @@ export class ConsolePeers {
   /** Errors: ApiError (503). */
   send(peer: BrokerImage, query: string, timeoutMs: number): Promise<string> {
     return new Promise((resolve, reject) => {
-      const failure = (problem: string, code = 'BROKER_UNAVAILABLE'): ApiError => new ApiError(503, code, `Broker ${peer.brokerId} ${problem}.`)
+      const failure = (problem: string, code = 'BROKER_UNAVAILABLE'): ApiError =>
+        new ApiError(503, code, `Broker ${peer.brokerId} ${problem}.`)
       const endpoint = peerEndpoint(peer, this.#listenerName)
       if (peer.isFenced) throw failure('is down')
       if (endpoint === undefined || this.#isClosed) throw failure('cannot be reached')
@@ -40,9 +41,9 @@ export class ConsolePeers {
       slot.connection.send(API, { consoleQuery: Buffer.from(query) }, timeoutMs, (outcome) => {
         slot.isBusy = false
         if (!outcome.ok) {
-reject(failure(`did not respond (${outcome.error.message})`, 'NO_RESPONSE'))
-return
-}
+          reject(failure(`did not respond (${outcome.error.message})`, 'NO_RESPONSE'))
+          return
+        }
         const { errorCode, consoleReply } = outcome.response
         if (errorCode !== ErrorCode.NONE) reject(failure(`returned ${errorInfo(errorCode).name}`))
         else if (consoleReply.length === 0) reject(failure('runs an older version; its own console shows its data'))
