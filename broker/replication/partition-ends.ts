@@ -6,7 +6,7 @@ import type { Endpoint } from '../../crds/broker.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import { listOffsetsRequest, listOffsetsResponse } from '../protocol/messages/02-list-offsets.ts'
-import { peerEndpoint } from './peer-endpoint.ts'
+import { alivePeerEndpoint } from './peer-endpoint.ts'
 import type { PeerConnection, PeerNetwork, PeerOutcome } from './peer-network.ts'
 import { recordEndOf, refreshRecordEnd } from './record-ends.ts'
 import type { ReplicaManager } from './replica-manager.ts'
@@ -137,8 +137,7 @@ export class PartitionEnds {
   /** Undefined for a leader that is not alive. */
   #connectionTo(leader: number): PeerConnection | undefined {
     const { metadata, listenerName, peers } = this.#options
-    const alive = metadata.brokers().find(({ brokerId, isFenced }) => brokerId === leader && !isFenced)
-    const endpoint = peerEndpoint(alive, listenerName)
+    const endpoint = alivePeerEndpoint(metadata.brokers(), leader, listenerName)
     const known = this.#leaders.get(leader)
     const address = endpoint === undefined ? undefined : addressOf(endpoint)
     if (known !== undefined && known.address === address) return known.connection

@@ -15,3 +15,13 @@ export function peerEndpoint(
   const fallback = listenerName === REPLICATION_LISTENER ? peer?.endpoints['PLAINTEXT'] : undefined
   return peer?.endpoints[listenerName] ?? (fallback && { ...fallback, isFallback: true })
 }
+
+/** Undefined for a broker that is unknown or fenced. */
+export function alivePeerEndpoint(
+  brokers: readonly BrokerImage[],
+  peerId: number | undefined,
+  listenerName: string,
+): PeerEndpoint | undefined {
+  const alive = brokers.find(({ brokerId, isFenced }) => brokerId === peerId && !isFenced)
+  return peerEndpoint(alive, listenerName)
+}

@@ -16,7 +16,7 @@ import {
 import { hasSpaceToFollow } from './follower-space.ts'
 import { IsrChanges, type IsrChange } from './isr-changes.ts'
 import { PeerMonitor, type Reachability } from './peer-monitor.ts'
-import { peerEndpoint } from './peer-endpoint.ts'
+import { alivePeerEndpoint } from './peer-endpoint.ts'
 import type { PeerNetwork } from './peer-network.ts'
 import type { FetcherSettings } from './replica-fetcher.ts'
 import { ReplicaFetchers } from './replica-fetchers.ts'
@@ -76,8 +76,7 @@ export class Replication {
   readonly askEpochEnd = async (topic: string, partition: number, leaderEpoch: number): Promise<number | undefined> => {
     const { metadata, peers, listenerName } = this.#options
     const leader = metadata.partition(topic, partition)?.leader
-    const alive = metadata.brokers().find(({ brokerId, isFenced }) => brokerId === leader && !isFenced)
-    const endpoint = peerEndpoint(alive, listenerName)
+    const endpoint = alivePeerEndpoint(metadata.brokers(), leader, listenerName)
     if (endpoint === undefined) return undefined
     const connection = peers.connect(endpoint)
     const body = { replicaId: -1, topics: [{ topic, partitions: [{ partition, leaderEpoch }] }] }
