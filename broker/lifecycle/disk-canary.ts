@@ -4,6 +4,7 @@
  * this one runs. The thread starts with the first check; if it dies, the check fails, and the next starts another.
  */
 import { Worker } from 'node:worker_threads'
+import { siblingModule } from '../../common/sibling-module.ts'
 import { invariant } from '../../common/invariant.ts'
 import type { HealthProbe } from '../metadata/health-probe.ts'
 
@@ -50,10 +51,8 @@ export class DiskCanary implements HealthProbe {
   }
 
   #start(): Worker {
-    // The sources run as they are while developing, compiled ones in a package.
-    const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
     const workerData: CanaryWorkerData = { path: this.#path }
-    const worker = new Worker(new URL(`./disk-canary-worker.${extension}`, import.meta.url), {
+    const worker = new Worker(siblingModule('disk-canary-worker', import.meta.url), {
       name: 'disk-canary',
       workerData,
     })

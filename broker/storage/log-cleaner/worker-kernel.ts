@@ -5,6 +5,7 @@
  * If the thread dies, the request in flight fails, and the next `begin` starts a new one.
  */
 import { Worker } from 'node:worker_threads'
+import { siblingModule } from '../../../common/sibling-module.ts'
 import { asError } from '../../../common/as-error.ts'
 import { invariant } from '../../../common/invariant.ts'
 import type { BeginFilter, BeginPass, FilterChunk, FilteredChunk, IndexChunk, IndexedChunk } from './cleaner-kernel.ts'
@@ -66,9 +67,7 @@ export class WorkerKernel implements KernelHost {
   }
 
   #start(): Worker {
-    // The sources run as they are while developing, compiled ones in a package.
-    const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
-    const worker = new Worker(new URL(`./cleaner-worker.${extension}`, import.meta.url), { name: 'log-cleaner' })
+    const worker = new Worker(siblingModule('cleaner-worker', import.meta.url), { name: 'log-cleaner' })
     worker.unref()
     worker.on('message', (answer: CleanerAnswer) => {
       const waiting = this.#waiting

@@ -1,6 +1,7 @@
 /** One worker thread that validates one group of batches at a time. It starts on demand, and again after it has ended. */
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'
+import { siblingModule } from '../../../common/sibling-module.ts'
 import { invariant } from '../../../common/invariant.ts'
 import { RECORD_BATCH_OVERHEAD } from '../../protocol/records/record-batch.ts'
 import { RecordsError } from '../../protocol/records/records-error.ts'
@@ -75,8 +76,7 @@ export class ValidationThread {
   }
 
   #start(): Worker {
-    const extension = import.meta.url.endsWith('.ts') ? 'ts' : 'js'
-    const worker = new Worker(new URL(`./validation-worker.${extension}`, import.meta.url), {
+    const worker = new Worker(siblingModule('validation-worker', import.meta.url), {
       name: 'validation',
       resourceLimits: { maxYoungGenerationSizeMb: 3 },
     })
