@@ -1,6 +1,6 @@
 /** The ready workers of a ConnectCluster, as the Connectors' reconcilers use them. */
-import { isIPv6 } from 'node:net'
 import type { Random } from '../../../common/random.ts'
+import { authority } from '../../../crds/authority.ts'
 import type { ConnectCluster } from '../../../crds/connect.ts'
 import { REST_PORT } from '../../resources/connect/names.ts'
 import { NotReadyError } from '../../resources/connect/not-ready-error.ts'
@@ -17,8 +17,7 @@ export interface Workers {
 
 /** Also Connect's worker id. */
 export function addressOf({ status }: Pod): string {
-  const ip = status?.podIP ?? ''
-  return `${isIPv6(ip) ? `[${ip}]` : ip}:${REST_PORT}`
+  return authority({ host: status?.podIP ?? '', port: REST_PORT })
 }
 
 export function clientOf({ access, fetch }: Workers, pod: Pod, signal: AbortSignal): RestClient {
