@@ -1,6 +1,7 @@
 /** Reconciles one Connector: its state, config, restarts and offsets. Connect has no watch, so it polls. */
 import { RESET_OFFSETS_ANNOTATION, type Connector, type ConnectorRestarts } from '../../../crds/connect.ts'
 import { refOf, type Condition } from '../../../crds/resource.ts'
+import { annotationPointer } from '../../../store/annotations.ts'
 import { withCondition } from '../../controllers/conditions.ts'
 import { NotReadyError } from '../../resources/connect/not-ready-error.ts'
 import type { ConnectOptions } from './cluster-reconciler.ts'
@@ -169,9 +170,7 @@ export class ConnectorReconciler {
         ),
       )
     }
-    await api.patch(CONNECTOR, refOf(current), [
-      { op: 'remove', path: `/metadata/annotations/${RESET_OFFSETS_ANNOTATION.replace('/', '~1')}` },
-    ])
+    await api.patch(CONNECTOR, refOf(current), [{ op: 'remove', path: annotationPointer(RESET_OFFSETS_ANNOTATION) }])
   }
 
   #setCondition({ metadata }: Connector, type: string, verdict: Verdict): void {

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { CONNECTOR_SECRET_LABEL, type ConnectCluster, type Connector } from '../../../crds/connect.ts'
 import { refOf } from '../../../crds/resource.ts'
+import { annotationPointer } from '../../../store/annotations.ts'
 import { apiPath, type ApiClient } from '../../../store/kubernetes/api-client.ts'
 import { StoreError } from '../../../store/resource-store.ts'
 import { filePrefix, MARKER_TEXT, secretPlaceholder } from '../../resources/connect/connector-config.ts'
@@ -85,7 +86,7 @@ export async function isDelivered(
     })
     if (values.some(({ name, value }) => name === 'name' && value === MARKER_TEXT)) return true
     await api.patch(POD, refOf(pod), [
-      { op: 'add', path: '/metadata/annotations/ottla.dev~1refresh-secrets', value: randomUUID() },
+      { op: 'add', path: annotationPointer('ottla.dev/refresh-secrets'), value: randomUUID() },
     ])
     return false
   })
