@@ -19,14 +19,16 @@ watchNamespaces: []
 # auto: platform on OpenShift, fixed elsewhere.
 userIds: auto
 
-# Lets the built-in role view read Ottla's resources, and edit and admin write Topics, Users, ClientQuotas and GroupConfigs.
+# Lets the built-in role view read Ottla's resources, and edit and admin write Topics, Users, ClientQuotas, GroupConfigs,
+# ConnectClusters and Connectors.
 aggregatedRoles:
   enabled: true
 
 operator:
   # One works, the others stand by.
   replicas: 2
-  # Lets the operator get, create and patch Secrets where it watches, which secured Clusters need. Implied by cluster.security.
+  # Lets the operator get, create and patch Secrets where it watches, which secured Clusters and all ConnectClusters need.
+  # Implied by cluster.security.
   manageSecrets: false
   # Deadline of a write to the Kubernetes API. It grows up to four times while writes are slow: see docs/kubernetes/failures.md.
   apiWriteTimeoutMs: 3500
