@@ -1,5 +1,5 @@
 /** Creates and deletes the generator's topics, and finds their leaders and offsets. */
-import { ErrorCode } from '../../../broker/protocol/error-codes.ts'
+import { errorInfo } from '../../../broker/protocol/error-codes.ts'
 import { listOffsetsRequest, listOffsetsResponse } from '../../../broker/protocol/messages/02-list-offsets.ts'
 import { metadataRequest, metadataResponse } from '../../../broker/protocol/messages/03-metadata.ts'
 import { createTopicsRequest, createTopicsResponse } from '../../../broker/protocol/messages/19-create-topics.ts'
@@ -27,8 +27,7 @@ class ResponseError extends Error {}
 
 export function checkError(what: string, errorCode: number): void {
   if (errorCode === 0) return
-  const name = Object.entries(ErrorCode).find(([, code]) => code === errorCode)?.[0]
-  throw new ResponseError(`${what} failed with ${name ?? errorCode}`)
+  throw new ResponseError(`${what} failed with ${errorInfo(errorCode).name}`)
 }
 
 export async function withConnection<T>(address: Address, use: (connection: WireClient) => Promise<T>): Promise<T> {
