@@ -21,7 +21,7 @@ export async function startSecuredOttla(
   const configFile = join(options.folder, 'ottla.yaml')
   writeFileSync(configFile, JSON.stringify({ ...settings, security: { ...settings.security, httpsPort: port + 2 } }))
   const broker = new OttlaBroker(options, port, port + 1)
-  await broker.start({ configFile })
+  await broker.start({ args: ['--config', configFile] })
   return broker
 }
 

@@ -46,8 +46,6 @@ export interface StartOptions {
   readonly timeoutMs?: number
   /** Ottla only: runs the sources in this directory, such as `releasedCheckout()`. Default: this checkout. */
   readonly checkout?: string
-  /** Ottla only: the file for `--config`. */
-  readonly configFile?: string
   /** Kafka only: replaces the JVM flags of its start scripts. */
   readonly jvmFlags?: readonly string[]
 }

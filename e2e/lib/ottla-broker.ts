@@ -56,7 +56,6 @@ export class OttlaBroker implements BrokerProcess {
         ...['--port', String(this.port), '--http-port', String(this.#httpPort), '--host', this.host],
         ...['--data-dir', this.#dataDir],
         ...(options.args ?? []),
-        ...(options.configFile === undefined ? [] : ['--config', options.configFile]),
         ...Object.entries(this.#config).flatMap(([key, value]) => ['--set', `${key}=${value}`]),
       ],
       {
