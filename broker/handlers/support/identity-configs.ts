@@ -1,5 +1,5 @@
 /** The read-only broker configs that say who and where a broker is. They come from how it runs, not from a config layer. */
-import { isIPv6 } from 'node:net'
+import { authority } from '../../../crds/authority.ts'
 import type { DescribedConfig } from '../../../crds/config/resolve.ts'
 import type { BrokerContext } from './broker-context.ts'
 
@@ -38,5 +38,5 @@ export function describeIdentity(broker: BrokerContext, names?: readonly string[
 }
 
 function listenerUri(name: string, host: string, port: number): string {
-  return `${name}://${isIPv6(host) ? `[${host}]` : host}:${port}`
+  return `${name}://${authority({ host, port })}`
 }
