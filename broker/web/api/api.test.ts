@@ -62,7 +62,7 @@ describe('the API of the web port', () => {
     assert.equal(responses[0]?.partitionResponses[0]?.errorCode, 0)
   }
 
-  const records = (topic: string, text = ''): Promise<RecordsView> => readRecords(sources(), gate, topic, query(text))
+  const records = (topic: string, text = ''): Promise<RecordsView> => readRecords(sources(), topic, query(text))
   const valuesOf = (view: RecordsView): (string | undefined)[] => view.records.map(({ value }) => value?.shown)
 
   it('tells of the broker as a whole', async () => {

@@ -12,7 +12,6 @@ import { ApiError, invalidArgument } from './api-error.ts'
 import { authorize } from './authorize.ts'
 import { leaderReplica } from './leader-replica.ts'
 import { integerParam } from './query.ts'
-import type { ReadGate } from './read-gate.ts'
 import { findTopic } from './topics.ts'
 
 export interface RecordsView {
@@ -39,7 +38,6 @@ const MAX_SEARCHED_OFFSETS = 200_000
 
 export async function readRecords(
   sources: ApiSources,
-  gate: ReadGate,
   topicName: string,
   query: URLSearchParams,
 ): Promise<RecordsView> {
@@ -86,7 +84,7 @@ export async function readRecords(
     return start === undefined ? readNewestRecords(log, index, share) : readRecordsFrom(log, index, start, share)
   }
   const indexes = partition === undefined ? [...topic.partitions.keys()].sort((a, b) => a - b) : [partition]
-  return gate.run(async () => {
+  return sources.readGate.run(async () => {
     const { replicas, notes } = chooseReplicas(sources, topicName, indexes)
     let records: readonly RecordView[] = []
     for (const replica of replicas) {

@@ -17,7 +17,7 @@ export const OPERATIONS = {
   totals: brokerTotals,
   topics: listTopics,
   topic: (sources, query) => describeTopic(sources, query.get('topic') ?? '', query),
-  records: (sources, query) => readRecords(sources, sources.readGate, query.get('topic') ?? '', query),
+  records: (sources, query) => readRecords(sources, query.get('topic') ?? '', query),
   groups: listGroups,
   group: (sources, query) => describeGroup(sources, query.get('id') ?? ''),
   transactions: listTransactions,
