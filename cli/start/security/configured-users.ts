@@ -7,11 +7,11 @@ import { createReadStream } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
+import { withDefaults } from '../../../broker/security/authorization/acl.ts'
 import { asError } from '../../../common/as-error.ts'
 import { fingerprintOf } from '../../../common/certificates.ts'
 import { refOf } from '../../../crds/resource.ts'
 import {
-  CLUSTER_RESOURCE_NAME,
   principalOf,
   userObjectName,
   verifierIdOf,
@@ -113,8 +113,7 @@ function withoutAcls(rules: readonly AclRule[], unwanted: readonly AclRule[]): A
 }
 
 function aclKey(rule: AclRule, operation: AclOperation): string {
-  const { resourceType, name = CLUSTER_RESOURCE_NAME, patternType = 'Literal', permission = 'Allow', host = '*' } = rule
-  return JSON.stringify([resourceType, name, patternType, permission, host, operation])
+  return JSON.stringify([withDefaults(rule), operation])
 }
 
 /** Ignores a byte order mark and trailing line breaks. */
