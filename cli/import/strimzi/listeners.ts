@@ -21,7 +21,7 @@ export function convertListeners(source: SourceField, authorization: ClusterSecu
     const serviceType = SERVICE_TYPES.get(type)
     const protocol = convertProtocol(listener)
     if (protocol === undefined) {
-      listener.skip('not converted: only scram-sha-512 and tls authentication over TLS are')
+      listener.skip('not converted: only scram-sha-512 and tls authentication over TLS are supported')
     } else if (serviceType !== undefined)
       listeners.push({ ...commonFields(listener, serviceType, protocol), ...serviceFields(listener) })
     else if (type === 'internal' && protocol.tls !== undefined)
