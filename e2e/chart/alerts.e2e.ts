@@ -57,6 +57,17 @@ const CASES: readonly Case[] = [
     silent: [9, 16],
   },
   {
+    alert: 'OttlaConnectorNotReady',
+    // It fails from minute 10 to minute 39, except for a restart at minute 20.
+    series: {
+      'ottla_operator_connector_status{namespace="kafka",connector="sink",ready="false",reason="TaskFailed"}':
+        '_x10 1x9 stale 1x18 stale',
+      'ottla_operator_connector_status{namespace="kafka",connector="source",ready="true",reason="Running"}': '1x60',
+    },
+    fires: [15, 20, 22, 39],
+    silent: [14, 42],
+  },
+  {
     alert: 'OttlaCertificateExpiring',
     // Seven days are left at minute 10, and it is renewed at minute 40.
     series: {
