@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { createHook } from 'node:async_hooks'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { DAY_MS, fingerprintOf, isSignedBy, splitBundle } from '../../../common/certificates.ts'
 import { silentLogger } from '../../../common/logger.ts'
@@ -86,6 +87,23 @@ describe('the User controller', () => {
     await world.rounds(1)
     await resync()
     assert.ok(await accepts(password))
+  })
+
+  it('derives no key again for an unchanged password', async () => {
+    const resources: string[] = []
+    const hook = createHook({ init: (_id, type) => void resources.push(type) }).enable()
+    try {
+      await create({ password: {} })
+      await resync()
+      assert.ok(resources.splice(0).includes('PBKDF2REQUEST'))
+      await resync()
+      assert.ok(!resources.includes('PBKDF2REQUEST'))
+    } finally {
+      hook.disable()
+    }
+    await world.putSecret('app-kafka-user', { password: 'changed' })
+    await resync()
+    assert.ok(await accepts('changed'))
   })
 
   it('replaces the password when its Secret is deleted, or the User is recreated', async () => {

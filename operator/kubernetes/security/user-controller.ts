@@ -39,6 +39,7 @@ export class UserController {
   readonly #users = new Map<string, User>()
   /** By the Cluster's namespace. */
   readonly #collectors = new Map<string, VerifierCollector>()
+  readonly #matches = new WeakMap<User, string>()
   readonly #queue: WorkQueue
   readonly #collections: WorkQueue
   readonly #watches: { close(): void }[] = []
@@ -157,7 +158,14 @@ export class UserController {
       topicNamespaces: cluster.spec.topicNamespaces ?? [],
     })
     const verifierStore = this.#verifierStore(cluster)
-    const context = { ...access, api, verifierStore, verifiers: await verifierStore.read(), nowMs: clock.wallMs() }
+    const context = {
+      ...access,
+      api,
+      verifierStore,
+      verifiers: await verifierStore.read(),
+      matches: this.#matches,
+      nowMs: clock.wallMs(),
+    }
     return (user) => {
       const problem = problems.get(user.metadata.uid)
       return problem === undefined ? reconcileCredentials(context, user).catch(forbiddenOutcome) : { problem }

@@ -2,7 +2,7 @@
  * Gives one admitted User its credential and its Secret. The order is Secret, verifier, then status (by the caller), and each follows
  * from the one before, so an interrupted run is completed with the same credential.
  */
-import { randomBytes } from 'node:crypto'
+import { createHmac, randomBytes } from 'node:crypto'
 import { fingerprintOf, isCurrent, issueCertificate } from '../../../common/certificates.ts'
 import { PASSWORD_LABEL, principalOf, type User, type UserPassword, type UserStatus } from '../../../crds/user.ts'
 import type { ApiClient } from '../../../store/kubernetes/api-client.ts'
@@ -10,6 +10,7 @@ import {
   createVerifier,
   matchesPassword,
   newVerifierId,
+  type ScramCredential,
   type ScramVerifier,
 } from '../../../store/verifiers/scram-verifier.ts'
 import { MAX_VERIFIERS, type VerifierStore } from '../../../store/verifiers/verifier-store.ts'
@@ -26,6 +27,8 @@ export interface CredentialContext extends ClientAccess {
   readonly verifierStore: VerifierStore
   /** Read after the User. */
   readonly verifiers: ReadonlyMap<string, ScramVerifier>
+  /** For each User, a digest of the password and the verifier that last matched. */
+  readonly matches: WeakMap<User, string>
   readonly nowMs: number
 }
 
@@ -93,7 +96,7 @@ async function issuePassword(
   let verifierId = user.status?.verifierId ?? ''
   const verifier = context.verifiers.get(verifierId)
   const scram = verifier?.principal === username ? verifier.credentials['SCRAM-SHA-256'] : undefined
-  if (scram === undefined || !(await matchesPassword('SCRAM-SHA-256', scram, password))) {
+  if (scram === undefined || !(await isPasswordCurrent(context, user, scram, password))) {
     if (context.verifiers.size >= MAX_VERIFIERS) {
       // The old password is revoked all the same, which frees its place.
       const message = `A cluster can have at most ${MAX_VERIFIERS} passwords. Delete unused Users.`
@@ -103,6 +106,20 @@ async function issuePassword(
     await context.verifierStore.add(verifierId, await createVerifier(username, password))
   }
   return { issued: { ...issued, verifierId }, problem }
+}
+
+/** Runs PBKDF2 only after the User, its password or its verifier has changed. */
+async function isPasswordCurrent(
+  { matches }: CredentialContext,
+  user: User,
+  scram: ScramCredential,
+  password: string,
+): Promise<boolean> {
+  const digest = createHmac('sha256', JSON.stringify(scram)).update(password).digest('base64')
+  if (matches.get(user) === digest) return true
+  const isMatch = await matchesPassword('SCRAM-SHA-256', scram, password)
+  if (isMatch) matches.set(user, digest)
+  return isMatch
 }
 
 /** The label keeps the author of a User from probing Secrets that they may not read. */
