@@ -29,6 +29,7 @@ import { deferToLimitRanges } from './limit-ranges.ts'
 import { applyObject, RefusedObjectError, removeOthers } from './object-applier.ts'
 import { refreshConfigFiles, setBootstrapLabels, setReadinessGates } from './pod-marks.ts'
 import { reconcileBrokerSecrets, type BrokerSecrets } from './security/broker-secrets.ts'
+import { renewCertificates } from './security/certificate-renewal.ts'
 import { clientAccess, type ClientAccess } from './security/client-access.ts'
 import { downgradeProblem, recordSecurity, securityStage, type SecurityStage } from './security/migration.ts'
 import { warnOfIgnoredConfigs } from './ignored-configs.ts'
@@ -47,7 +48,7 @@ import { growVolumes, makeWay, withFeasibleClaims } from './volumes.ts'
  *  4. The objects of the cluster, by server-side apply, where they differ. A secured cluster's Secrets come first.
  *  5. One step of a rolling restart, if pods are due (`planner/rolling.ts`).
  *  6. What brokers and pods are told: racks, addresses, that their config has changed.
- * A spec that can't be carried out stops steps 3 to 5 and leaves everything that runs as it is.
+ * A spec that can't be carried out stops steps 3 to 5 and leaves everything that runs as it is. Certificates are still renewed.
  */
 export interface ClusterControllerOptions {
   readonly api: ApiClient
@@ -125,6 +126,7 @@ export class ClusterController {
     const incidents = await this.#reportIncidents(view)
     await this.#writeStatus(cluster, { view, incidents, clusterId: state.spec.clusterId, listeners, ...steps })
     await protectVolumes(api, cluster)
+    if (isRefused) await this.#renewCertificates(view, state)
     const isWaiting =
       steps.roll?.type !== 'done' || (steps.size !== undefined && steps.size.drainFrom < steps.size.brokers)
     return isWaiting ? 'waiting' : 'done'
@@ -197,6 +199,12 @@ export class ClusterController {
     const caGeneration = secrets.authorities?.generation ?? state.spec.security?.caGeneration ?? 0
     await recordSecurity(store, state, { ...securityLevel(security), caGeneration }, isMigrating)
     return secrets
+  }
+
+  async #renewCertificates(view: ClusterView, state: ClusterState): Promise<void> {
+    const { api, events, clock } = this.#options
+    const inputs = { api, events, view, state, addresses: this.#addresses, nowMs: clock.wallMs() }
+    this.#clientAccess = (await renewCertificates(inputs)) ?? this.#clientAccess
   }
 
   #refused(cluster: Cluster, problem: ClusterProblem): Steps {

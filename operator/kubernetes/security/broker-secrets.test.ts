@@ -64,6 +64,43 @@ describe("the brokers' certificates", () => {
     assert.deepEqual(world.evictions(), [])
   })
 
+  for (const [reason, spec] of Object.entries({
+    InvalidConfig: { config: { 'num.partition': '1' }, brokers: 1, clusterDomain: 'other' },
+    InvalidSecurity: { listeners: [] },
+    SecurityDowngrade: { security: { certificateAuthority: { generation: 1 } } },
+    SecretMissing: { listeners: [{ ...SECURE_LISTENER, name: 'OWN', tls: { secretName: 'own' } }] },
+  })) {
+    it(`are renewed while the spec is refused with ${reason}, and nothing else changes`, async () => {
+      const unchanged = async (): Promise<unknown[]> => [
+        Object.keys(await world.files()),
+        await world.file('broker.yaml'),
+        await roots(),
+        new X509Certificate(await leaf()).subjectAltName,
+        world.controller.clientAccess,
+      ]
+      const before = await unchanged()
+      await world.change(spec)
+      await world.restartOperator()
+      await pass(91)
+      for (const name of ['listener-secure.crt', 'replication.crt', 'web.crt']) {
+        assert.ok(Date.parse(new X509Certificate(await world.file(name)).validTo) > world.time.wallMs(), name)
+      }
+      assert.deepEqual([await world.reason('Ready'), await unchanged(), world.evictions()], [reason, before, []])
+      world.api.writes.length = 0
+      await world.controller.reconcile()
+      assert.deepEqual(world.api.writes, [])
+    })
+  }
+
+  it('are kept, with a warning, if a refused spec meets a Secret of an earlier release', async () => {
+    const files = await world.files()
+    world.api.remove(SECRET, ref('ottla-broker-config'))
+    await world.putSecret('ottla-broker-config', files)
+    await world.change({ listeners: [] })
+    await pass(61)
+    assert.deepEqual([await world.files(), await world.eventCount('CertificatesNotRenewed')], [files, 1])
+  })
+
   it('move to new CAs in steps that wait for the overlap and for every broker', async () => {
     world.stale.add(1)
     await setAuthority({ generation: 1 })

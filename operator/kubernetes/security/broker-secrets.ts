@@ -1,12 +1,13 @@
 /** Writes what secured brokers need before their pods can start: the CAs, the verifier Secret, and the broker Secret. */
 import { X509Certificate } from 'node:crypto'
+import { stringify } from 'yaml'
 import { coversHost } from '../../../common/certificates.ts'
 import type { Broker } from '../../../crds/broker.ts'
 import type { ExternalListener } from '../../../crds/cluster.ts'
 import { ApiError } from '../../../store/kubernetes/api-error.ts'
 import { verifierSecretName } from '../../../store/verifiers/secret-verifier-store.ts'
 import type { ClusterProblem } from '../../resources/cluster-problem.ts'
-import { configMap } from '../../resources/config-map.ts'
+import { brokerFile, CONFIG_FILE, configMap } from '../../resources/config-map.ts'
 import { hashOf } from '../../resources/hash.ts'
 import type { Authorities } from '../../resources/security/authorities.ts'
 import { certificateFiles, type CertificateInputs } from '../../resources/security/certificate-files.ts'
@@ -55,7 +56,7 @@ async function reconcile(inputs: BrokerSecretInputs): Promise<BrokerSecrets | Cl
   const { files, isComplete } = certificates
   const problem = 'reason' in found ? found : certificates.problem
   if (!isComplete) return problem ?? { reason: 'CaMissing', message: rotationCondition(cluster, authorities).message }
-  const secret = brokerSecret(cluster, files)
+  const secret = brokerSecret(cluster, { ...files, [CONFIG_FILE]: stringify(brokerFile(cluster)) }, inputs.brokerCount)
   const objects = [
     retainedSecret(cluster, verifierSecretName(cluster.metadata.name), {}),
     secret,

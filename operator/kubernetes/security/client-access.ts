@@ -14,7 +14,7 @@ export interface ClientAccess {
 
 export function clientAccess(
   { spec }: Cluster,
-  { files, authorities }: BrokerSecrets,
+  { files, authorities }: Pick<BrokerSecrets, 'files' | 'authorities'>,
   addresses: ClusterStatus['listeners'],
 ): ClientAccess {
   const listeners = (spec.listeners ?? [])

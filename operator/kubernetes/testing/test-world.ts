@@ -38,6 +38,10 @@ export class TestWorld {
     this.controller = this.#begin({ ...cluster, metadata: { ...metadata, uid: `after-${metadata.uid}` } })
   }
 
+  async restartOperator(): Promise<void> {
+    this.controller = this.#begin(await this.cluster())
+  }
+
   #begin(cluster: Cluster): ClusterController {
     const shared = { api: this.api, clock: this.time, random: new SeededRandom(3), logger: silentLogger }
     this.api.put(CLUSTER, cluster)

@@ -1,11 +1,11 @@
 /** The Secrets and ConfigMaps of a secured cluster. Pure. */
 import type { V1ConfigMap, V1Secret } from '@kubernetes/client-node'
-import { stringify } from 'yaml'
 import type { Cluster } from '../../../crds/cluster.ts'
 import { withPruneProtection } from '../argo-cd.ts'
-import { brokerFile, CONFIG_FILE } from '../config-map.ts'
+import { CONFIG_FILE } from '../config-map.ts'
 import type { KubernetesObject } from '../kubernetes-object.ts'
 import { labelsOf, ownerOf } from '../names.ts'
+import { issuedSpecAnnotation } from './issued-spec.ts'
 import { brokerSecretName, type Files } from './names.ts'
 
 type Metadata = KubernetesObject['metadata']
@@ -22,9 +22,9 @@ export function retainedSecret(cluster: Cluster, name: string, files: Files): Ku
 }
 
 /** One volume, so that a broker never sees a `broker.yaml` without the files that it names. */
-export function brokerSecret(cluster: Cluster, certificates: Files): KubernetesObject<V1Secret> {
-  const files = { ...certificates, [CONFIG_FILE]: stringify(brokerFile(cluster)) }
-  return secretObject(ownedBy(cluster, brokerSecretName(cluster)), files)
+export function brokerSecret(cluster: Cluster, files: Files, brokerCount: number): KubernetesObject<V1Secret> {
+  const annotations = issuedSpecAnnotation(cluster, brokerCount)
+  return secretObject({ ...ownedBy(cluster, brokerSecretName(cluster)), annotations }, files)
 }
 
 export function caBundle(cluster: Cluster, roots: string): KubernetesObject<V1ConfigMap> {
