@@ -2,6 +2,7 @@
 import { createReadStream } from 'node:fs'
 import { parseAllDocuments } from 'yaml'
 import { asError } from '../../common/as-error.ts'
+import { decodeText } from '../decode-text.ts'
 import { UsageError } from '../errors.ts'
 import { isMap } from '../yaml-file.ts'
 import { SourceField } from './source-field.ts'
@@ -41,10 +42,8 @@ export function parseManifests(file: string, bytes: Buffer): SourceField[] {
 }
 
 function parseDocuments(file: string, bytes: Buffer): unknown[] {
-  // Windows PowerShell redirects kubectl's output as UTF-16.
-  const encoding = bytes[0] === 0xff ? 'utf-16le' : bytes[0] === 0xfe ? 'utf-16be' : 'utf-8'
   try {
-    const text = new TextDecoder(encoding, { fatal: true }).decode(bytes).replace(/\r\n?/g, '\n')
+    const text = decodeText(bytes, { fatal: true })
     return parseAllDocuments(text, { intAsBigInt: true, merge: true }).map((document): unknown => {
       if (document.errors[0] !== undefined) throw document.errors[0]
       return document.toJS() as unknown

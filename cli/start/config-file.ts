@@ -2,6 +2,7 @@
 import { createReadStream } from 'node:fs'
 import { buffer } from 'node:stream/consumers'
 import { closestName } from '../../crds/config/config-def.ts'
+import { decodeText } from '../decode-text.ts'
 import { isMap, parseYamlMap, scalar, unreadable } from '../yaml-file.ts'
 import { OPTION_NAMES, Precedence, type Settings } from './settings.ts'
 
@@ -20,17 +21,10 @@ async function readText(path: string): Promise<string> {
   try {
     const bytes = await buffer(createReadStream(path, { end: MAX_FILE_BYTES }))
     if (bytes.length > MAX_FILE_BYTES) throw new Error('it is larger than 1 MiB')
-    return new TextDecoder(encodingOf(bytes)).decode(bytes).replace(/\r\n?/g, '\n')
+    return decodeText(bytes)
   } catch (error) {
     throw unreadable(path, error)
   }
-}
-
-/** Windows PowerShell writes UTF-16 with a byte order mark. */
-function encodingOf(bytes: Buffer): string {
-  const mark = bytes.toString('hex', 0, 2)
-  if (mark === 'fffe') return 'utf-16le'
-  return mark === 'feff' ? 'utf-16be' : 'utf-8'
 }
 
 /** The last of repeated keys wins, as in Java. */

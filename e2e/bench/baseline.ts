@@ -3,6 +3,7 @@ import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 import { WorkerClient } from '../interop/client.ts'
 import { clientTraits } from '../interop/world.ts'
+import { parseBootstrap } from '../lib/bootstrap.ts'
 import { rootFolder } from '../lib/paths.ts'
 import { waitUntilServing } from '../lib/probe.ts'
 import { releasedCheckout } from '../lib/released.ts'
@@ -66,7 +67,7 @@ async function startVersion(
   const admin = new WorkerClient(clientTraits.java, 'java', tools.javaArgs('client-worker', [cluster.bootstrap]))
   cleanup.defer(() => admin.close())
   // The load has one connection, so the first broker leads every partition.
-  const [host = '', port] = cluster.bootstrap.split(/[:,]/)
+  const [{ host, port }] = parseBootstrap(cluster.bootstrap)
   const assignments = Array.from({ length: PARTITIONS }, () => [0, 1, 2])
   let runCount = 0
 
@@ -75,7 +76,7 @@ async function startVersion(
     await admin.call('createTopic', { topic, assignments })
     await waitUntilServing(host, Number(port), { [topic]: PARTITIONS }, 60_000)
     const load = await Load.start(
-      { host, port: Number(port) },
+      { host, port },
       { kind: 'produce', topic, partitions: PARTITIONS, bytesPerSecond: 0, valueBytes: 100, keys: 0 },
     )
     // Leave out the time that followers take to start fetching.

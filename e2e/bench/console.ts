@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { produceRequest, produceResponse } from '../../broker/protocol/messages/00-produce.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
+import { parseBootstrap } from '../lib/bootstrap.ts'
 import { sleep } from '../lib/wait.ts'
 import { Cluster } from '../robustness/cluster.ts'
 import { createTopic, withConnection, type Topic } from './generator/topic.ts'
@@ -25,7 +26,7 @@ const PRODUCE_INTERVAL_MS = 5
 export async function webConsole({ options, recorder, folder }: BenchContext): Promise<void> {
   await using cleanup = new AsyncDisposableStack()
   const cluster = cleanup.adopt(await Cluster.start(folder, {}, false), (started) => started.abandon())
-  const address = { host: '127.0.0.1', port: Number(cluster.bootstrap.split(/[:,]/)[1]) }
+  const address = parseBootstrap(cluster.bootstrap)[0]
   const topic = await createTopic(address, 'load', 1, 3)
   const topicCount = options.quick ? 1 : 10
   for (let index = 0; index < topicCount; index++) await createTopic(address, `wide-${index}`, 1000, 1)

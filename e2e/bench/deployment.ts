@@ -4,6 +4,7 @@ import { join } from 'node:path'
 
 import { KafkaCluster } from '../kafka/kafka-cluster.ts'
 import type { KafkaTools } from '../kafka/tools.ts'
+import { parseBootstrap } from '../lib/bootstrap.ts'
 import type { BrokerProcess } from '../lib/broker.ts'
 import { createBroker } from '../lib/create-broker.ts'
 import { Cluster } from '../robustness/cluster.ts'
@@ -108,6 +109,5 @@ async function startCluster(
 }
 
 function endpoints(bootstrap: string): Pick<Deployment, 'bootstrap' | 'address'> {
-  const [host = '', port] = bootstrap.split(/[:,]/)
-  return { bootstrap, address: { host, port: Number(port) } }
+  return { bootstrap, address: parseBootstrap(bootstrap)[0] }
 }

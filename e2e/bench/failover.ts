@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { createTopicsRequest, createTopicsResponse } from '../../broker/protocol/messages/19-create-topics.ts'
 import { electLeadersRequest, electLeadersResponse } from '../../broker/protocol/messages/43-elect-leaders.ts'
 import { isFenced } from '../../crds/broker.ts'
+import { parseBootstrap } from '../lib/bootstrap.ts'
 import { sleep, waitFor } from '../lib/wait.ts'
 import { Cluster } from '../robustness/cluster.ts'
 import { RemoteStore } from '../robustness/remote-store.ts'
@@ -45,10 +46,7 @@ export async function failover({ options, recorder, folder }: Bench): Promise<vo
   for (const name of options.contestants) {
     if (name === 'kafka') continue
     const cluster = await Cluster.start(join(folder, `${name}-failover`), brokerConfig[name], false)
-    const addresses = cluster.bootstrap.split(',').map((address) => {
-      const [host = '', port = ''] = address.split(':')
-      return { host, port: Number(port) }
-    })
+    const addresses = parseBootstrap(cluster.bootstrap)
     const client = new LeaderClient(addresses)
     const admin = new LeaderClient(addresses)
     const members = [...cluster.brokers, cluster.operator, cluster.store]

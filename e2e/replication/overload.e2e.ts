@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { parseBootstrap } from '../lib/bootstrap.ts'
 import { runProgramOk } from '../lib/process.ts'
 import { metricSum, saturate } from '../lib/saturation.ts'
 import { waitFor } from '../lib/wait.ts'
@@ -29,8 +30,8 @@ describe('three broker processes under overload', () => {
       acks: [-1, -1, -1, -1, 1, 1, 0, 0],
       consumers: 1,
     })
-    for (const address of bootstrap.split(',')) {
-      const url = `http://127.0.0.1:${Number(address.split(':')[1]) + BROKER_COUNT}/metrics`
+    for (const { port } of parseBootstrap(bootstrap)) {
+      const url = `http://127.0.0.1:${port + BROKER_COUNT}/metrics`
       const metric = async (name: string): Promise<number> => metricSum(await (await fetch(url)).text(), name)
       assert.equal(await metric('kafka_server_replicamanager_isrshrinks_total'), 0)
       await waitFor(

@@ -15,6 +15,7 @@ import type { ClusterGroup, ClusterOverview, ClusterTopic } from '../../broker/w
 import { createTopic, withConnection } from '../bench/generator/topic.ts'
 import type { Address, WireClient } from '../bench/wire-client.ts'
 import { KafkaTools } from '../kafka/tools.ts'
+import { parseBootstrap } from '../lib/bootstrap.ts'
 import { makeRunFolder } from '../lib/paths.ts'
 import { waitFor } from '../lib/wait.ts'
 import { Cluster } from '../robustness/cluster.ts'
@@ -73,7 +74,7 @@ describe('the console of a cluster', () => {
       'group.initial.rebalance.delay.ms': '0',
     }
     cluster = await Cluster.start(makeRunFolder('web-cluster'), config, false)
-    address = { host: '127.0.0.1', port: Number(cluster.bootstrap.split(/[:,]/)[1]) }
+    address = parseBootstrap(cluster.bootstrap)[0]
     await createTopic(address, 'orders', 6, 3)
     const topics = [{ name: 'orders', partitions: [0, 1, 2, 3, 4, 5].map((partitionIndex) => ({ partitionIndex })) }]
     for (const groupId of GROUPS)
