@@ -7,8 +7,9 @@ import { runProgram, runProgramOk } from './process.ts'
 import { MissingRequirementError } from './requirements.ts'
 
 export const RELEASED_COMMIT = 'b9b0be492db0fd2337aacfc0d86da787c835256a'
+export const LATEST_RELEASED_COMMIT = 'b5837143cede3c133085e028eee41981c941428e'
 /** Every release, oldest first. */
-export const RELEASED_COMMITS = [RELEASED_COMMIT, '95fd64fecf17598f0e4a9436922294556b050fed']
+export const RELEASED_COMMITS = [RELEASED_COMMIT, '95fd64fecf17598f0e4a9436922294556b050fed', LATEST_RELEASED_COMMIT]
 
 /** A directory with the released sources and their dependencies, extracted from git history once. Do not modify it. */
 export function releasedCheckout(commit = RELEASED_COMMIT): Promise<string> {
