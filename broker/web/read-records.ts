@@ -121,7 +121,16 @@ export async function readRecordsFrom(
 ): Promise<PartitionRecords> {
   const first = Math.max(startOffset, log.logStartOffset)
   if (first >= log.highWatermark) return { records: [], notes: [] }
-  return scanRecords(log, partition, first, log.highWatermark, limits, 'first')
+  const { records, notes, nextOffset, end } = await scanRecords(
+    log,
+    partition,
+    first,
+    log.highWatermark,
+    limits,
+    'first',
+  )
+  if (end !== 'too-much' || nextOffset === first) return { records, notes }
+  return { records, notes: [`Read only offsets ${first} to ${nextOffset - 1} of partition ${partition}.`, ...notes] }
 }
 
 /** Searches from `startOffset` on, or else the end of the log. A note gives the range if the limits cut it short. */

@@ -7,6 +7,7 @@ import { encodeBatch, type EncodeBatchOptions } from '../../protocol/records/enc
 import { committed, fakeGroup, fakeGroups } from '../../testing/fake-groups.ts'
 import { TestCluster } from '../../testing/test-cluster.ts'
 import { ConsolePeers } from '../cluster/console-peers.ts'
+import { clusterOverview, clusterRecords } from '../cluster/views.ts'
 import type { ApiSources } from '../web-sources.ts'
 import { ApiError } from './api-error.ts'
 import { describeGroup, listGroups } from './groups.ts'
@@ -64,6 +65,14 @@ describe('the API of the web port', () => {
 
   const records = (topic: string, text = ''): Promise<RecordsView> => readRecords(sources(), topic, query(text))
   const valuesOf = (view: RecordsView): (string | undefined)[] => view.records.map(({ value }) => value?.shown)
+
+  it('uses one sample of the counters for the broker and for the cluster', async () => {
+    await start()
+    let sampleCount = 0
+    const growing = Object.defineProperty(fakeGroups([]), 'groupCount', { get: () => ++sampleCount })
+    const view = await clusterOverview({ ...sources(), groups: growing }, 0)
+    assert.deepEqual([view.groupCount, view.cluster.groupCount], [1, 1])
+  })
 
   it('tells of the broker as a whole', async () => {
     await start()
@@ -215,6 +224,27 @@ describe('the API of the web port', () => {
         [valuesOf(head), head.notes],
         [['old needle'], ['Searched only offsets 0 to 16 of partition 0.']],
       )
+    })
+
+    it('have a note where the byte limit ends a seek early', async () => {
+      await start()
+      await cluster.createTopic('a', { partitions: 2 })
+      for (let i = 0; i < 9; i++) await produce('a', 0, ['x'.repeat(1_000_000)])
+      await produce('a', 1, ['y'])
+      assert.deepEqual((await records('a', 'timestamp=0')).notes, [
+        'Choose a partition to have more of it read.',
+        'Read only offsets 0 to 7 of partition 0.',
+      ])
+      assert.deepEqual((await records('a', 'timestamp=0&limit=8')).notes, [])
+      assert.deepEqual((await records('a', 'timestamp=0&partition=0')).notes, [])
+    })
+
+    it('have ten notes at most, and one that reports the rest', async () => {
+      await start()
+      await cluster.createTopic('a', { partitions: 20 })
+      for (let index = 0; index < 20; index++) await produce('a', index, ['x'.repeat(900_000)])
+      const { notes } = await clusterRecords(sources(), query('topic=a'))
+      assert.deepEqual(notes.slice(10), ['More notes were omitted.'])
     })
 
     it('can be switched off', async () => {

@@ -113,7 +113,7 @@ export function mergeRecords(views: readonly RecordsView[], query: URLSearchPara
 
 function withFewNotes({ records, notes }: RecordsView): RecordsView {
   if (notes.length <= MAX_NOTES) return { records, notes }
-  return { records, notes: [...notes.slice(0, MAX_NOTES), `And ${notes.length - MAX_NOTES} more like these.`] }
+  return { records, notes: [...notes.slice(0, MAX_NOTES), 'More notes were omitted.'] }
 }
 
 function chooseReplicas(

@@ -35,9 +35,20 @@ export async function gather<Name extends Operation>(
   sources: ApiSources,
   operation: Name,
   parameters: URLSearchParams,
-  isInvolved: (brokerId: number) => boolean = () => true,
+  isInvolved?: (brokerId: number) => boolean,
 ): Promise<Coverage & { readonly shares: readonly [Result<Name>, ...Result<Name>[]] }> {
-  const shares: [Result<Name>, ...Result<Name>[]] = [await runOn(sources, sources.brokerId, operation, parameters)]
+  const own = await runOn(sources, sources.brokerId, operation, parameters)
+  const { shares, missingBrokers } = await gatherFromPeers(sources, operation, parameters, isInvolved)
+  return { shares: [own, ...shares], missingBrokers }
+}
+
+export async function gatherFromPeers<Name extends Operation>(
+  sources: ApiSources,
+  operation: Name,
+  parameters: URLSearchParams,
+  isInvolved: (brokerId: number) => boolean = () => true,
+): Promise<Coverage & { readonly shares: readonly Result<Name>[] }> {
+  const shares: Result<Name>[] = []
   const missingBrokers: Coverage['missingBrokers'][number][] = []
   await Promise.all(
     sources.broker.metadata.brokers().map(async ({ brokerId }) => {

@@ -9,7 +9,7 @@ import { findTopic, type TopicsView, type TopicView } from '../api/topics.ts'
 import type { TransactionsPage } from '../api/transactions.ts'
 import { canWrite } from '../api/writes.ts'
 import type { ApiSources } from '../web-sources.ts'
-import { gather, runOn, type Coverage } from './fan-out.ts'
+import { gather, gatherFromPeers, runOn, type Coverage } from './fan-out.ts'
 
 export type ClusterOverview = OverviewView & Coverage & { readonly cluster: Totals }
 export type ClusterTopic = TopicView & Coverage & { readonly canProduce: boolean }
@@ -19,8 +19,10 @@ const COUNTERS = ['sizeBytes', 'recordsIn', 'bytesIn', 'bytesOut'] as const
 const TOPIC_SUMS = [...COUNTERS, 'records', 'ledHereCount'] as const
 
 export async function clusterOverview(sources: ApiSources, startedMs: number): Promise<ClusterOverview> {
-  const { shares, missingBrokers } = await gather(sources, 'totals', new URLSearchParams())
-  return { ...overview(sources, startedMs), cluster: sum(shares, [...COUNTERS, 'groupCount']), missingBrokers }
+  // Taken first, so that a slow peer does not separate `monotonicMs` from the counters.
+  const own = overview(sources, startedMs)
+  const { shares, missingBrokers } = await gatherFromPeers(sources, 'totals', new URLSearchParams())
+  return { ...own, cluster: sum([own, ...shares], [...COUNTERS, 'groupCount']), missingBrokers }
 }
 
 export async function clusterTopics(sources: ApiSources, query: URLSearchParams): Promise<TopicsView & Coverage> {
