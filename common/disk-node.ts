@@ -9,6 +9,7 @@ import path from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { alignedBuffer, ALIGNMENT_BYTES } from './aligned-buffer.ts'
 import type { Disk, DiskEntry, DiskFile, DiskLock, FileStat, OpenMode } from './disk.ts'
+import { sendfile } from './sendfile.ts'
 
 /** The most buffers that Linux takes in one writev (IOV_MAX). */
 const MAX_BUFFERS_PER_WRITE = 1024
@@ -160,6 +161,10 @@ class NodeFile implements DiskFile {
   read(target: Uint8Array, position: number, done: (error: Error | null, bytesRead: number) => void): void {
     this.#counts.reads++
     readAll(this.#fd, target, 0, position, done)
+  }
+
+  sendTo(socketFd: number, position: number, length: number): Promise<number> {
+    return sendfile(socketFd, this.#fd, position, length)
   }
 
   datasync(done: (error: Error | null) => void): void {

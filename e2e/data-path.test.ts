@@ -1,17 +1,22 @@
 /** The data path of real brokers over real sockets, where pooled memory and validation threads are in use. */
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { mkdtempSync, rmSync } from 'node:fs'
+import { createConnection } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
+import { decodeResponse } from '../broker/protocol/frame.ts'
 import { fetchRequest, fetchResponse } from '../broker/protocol/messages/01-fetch.ts'
 import { encodeBatch } from '../broker/protocol/records/encode-batch.ts'
-import { batchPositions } from '../broker/protocol/records/record-batch.ts'
+import { baseOffset, batchPositions, isValid, nextOffset } from '../broker/protocol/records/record-batch.ts'
 import { decodeRecords } from '../broker/protocol/records/record.ts'
 import { SeededRandom } from '../common/random.ts'
 import { createBatches } from './bench/generator/batches.ts'
 import { consume } from './bench/generator/consumer.ts'
 import { produce, send } from './bench/generator/producer.ts'
 import { createTopic, withConnection } from './bench/generator/topic.ts'
+import { frameOf } from './bench/wire-client.ts'
 import { freePort } from './lib/net.ts'
 import { rootFolder } from './lib/paths.ts'
 import { waitUntilServing } from './lib/probe.ts'
@@ -70,6 +75,37 @@ describe('the data path of three brokers', function () {
       records.map(({ value }) => value),
       values,
     )
+  })
+
+  it('serves pipelined fetches of stored batches whole and in order, also after other consumers hang up', async () => {
+    const topic = await createTopic(bootstrap, 'stored', 1, 1)
+    const batches = createBatches({ recordBytes: 1024, batchBytes: 64 * 1024, codec: 'none' })
+    await produce(topic, { batches, seconds: Infinity, maxBytes: 40e6 })
+    const address = topic.leaders[0]?.address ?? bootstrap
+    const bodyOf = (fetchOffset: number) => ({
+      maxWaitMs: 0,
+      minBytes: 1,
+      topics: [{ topic: 'stored', partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 8e6 }] }],
+    })
+    for (let i = 0; i < 20; i++) {
+      const socket = createConnection(address)
+      socket.write(frameOf(fetchRequest, 12, bodyOf(0)))
+      await once(socket, 'data')
+      socket.destroy()
+    }
+    const offsets = [0, 5000, 100]
+    const socket = createConnection(address)
+    socket.end(Buffer.concat(offsets.map((offset) => frameOf(fetchRequest, 12, bodyOf(offset)))))
+    let rest = await buffer(socket)
+    for (const offset of offsets) {
+      const end = 4 + rest.readInt32BE(0)
+      const records = decodeResponse(fetchResponse, 12, rest.subarray(4, end)).responses[0]?.partitions[0]?.records
+      assert.ok(records && records.length > 7.9e6 && records.length <= 8e6)
+      assert.ok(baseOffset(records, 0) <= offset && offset < nextOffset(records, 0))
+      for (const position of batchPositions(records)) assert.ok(isValid(records, position))
+      rest = rest.subarray(end)
+    }
+    assert.equal(rest.length, 0)
   })
 
   it('produces, replicates and serves half a gigabyte with few major collections', async () => {

@@ -1,4 +1,5 @@
 /** A broker's end of a connection: requests are handled in order, and answered in order (as `broker/network/connection.ts`). */
+import { withoutRegions } from '../common/file-region.ts'
 import { releaseAll } from '../common/block-pool.ts'
 import type { ConnectionInfo, RequestProcessor } from '../broker/network/request-processor.ts'
 
@@ -68,7 +69,7 @@ export class ServerConnection implements ConnectionInfo {
       this.#slots.push(slot)
       this.#busy = slot
       const outcome = this.#processor.process(frame, this, this.#listener, (buffers, held) => {
-        slot.answer = buffers === null ? null : Buffer.concat(buffers).subarray(4)
+        slot.answer = buffers === null ? null : Buffer.concat(withoutRegions(buffers)).subarray(4)
         releaseAll(held)
         if (this.#busy === slot) this.#busy = undefined
         this.#flush()

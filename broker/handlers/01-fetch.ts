@@ -86,6 +86,7 @@ export function fetchHandler(broker: BrokerContext): ApiHandler {
       maxBytes: follower === undefined ? Math.min(maxBytes, preferredBytes(request.minBytes, plan)) : maxBytes,
       isReadCommitted: request.isolationLevel === 1,
       follower,
+      acceptsRegions: follower === undefined && context.sendsRegions === true,
       isHeldBack:
         follower === undefined
           ? undefined
@@ -138,7 +139,7 @@ export function fetchHandler(broker: BrokerContext): ApiHandler {
 }
 
 /**
- * A response is read into memory whole before it is sent, so several short ones cost less than the 50 MiB that clients allow by
+ * A response may be read into memory whole before it is sent, so several short ones cost less than the 50 MiB that clients allow by
  * default. Clients and sessions rotate their partitions (KIP-74). A client that raised its other limits gets what they ask for.
  */
 function preferredBytes(minBytes: number, { partitions }: FetchPlan): number {

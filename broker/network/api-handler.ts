@@ -26,6 +26,8 @@ export interface RequestContext extends Identity {
   readonly trackAppend: (recordBytes: number) => AppendProgress | undefined
   /** For a pipelined handler whose ordered part, `trackAppend` included, is asynchronous: the next request waits for `work`. */
   readonly holdConnectionFor: <T>(work: Promise<T>) => Promise<T>
+  /** Whether the response's records may be file regions. */
+  readonly sendsRegions?: boolean | undefined
   /** Keeps what the response refers to until it was sent, or can't be any more. */
   readonly releaseWhenSent: (held: readonly Releasable[]) => void
 }

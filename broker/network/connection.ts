@@ -14,6 +14,7 @@
 import type { Socket } from 'node:net'
 import { type Releasable, releaseAll } from '../../common/block-pool.ts'
 import type { Clock } from '../../common/clock.ts'
+import { type Chunk, isInMemory } from '../../common/file-region.ts'
 import { invariant } from '../../common/invariant.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
@@ -25,6 +26,7 @@ import type { MemoryBudget } from './memory-budget.ts'
 import { unwrittenBytes } from './read-buffer.ts'
 import type { FrameHolder } from './receive-budget.ts'
 import type { RequestGate } from './request-gate.ts'
+import { sendWithRegions } from './send-regions.ts'
 
 const EMPTY = Buffer.alloc(0)
 const NO_BUFFERS: readonly Uint8Array[] = []
@@ -43,11 +45,13 @@ export interface ConnectionOptions {
   readonly maxFrameBytes: number
   /** Unanswered requests at which the connection is read no further. */
   readonly maxInFlightRequests: number
+  /** Never for TLS: file regions go straight to the socket's descriptor. */
+  readonly sendsRegions?: boolean
 }
 
 /** A response in the order of its request; `buffers` is null until it is ready, and empty where there is none to send. */
 interface ResponseSlot {
-  buffers: readonly Uint8Array[] | null
+  buffers: readonly Chunk[] | null
   /** What `buffers` lie in. */
   held: readonly Releasable[]
   requestBytes: number
@@ -70,6 +74,8 @@ export class Connection implements ClientSignal, FrameHolder {
   #isBusy = false
   /** Whether a pipelined request has yet to do its ordered part. */
   #isHeld = false
+  /** While a response with file regions is sent, nothing else writes to the socket or ends it. */
+  #isSendingRegions = false
   #isPumping = false
   #isClosed = false
   #isEnding = false
@@ -115,6 +121,10 @@ export class Connection implements ClientSignal, FrameHolder {
       this.#logger.debug({ remoteAddress: this.remoteAddress, error: error.message }, 'connection error')
     })
     socket.on('close', () => this.#onClose())
+  }
+
+  get sendsRegions(): boolean {
+    return this.#options.sendsRegions === true
   }
 
   get isClosed(): boolean {
@@ -303,7 +313,7 @@ export class Connection implements ClientSignal, FrameHolder {
   #canStart(): boolean {
     const [next] = this.#inbox
     if (this.#isBusy || this.#isClosed || next === undefined || this.#throttleTimer !== undefined) return false
-    if (this.#isHeld) return false
+    if (this.#isHeld || this.#isSendingRegions) return false
     if (this.#turnEndMs !== Infinity && this.#clock.monotonicMs() >= this.#turnEndMs) return false
     if (this.#slots.length >= this.#options.maxInFlightRequests) return false
     if (this.#socket.writableNeedDrain || this.#memory.unreplicated.isFullFor(this)) return false
@@ -350,6 +360,7 @@ export class Connection implements ClientSignal, FrameHolder {
     }
     this.#socket.cork()
     for (let slot = this.#slots[0]; slot !== undefined && slot.buffers !== null; slot = this.#slots[0]) {
+      if (this.#isSendingRegions) break
       this.#send(slot.buffers, slot.held)
       this.#slots.shift()
     }
@@ -358,7 +369,7 @@ export class Connection implements ClientSignal, FrameHolder {
   }
 
   /** Queues a response; its bytes count as held memory until the kernel has them. */
-  #send(buffers: readonly Uint8Array[], held: readonly Releasable[]): void {
+  #send(buffers: readonly Chunk[], held: readonly Releasable[]): void {
     let bytes = 0
     for (const buffer of buffers) bytes += buffer.length
     if (bytes === 0) {
@@ -368,9 +379,26 @@ export class Connection implements ClientSignal, FrameHolder {
     this.#memory.take(bytes)
     if (this.#unsentBytes === 0) this.#lastTakenMs = this.#clock.monotonicMs()
     this.#unsentBytes += bytes
+    if (!buffers.every(isInMemory)) {
+      void this.#sendRegions(buffers, bytes, held)
+      return
+    }
     const last = buffers.length - 1
     for (let i = 0; i < last; i++) this.#socket.write(buffers[i] ?? EMPTY)
     this.#socket.write(buffers[last] ?? EMPTY, () => this.#onSent(bytes, held))
+  }
+
+  async #sendRegions(chunks: readonly Chunk[], bytes: number, held: readonly Releasable[]): Promise<void> {
+    this.#isSendingRegions = true
+    try {
+      await sendWithRegions(this.#socket, chunks, () => (this.#lastTakenMs = this.#clock.monotonicMs()))
+    } catch (error) {
+      this.fail(`sending records failed: ${String(error)}`)
+    }
+    this.#isSendingRegions = false
+    this.#onSent(bytes, held)
+    this.#sendReady()
+    this.#resume()
   }
 
   /** Also called when the bytes can't be sent any more: the kernel does not look at them then. */
@@ -395,7 +423,7 @@ export class Connection implements ClientSignal, FrameHolder {
   #onEnd(): void {
     // The client sends no more, and maybe is gone; what it asked for is still answered, but nothing is waited for.
     this.#tellListeners()
-    if (this.#inbox.length > 0 || this.#slots.length > 0) {
+    if (this.#inbox.length > 0 || this.#slots.length > 0 || this.#isSendingRegions) {
       this.#finishIfDone()
     } else {
       this.#socket.end()
@@ -403,6 +431,7 @@ export class Connection implements ClientSignal, FrameHolder {
   }
 
   #finishIfDone(): void {
+    if (this.#isSendingRegions) return
     const isHalfClosed = this.#socket.readableEnded
     if ((this.#isEnding || isHalfClosed) && this.#slots.length === 0 && this.#inbox.length === 0) this.#socket.end()
   }

@@ -12,7 +12,12 @@ import { heldBackBytes } from './tls/sliced-writes.ts'
 /** Called with bytes that are valid only during the call. Returns the memory for the next read, which is not empty. */
 export type BytesListener = (bytes: Buffer) => Buffer
 
-type Handle = { readonly writeQueueSize?: number; readonly useUserBuffer?: unknown; readonly _parent?: Handle }
+type Handle = {
+  readonly fd?: number
+  readonly writeQueueSize?: number
+  readonly useUserBuffer?: unknown
+  readonly _parent?: Handle
+}
 type WithHandle = { _handle?: Handle | null }
 
 /**
@@ -41,6 +46,11 @@ export function readIntoBuffer(accepted: Socket, buffer: Buffer, onBytes: BytesL
   if ((socket as unknown as WithHandle)._handle !== handle) return fallBack()
   ;(accepted as unknown as WithHandle)._handle = null
   return socket
+}
+
+/** -1 once the socket is closed, and where it has no descriptor. */
+export function descriptorOf(socket: Socket): number {
+  return (socket as unknown as WithHandle)._handle?.fd ?? -1
 }
 
 /**

@@ -4,11 +4,18 @@
  */
 import type { Releasable } from '../../common/block-pool.ts'
 import type { Clock } from '../../common/clock.ts'
+import type { Chunk } from '../../common/file-region.ts'
 import { InvariantError } from '../../common/invariant.ts'
 import type { Logger } from '../../common/logger.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
-import { decodeRequest, decodeRequestHeader, encodeResponse, type RequestHeader } from '../protocol/frame.ts'
+import {
+  decodeRequest,
+  decodeRequestHeader,
+  encodeResponse,
+  encodeResponseChunks,
+  type RequestHeader,
+} from '../protocol/frame.ts'
 import { apiVersionsResponse } from '../protocol/messages/18-api-versions.ts'
 import { includes } from '../protocol/schema.ts'
 import { EncodeError, ProtocolError } from '../protocol/wire/errors.ts'
@@ -25,13 +32,15 @@ import { countErrors } from './response-errors.ts'
  * Takes the response's buffers (null where the request has no response) and what they lie in, to be released
  * once they were sent. Called once, maybe before `process` returns.
  */
-export type Respond = (buffers: readonly Uint8Array[] | null, held: readonly Releasable[]) => void
+export type Respond = (buffers: readonly Chunk[] | null, held: readonly Releasable[]) => void
 
 /** A request that is being handled, or the reason for which the connection has to be closed. */
 export type ProcessOutcome = { readonly isPipelined: boolean } | string
 
 export interface ConnectionInfo extends ClientSignal {
   readonly remoteAddress: string
+  /** See {@link RequestContext.sendsRegions}. */
+  readonly sendsRegions?: boolean
   /** Closes the connection with one log line. */
   fail(reason: string): void
   /** Takes no further request for that time. */
@@ -131,6 +140,7 @@ export class RequestProcessor {
       listener,
       remoteAddress: connection.remoteAddress,
       signal: connection,
+      sendsRegions: connection.sendsRegions,
       closeConnection: (reason) => connection.fail(reason),
       trackAppend: (recordBytes) => connection.trackAppend?.(recordBytes),
       holdConnectionFor: (work) => connection.holdFor?.(work) ?? work,
@@ -147,7 +157,7 @@ export class RequestProcessor {
     context: RequestContext,
     connection: ConnectionInfo,
     arrival: Arrival,
-    respond: (buffers: readonly Uint8Array[] | null) => void,
+    respond: (buffers: readonly Chunk[] | null) => void,
   ): void {
     const { startMs } = arrival
     const times = this.#metrics.of(handler.name)
@@ -159,7 +169,7 @@ export class RequestProcessor {
       const buffers =
         told === null
           ? null
-          : encodeResponse(handler.responseSchema, context.apiVersion, context.correlationId, told as object)
+          : encodeResponseChunks(handler.responseSchema, context.apiVersion, context.correlationId, told as object)
       times.count++
       countErrors(handler.responseSchema.fields, response, times.errorCounts)
       times.total.record(this.#clock.monotonicMs() - startMs)

@@ -3,6 +3,7 @@ import { createServer, type Server, type Socket } from 'node:net'
 import type { Clock } from '../../common/clock.ts'
 import { invariant } from '../../common/invariant.ts'
 import type { Logger } from '../../common/logger.ts'
+import { hasSendfile } from '../../common/sendfile.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { ListenerSecurity } from '../../crds/security-settings.ts'
 import { ANONYMOUS, ANONYMOUS_PEER } from '../security/identity.ts'
@@ -239,17 +240,18 @@ export class SocketServer {
       return connection.nextReadTarget(this.#readBuffer)
     })
     const gate = identityGate(this.#processor, () => (acceptsPeers?.(name) ? ANONYMOUS_PEER : ANONYMOUS))
-    const connection = this.#connect(socket, gate, listener)
+    const connection = this.#connect(socket, gate, listener, hasSendfile)
     socket.once('close', () => this.#left(address, listener))
     socket.resume()
   }
 
-  #connect(socket: Socket, gate: RequestGate, listener: OpenListener): Connection {
+  #connect(socket: Socket, gate: RequestGate, listener: OpenListener, sendsRegions = false): Connection {
     const { maxFrameBytes, maxInFlightRequests } = this.#options
     const connection = new Connection(socket, gate, this.#memory, this.#clock, this.#timers, this.#logger, {
       listener: listener.options.name,
       maxFrameBytes,
       maxInFlightRequests,
+      sendsRegions,
     })
     this.#connections.add(connection)
     socket.once('close', () => this.#connections.delete(connection))

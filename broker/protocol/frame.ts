@@ -5,6 +5,7 @@
  * them. The header of a request is flexible where its body is; so is that of a response, but for ApiVersions, whose
  * response any client must be able to read.
  */
+import { type Chunk, withoutRegions } from '../../common/file-region.ts'
 import { ApiKey } from './api-keys.ts'
 import { decodeMessage, encodeMessage } from './codec.ts'
 import { apiMessages } from './registry.ts'
@@ -66,12 +67,22 @@ export function encodeResponse<F extends Fields>(
   correlationId: number,
   body: InputFields<F>,
 ): Buffer[] {
+  return withoutRegions(encodeResponseChunks(response, version, correlationId, body))
+}
+
+/** As {@link encodeResponse}, for a body whose records may be file regions. */
+export function encodeResponseChunks<F extends Fields>(
+  response: Message<F>,
+  version: number,
+  correlationId: number,
+  body: InputFields<F>,
+): Chunk[] {
   const writer = new Writer()
   writer.int32(0)
   writer.int32(correlationId)
   if (hasFlexibleResponseHeader(response, version)) writer.uvarint(0)
   encodeMessage(response, version, writer, body)
-  return writer.finishFrame()
+  return writer.finishFrameChunks()
 }
 
 /** Encodes a request with its header and length; otherwise as {@link encodeResponse}. */

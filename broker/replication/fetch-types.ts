@@ -1,3 +1,4 @@
+import type { Chunk } from '../../common/file-region.ts'
 import type { Partition } from './partition.ts'
 
 /** What a fetch asks of one partition, and what it gets. */
@@ -27,7 +28,7 @@ export interface FetchPartitionResult {
   readonly logStartOffset: number
   /** Where the reader's log parts from this one, if it does. */
   readonly divergingEpoch: { readonly epoch: number; readonly endOffset: number } | undefined
-  readonly records: readonly Uint8Array[]
+  readonly records: readonly Chunk[]
   readonly sizeBytes: number
   readonly abortedTransactions: readonly { readonly producerId: number; readonly firstOffset: number }[]
   /** A closer replica to read from, in which case there are no records; -1: none. */
@@ -48,6 +49,8 @@ export interface FetchParams {
   readonly isHeldBack?: ((partition: Partition) => boolean) | undefined
   /** Whether a client may read from a replica that follows (KIP-392). */
   readonly isFollowerAllowed?: boolean
+  /** Whether records may come as file regions. Not for a follower, which reads records that may yet be truncated. */
+  readonly acceptsRegions?: boolean
   /** Whether the reader has waited for records already. */
   readonly hasWaited?: boolean
   /** The replica that a client had better read from; undefined: this one. */

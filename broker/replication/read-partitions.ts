@@ -1,5 +1,5 @@
 /** One pass over the partitions of a fetch: checks each, reads what there is within the limits. */
-import type { Block, Releasable } from '../../common/block-pool.ts'
+import type { Releasable } from '../../common/block-pool.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import type { ReadResult } from '../storage/log/log-types.ts'
 import { upperBoundOf, type FetchParams, type FetchPartition, type FetchPartitionResult } from './fetch-types.ts'
@@ -17,7 +17,7 @@ export interface ReadPass {
 }
 
 const NO_RECORDS: readonly Uint8Array[] = []
-const NO_BLOCKS: readonly Block[] = []
+const NO_BLOCKS: readonly Releasable[] = []
 const NO_REPLICA = -1
 const NO_TRANSACTIONS: FetchPartitionResult['abortedTransactions'] = []
 
@@ -38,7 +38,7 @@ export function readPartitions(
   const results: FetchPartitionResult[] = []
   let sizeBytes = 0
   let isUrgent = false
-  const take = (request: FetchPartition, result: FetchPartitionResult, blocks: readonly Block[]): void => {
+  const take = (request: FetchPartition, result: FetchPartitionResult, blocks: readonly Releasable[]): void => {
     results.push(result)
     held.push(...blocks)
     sizeBytes += result.sizeBytes
@@ -75,7 +75,7 @@ function readPartition(
   params: FetchParams,
   maxBytes: number,
   minOneMessage: boolean,
-  done: (result: FetchPartitionResult, blocks?: readonly Block[]) => void,
+  done: (result: FetchPartitionResult, blocks?: readonly Releasable[]) => void,
 ): void {
   const partition = find(request.topicName, request.partition)
   if (typeof partition === 'number') {
@@ -138,12 +138,10 @@ function readPartition(
       return
     }
     if (params.follower === undefined) partition.stats.bytesOut += read.sizeBytes
-    done(
-      { ...emptyResult(partition), records: read.buffers, sizeBytes: read.sizeBytes, abortedTransactions },
-      read.blocks,
-    )
+    const records = read.region === undefined ? read.buffers : [read.region]
+    done({ ...emptyResult(partition), records, sizeBytes: read.sizeBytes, abortedTransactions }, read.blocks)
   }
-  const options = { maxBytes, minOneMessage, upperBoundOffset }
+  const options = { maxBytes, minOneMessage, upperBoundOffset, acceptsRegion: params.acceptsRegions }
   if (params.isReadCommitted && params.follower === undefined) log.readCommitted(request.fetchOffset, options, onRead)
   else log.read(request.fetchOffset, options, onRead)
 }

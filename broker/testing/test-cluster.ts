@@ -2,6 +2,7 @@
  * A whole cluster in memory, of one broker where a test asks for no more: the real controllers, store, log and handlers on a disk in memory, without
  * sockets. Requests go in and responses come out as frames, so that the codec is part of what is tested.
  */
+import { withoutRegions } from '../../common/file-region.ts'
 import { releaseAll } from '../../common/block-pool.ts'
 import { systemClock } from '../../common/clock.ts'
 import { silentLogger, type Logger } from '../../common/logger.ts'
@@ -197,7 +198,7 @@ export class TestCluster {
       connection,
       connection.listener ?? TEST_LISTENER,
       (buffers, blocks) => {
-        resolve(buffers === null ? null : Buffer.concat(buffers).subarray(4))
+        resolve(buffers === null ? null : Buffer.concat(withoutRegions(buffers)).subarray(4))
         releaseAll(blocks)
       },
       connection.identity,

@@ -1,4 +1,5 @@
 /** The network between the brokers of a test: real frames, in memory, that a test may hold up. */
+import { withoutRegions } from '../../common/file-region.ts'
 import { releaseAll } from '../../common/block-pool.ts'
 import type { Endpoint } from '../../crds/broker.ts'
 import { decodeResponse, encodeRequest } from '../protocol/frame.ts'
@@ -85,7 +86,7 @@ class TestLink implements PeerConnection {
         return
       }
       processor.process(frame, this.#connection, this.#network.listener, (buffers, blocks) => {
-        const answer = Buffer.concat(buffers ?? []).subarray(4)
+        const answer = Buffer.concat(withoutRegions(buffers ?? [])).subarray(4)
         releaseAll(blocks)
         finish({ ok: true, response: decodeResponse(response, apiVersion, answer) })
       })

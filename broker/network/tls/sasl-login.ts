@@ -1,5 +1,6 @@
 /** Runs a SASL session on a connection: the first login before any other request is decoded, and reauthentication after it. */
 import type { Socket } from 'node:net'
+import { withoutRegions } from '../../../common/file-region.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { apiKeyOf, type SaslSession } from '../../security/authentication/sasl-session.ts'
 import { ANONYMOUS } from '../../security/identity.ts'
@@ -47,7 +48,13 @@ function apiVersions(
     offClose: ignore,
   }
   return new Promise((resolve) => {
-    const outcome = processor.process(frame, connection, listener, (buffers) => resolve(buffers ?? []), ANONYMOUS)
+    const outcome = processor.process(
+      frame,
+      connection,
+      listener,
+      (buffers) => resolve(withoutRegions(buffers ?? [])),
+      ANONYMOUS,
+    )
     if (typeof outcome !== 'string') return
     fail('malformed ApiVersions request')
     resolve([])

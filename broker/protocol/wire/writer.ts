@@ -1,3 +1,4 @@
+import { type Chunk, type FileRegion, isInMemory, withoutRegions } from '../../../common/file-region.ts'
 import { EncodeError } from './errors.ts'
 import { ZERO_UUID } from './uuid.ts'
 import { toBigInt64, type Int64 } from './int64.ts'
@@ -13,7 +14,7 @@ const MAX_STRING_BYTES = 0x7fff
 const TWO_POW_32 = 0x1_0000_0000
 
 /** What a records or bytes field may be given as: one buffer, or several that follow each other. */
-export type ByteInput = Uint8Array | readonly Uint8Array[]
+export type ByteInput = Uint8Array | readonly Chunk[]
 
 /**
  * The unused rest of the last slab. One writer at a time owns it: it takes it when it is made and leaves the rest when it
@@ -33,7 +34,7 @@ export class Writer {
   /** Where the current run of small values begins in the slab. */
   #start = 0
   #position = 0
-  #buffers: Buffer[] = []
+  #buffers: (Buffer | FileRegion)[] = []
   /** Bytes of the buffers in the list. */
   #listedBytes = 0
   /** How many tagged fields are open. Their bytes have to stay in one run, so nothing goes by reference inside. */
@@ -214,6 +215,10 @@ export class Writer {
 
   /** The buffers in order. The writer can't be used again. */
   finish(): Buffer[] {
+    return withoutRegions(this.#finish())
+  }
+
+  #finish(): (Buffer | FileRegion)[] {
     this.#list()
     // A short rest would make the next writer grow at once, and small messages mustn't keep a large slab in memory.
     const isReusable = this.#slab.buffer.byteLength === SLAB_BYTES && this.#slab.length - this.#start >= 256
@@ -231,10 +236,15 @@ export class Writer {
    * the bytes that follow there.
    */
   finishFrame(): Buffer[] {
+    return withoutRegions(this.finishFrameChunks())
+  }
+
+  /** As {@link finishFrame}, for a frame that may contain file regions. */
+  finishFrameChunks(): Chunk[] {
     const size = this.byteLength - 4
     if (size > 0x7fffffff) throw new EncodeError(`a message of ${size} bytes is larger than a frame can be`)
-    const buffers = this.finish()
-    buffers[0]?.writeInt32BE(size, 0)
+    const buffers = this.#finish()
+    if (Buffer.isBuffer(buffers[0])) buffers[0].writeInt32BE(size, 0)
     return buffers
   }
 
@@ -304,11 +314,17 @@ export class Writer {
     else for (const part of value) this.#rawBuffer(part)
   }
 
-  #rawBuffer(value: Uint8Array): void {
-    if (value.length >= REFERENCE_MIN_BYTES && this.#openTags === 0) {
-      this.#list()
-      this.#buffers.push(Buffer.isBuffer(value) ? value : Buffer.from(value.buffer, value.byteOffset, value.byteLength))
-      this.#listedBytes += value.length
+  #reference(value: Buffer | FileRegion): void {
+    this.#list()
+    this.#buffers.push(value)
+    this.#listedBytes += value.length
+  }
+
+  #rawBuffer(value: Chunk): void {
+    if (!isInMemory(value)) {
+      this.#reference(value)
+    } else if (value.length >= REFERENCE_MIN_BYTES && this.#openTags === 0) {
+      this.#reference(Buffer.isBuffer(value) ? value : Buffer.from(value.buffer, value.byteOffset, value.byteLength))
     } else {
       const position = this.#reserve(value.length)
       this.#slab.set(value, position)

@@ -15,6 +15,7 @@ import type { LogSegment } from '../segment/log-segment.ts'
 import type { LogSegments } from '../segment/log-segments.ts'
 import type { ReadOptions, ReadResult, TimestampAndOffset } from './log-types.ts'
 import type { LogWriter } from './log-writer.ts'
+import { RegionReader } from './region-reader.ts'
 import { LogTail } from './tail-cache.ts'
 import { findByTimestamp, findMaxTimestamp, type TimeSearchRange } from './time-search.ts'
 import type { Int64 } from '../../protocol/wire/int64.ts'
@@ -34,6 +35,7 @@ export class LogReadPath {
   readonly #segments: LogSegments
   readonly #dependencies: LogDependencies
   readonly #reader: LogReader
+  #regions: RegionReader | undefined
   readonly #tail: LogTail
   /** Resolves once the changes of segments that were asked for are done. */
   readonly #whenSettled: () => Promise<unknown>
@@ -72,6 +74,7 @@ export class LogReadPath {
   /** What reaches `offset` is about to go; nothing is being written any more. */
   truncateTo(offset: number): void {
     this.#tail.truncateTo(offset)
+    this.#regions?.truncateTo(offset)
   }
 
   /** What lies below `offset` was compacted: memory holds records that the log no longer has. */
@@ -122,7 +125,9 @@ export class LogReadPath {
     }
     const { segmentEndOffset } = this.#writer
     if (startOffset < segmentEndOffset) {
-      this.#readFromDisk(startOffset, options, Math.min(upperBoundOffset, segmentEndOffset), done)
+      const endOffset = Math.min(upperBoundOffset, segmentEndOffset)
+      if (options.acceptsRegion === true) this.#readRegion(startOffset, options, endOffset, done)
+      else this.#readFromDisk(startOffset, options, endOffset, done)
       return
     }
     // The batch has left the cache before it reached its segment. If the write fails, the retry reports that.
@@ -168,6 +173,46 @@ export class LogReadPath {
     for (const segment of this.#segments.all()) {
       if (segment !== active) this.#dependencies.indexCache.noteLoaded(segment)
     }
+  }
+
+  #readRegion(
+    startOffset: number,
+    options: ReadOptions,
+    upperBoundOffset: number,
+    done: (result: ReadResult) => void,
+  ): void {
+    const changes = this.#changes
+    const segment = this.#segments.floor(startOffset) ?? this.#segments.first
+    const hint = this.#reader.hintedPosition(segment, startOffset)
+    const request = {
+      ...options,
+      startOffset,
+      upperBoundOffset,
+      indexIntervalBytes: this.#log.config.indexIntervalBytes,
+    }
+    const copy = (): void => this.read(startOffset, { ...options, acceptsRegion: false }, done)
+    const find = (): void => {
+      this.noteIndexUse(segment)
+      this.#regions ??= new RegionReader()
+      this.#regions.read(segment, hint, request, (region) => {
+        if (region === undefined || this.#isDisturbed(changes)) {
+          region?.release()
+          copy()
+        } else {
+          done({
+            ok: true,
+            buffers: NOTHING,
+            region,
+            blocks: [region],
+            sizeBytes: region.length,
+            nextOffset: region.endOffset,
+          })
+        }
+      })
+    }
+    // A reader loads each index once: more readers than the index cache holds would otherwise load one for every read.
+    if (segment.indexes !== undefined || startOffset !== segment.baseOffset) find()
+    else segment.loadIndexes(request.indexIntervalBytes).then(find, copy)
   }
 
   #readFromDisk(

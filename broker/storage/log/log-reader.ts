@@ -64,6 +64,11 @@ export class LogReader {
     this.#readIn(segment, options, false, done)
   }
 
+  /** Where `offset` starts in `segment`, if a recent read ended there. */
+  hintedPosition(segment: LogSegment, offset: number): number | undefined {
+    return this.#hints.find((hint) => hint.offset === offset && hint.segment === segment)?.position
+  }
+
   /** Positions are not what they were. */
   forgetHints(): void {
     this.#hints = []

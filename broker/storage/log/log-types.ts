@@ -1,5 +1,6 @@
 /** The values that go into and come out of a log. */
-import type { Block } from '../../../common/block-pool.ts'
+import type { Releasable } from '../../../common/block-pool.ts'
+import type { FileRegion } from '../../../common/file-region.ts'
 import type { AppendOrigin, RecordError, Validation } from './log-validator.ts'
 
 export type { AppendOrigin } from './log-validator.ts'
@@ -43,6 +44,7 @@ export interface ReadOptions {
   readonly minOneMessage: boolean
   /** No batch that reaches this offset is returned: high watermark, last stable offset or log end. */
   readonly upperBoundOffset: number
+  readonly acceptsRegion?: boolean | undefined
 }
 
 export type ReadResult =
@@ -50,8 +52,10 @@ export type ReadResult =
       readonly ok: true
       /** Whole batches in offset order: views that nobody may write to. Empty when there is nothing below the bound. */
       readonly buffers: readonly Buffer[]
+      /** Holds the batches instead of `buffers`. `nextOffset` is then some offset of the batch that follows them. */
+      readonly region?: FileRegion
       /** Where they lie, with a reference each: to be released once nobody looks at the buffers any more. */
-      readonly blocks: readonly Block[]
+      readonly blocks: readonly Releasable[]
       readonly sizeBytes: number
       /** The offset after the last batch; the offset asked for when there is none. */
       readonly nextOffset: number

@@ -35,7 +35,11 @@ export async function replaceSegments(
       replaced.map((old) =>
         // Readers may keep an old file for longer; only one that has neither name nor reader may be cut.
         old.file.drop((file) => {
-          swap.then((isDone) => (isDone ? freeAndClose(file, old.writtenBytes) : file.close())).catch(() => undefined)
+          swap
+            .then((isDone) =>
+              isDone && !old.sharesPagesWithSockets ? freeAndClose(file, old.writtenBytes) : file.close(),
+            )
+            .catch(() => undefined)
         }),
       ),
     )

@@ -56,6 +56,8 @@ export class LogSegment {
   lastModifiedMs: number
   /** Undefined for a segment that never had an aborted transaction. */
   transactionIndex: TransactionIndex | undefined
+  /** After a sendfile, socket buffers may still refer to the file's cached pages, and a truncation would zero some of them. */
+  sharesPagesWithSockets = false
   #bytesSinceIndexEntry = 0
   #indexes: SegmentIndexes | undefined
   #loading: Promise<SegmentIndexes> | undefined

@@ -61,6 +61,11 @@ export class OffsetIndex {
     return this.#entry(this.#floor(offset))
   }
 
+  /** The last entry whose batch starts at or before `position`. */
+  entryBeforePosition(position: number): { offset: number; position: number } | undefined {
+    return this.#entry(this.#entries.lastWhere((entry) => this.#positionAt(entry) <= position))
+  }
+
   /** The first entry above `offset`. */
   entryAfter(offset: number): { offset: number; position: number } | undefined {
     return this.#entry(this.#floor(offset) + 1)

@@ -1,4 +1,5 @@
 /** Passes a Kafka request to this broker's own handlers, so that the console's writes get the same checks as a client's. */
+import { withoutRegions } from '../../../common/file-region.ts'
 import { releaseAll } from '../../../common/block-pool.ts'
 import { decodeResponse, encodeRequest } from '../../protocol/frame.ts'
 import type { Decoded, Input, Message } from '../../protocol/schema.ts'
@@ -31,7 +32,7 @@ export async function localRequest<Request extends Message, Response extends Mes
       connection,
       client.listener,
       (buffers, held) => {
-        resolve(Buffer.concat(buffers ?? []))
+        resolve(Buffer.concat(withoutRegions(buffers ?? [])))
         releaseAll(held)
       },
       client,

@@ -1,0 +1,123 @@
+/**
+ * Answers a consumer's read with a region of a segment file, which goes to the socket without a copy.
+ *
+ * Only a large read that `maxBytes` limits qualifies. It ends at an entry of the offset index, so it holds whole batches, and
+ * the consumer's next read starts at one. Every other read is left to `LogReader`, which also reports and repairs damage.
+ */
+import type { Releasable } from '../../../common/block-pool.ts'
+import type { DiskFile } from '../../../common/disk.ts'
+import type { FileRegion } from '../../../common/file-region.ts'
+import * as recordBatch from '../../protocol/records/record-batch.ts'
+import { readAt } from '../segment/disk-calls.ts'
+import type { LogSegment } from '../segment/log-segment.ts'
+import type { DiskReadOptions } from './log-reader.ts'
+
+/** A shorter read is cheaper to copy. */
+const MIN_REGION_BYTES = 256 * 1024
+
+interface Extent {
+  readonly position: number
+  readonly length: number
+  /** An offset in the batch that follows. */
+  readonly endOffset: number
+}
+
+/** Keeps its file open until it is released. */
+export interface SegmentRegion extends FileRegion, Releasable {
+  readonly endOffset: number
+}
+
+export class RegionReader {
+  /** Regions that are neither released nor truncated. */
+  readonly #valid = new Set<SegmentRegion>()
+  /** A failed region closes its connection. The consumer's retry is copied, so that only this partition gets the error. */
+  readonly #failed = new WeakSet<LogSegment>()
+
+  /** `hint`: the position of the start offset, if known. Calls `done` once, with no region if the read has to be copied. */
+  read(
+    segment: LogSegment,
+    hint: number | undefined,
+    options: DiskReadOptions,
+    done: (region?: SegmentRegion) => void,
+  ): void {
+    const extent = this.#failed.has(segment) ? undefined : findExtent(segment, hint, options)
+    if (extent === undefined) {
+      done()
+      return
+    }
+    segment.file.use((_error, file) => {
+      if (file === undefined) {
+        done()
+        return
+      }
+      const region = this.#regionOf(segment, file, extent)
+      const header = Buffer.allocUnsafe(recordBatch.RECORD_BATCH_OVERHEAD)
+      file.read(header, extent.position, (error, bytesRead) => {
+        const isRead = error === null && bytesRead === header.length
+        if (isRead && this.#valid.has(region) && startsAt(header, options.startOffset, extent)) {
+          done(region)
+          return
+        }
+        region.release()
+        done()
+      })
+    })
+  }
+
+  /** Fails the regions that may reach `offset`. */
+  truncateTo(offset: number): void {
+    for (const region of this.#valid) if (region.endOffset > offset) this.#valid.delete(region)
+  }
+
+  #regionOf(segment: LogSegment, file: DiskFile, { position, length, endOffset }: Extent): SegmentRegion {
+    const { path } = segment.file
+    const checked = async <T>(access: () => Promise<T>): Promise<T> => {
+      try {
+        if (this.#valid.has(region)) {
+          const result = await access()
+          if (this.#valid.has(region)) return result
+        }
+      } catch (error) {
+        this.#failed.add(segment)
+        throw error
+      }
+      throw new Error(`${path} was truncated`)
+    }
+    const region: SegmentRegion = {
+      length,
+      endOffset,
+      sendTo: (socketFd, offset) =>
+        checked(async () => (await file.sendTo?.(socketFd, position + offset, length - offset)) ?? 0),
+      read: (target, offset) =>
+        checked(async () => {
+          const bytesRead = await readAt(file, target, position + offset)
+          if (bytesRead < target.length) throw new Error(`${path} is shorter than it was`)
+        }),
+      release: () => {
+        this.#valid.delete(region)
+        segment.file.release()
+      },
+    }
+    segment.sharesPagesWithSockets = true
+    this.#valid.add(region)
+    return region
+  }
+}
+
+function findExtent(segment: LogSegment, hint: number | undefined, options: DiskReadOptions): Extent | undefined {
+  const { startOffset, upperBoundOffset, maxBytes } = options
+  const index = segment.indexes?.offsetIndex
+  const position = hint ?? (startOffset === segment.baseOffset ? 0 : index?.entryAfter(startOffset - 1)?.position)
+  if (position === undefined || position + maxBytes >= segment.writtenBytes) return undefined
+  const end = index?.entryBeforePosition(position + maxBytes)
+  if (end === undefined || end.offset >= upperBoundOffset) return undefined
+  const length = end.position - position
+  return length < MIN_REGION_BYTES ? undefined : { position, length, endOffset: end.offset }
+}
+
+function startsAt(header: Buffer, offset: number, extent: Extent): boolean {
+  const size = recordBatch.sizeInBytes(header, 0)
+  if (recordBatch.magic(header, 0) !== recordBatch.CURRENT_MAGIC || size < header.length || size > extent.length)
+    return false
+  return recordBatch.baseOffset(header, 0) <= offset && offset <= recordBatch.lastOffset(header, 0)
+}
