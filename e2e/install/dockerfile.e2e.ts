@@ -56,6 +56,14 @@ describe('the image of the Dockerfile', () => {
     assert.ok(existsSync(join(root, 'var/lib/kafka/data/broker-0/events-0')))
   })
 
+  it('can call sendfile with the libraries that it has', async () => {
+    const script = `
+      const { sendfile } = await import('/opt/ottla/dist/common/sendfile.js')
+      await sendfile(1, fs.openSync('/opt/ottla/LICENSE'), 0, 200)`
+    const { stdout } = await runProgramOk('chroot', [root, '/usr/local/bin/node', '--eval', script])
+    assert.match(stdout, /Apache License/)
+  })
+
   it('has license notices and package records for scanners, and no shell', () => {
     for (const path of ['opt/ottla/LICENSE', 'usr/share/doc/node/LICENSE', 'usr/share/doc/libc6/copyright']) {
       assert.match(readFileSync(join(root, path), 'utf8'), /license/i)

@@ -18,7 +18,7 @@ describe('reads that accept a file region', () => {
     const random = new SeededRandom(1)
     disk = new MemoryDisk()
     manager = await openManager(disk, { tailCacheBytes: 1000 })
-    log = await openLog(manager, { segmentBytes: 1_500_000 })
+    log = await openLog(manager, { segmentBytes: 1_500_000, retentionBytes: 1 })
     for (let i = 0; i < 800; i++) append(log, batchOf(3, { valueBytes: Math.floor(random.next() ** 3 * 6000) }))
     await log.flush()
   })
@@ -74,7 +74,9 @@ describe('reads that accept a file region', () => {
   it('keep a region readable after its segment is deleted', async () => {
     const region = await regionAt(0)
     const before = await bytesOf(region)
-    await log.truncateFullyAndStartAt(10_000)
+    log.updateHighWatermark(log.logEndOffset)
+    await log.deleteOldSegments()
+    assert.ok(log.logStartOffset > 0)
     assert.ok(before.equals(await bytesOf(region)))
   })
 
