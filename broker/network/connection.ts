@@ -17,6 +17,7 @@ import type { Clock } from '../../common/clock.ts'
 import { type Chunk, isInMemory } from '../../common/file-region.ts'
 import { invariant } from '../../common/invariant.ts'
 import type { Logger } from '../../common/logger.ts'
+import { sendfileLoadError } from '../../common/sendfile.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import type { AppendProgress } from '../replication/append-tracker.ts'
@@ -124,7 +125,7 @@ export class Connection implements ClientSignal, FrameHolder {
   }
 
   get sendsRegions(): boolean {
-    return this.#options.sendsRegions === true
+    return this.#options.sendsRegions === true && sendfileLoadError() === undefined
   }
 
   get isClosed(): boolean {
@@ -395,6 +396,8 @@ export class Connection implements ClientSignal, FrameHolder {
     } catch (error) {
       this.fail(`sending records failed: ${String(error)}`)
     }
+    const err = sendfileLoadError()
+    if (err !== undefined) this.#logger.warn({ err }, 'sendfile is unavailable, so stored batches are copied')
     this.#isSendingRegions = false
     this.#onSent(bytes, held)
     this.#sendReady()
