@@ -4,8 +4,8 @@ import { invariant } from './invariant.ts'
 export interface FileRegion {
   readonly length: number
   /** Sends what a plaintext socket takes right now, starting `offset` bytes in. Resolves with the count, which may be 0. */
-  sendTo(socketFd: number, offset: number): Promise<number>
-  /** Fills `target`, starting `offset` bytes in, or rejects. */
+  sendTo(socketFd: number, offset: number, length: number): Promise<number>
+  /** Fills `target`, starting `offset` bytes in, or rejects. The read of the last byte confirms the whole region. */
   read(target: Uint8Array, offset: number): Promise<void>
 }
 

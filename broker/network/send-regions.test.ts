@@ -44,8 +44,8 @@ describe('a response with file regions', () => {
     const length = content.length - position
     return {
       length,
-      sendTo: async (fd, offset) =>
-        hasSendfile ? ((await file.sendTo?.(fd, position + offset, length - offset)) ?? 0) : 0,
+      sendTo: async (fd, offset, bytes) =>
+        hasSendfile ? ((await file.sendTo?.(fd, position + offset, bytes)) ?? 0) : 0,
       read: async (target, offset) => onCopy(await readAt(file, target, position + offset)),
     }
   }

@@ -18,21 +18,26 @@ export async function sendWithRegions(socket: Socket, chunks: readonly Chunk[], 
       continue
     }
     await write(socket, buffers)
-    buffers = []
-    for (let offset = 0; offset < chunk.length && socket.writable;) {
-      offset += await chunk.sendTo(descriptorOf(socket), offset)
+    // A client cannot use a response without its last byte, so that waits until the region is confirmed.
+    const end = chunk.length - 1
+    for (let offset = 0; offset < end && socket.writable;) {
+      offset += await chunk.sendTo(descriptorOf(socket), offset, end - offset)
       // An ordinary write is the only way in Node to wait until a full socket has room.
-      if (offset < chunk.length) offset += await copyPiece(socket, chunk, offset)
+      if (offset < end) offset += await copyPiece(socket, chunk, offset, end)
       onProgress()
     }
+    if (!socket.writable) return
+    const lastByte = Buffer.allocUnsafe(1)
+    await chunk.read(lastByte, end)
+    buffers = [lastByte]
   }
   await write(socket, buffers)
 }
 
-async function copyPiece(socket: Socket, region: FileRegion, offset: number): Promise<number> {
+async function copyPiece(socket: Socket, region: FileRegion, offset: number, end: number): Promise<number> {
   const block = framePool.take(COPY_BYTES)
   try {
-    const piece = block.bytes.subarray(0, Math.min(COPY_BYTES, region.length - offset))
+    const piece = block.bytes.subarray(0, Math.min(COPY_BYTES, end - offset))
     await region.read(piece, offset)
     await write(socket, [piece])
     return piece.length

@@ -183,7 +183,6 @@ export class LogReadPath {
   ): void {
     const changes = this.#changes
     const segment = this.#segments.floor(startOffset) ?? this.#segments.first
-    const hint = this.#reader.hintedPosition(segment, startOffset)
     const request = {
       ...options,
       startOffset,
@@ -193,8 +192,8 @@ export class LogReadPath {
     const copy = (): void => this.read(startOffset, { ...options, acceptsRegion: false }, done)
     const find = (): void => {
       this.noteIndexUse(segment)
-      this.#regions ??= new RegionReader()
-      this.#regions.read(segment, hint, request, (region) => {
+      this.#regions ??= new RegionReader(this.#reader)
+      this.#regions.read(segment, request, (region) => {
         if (region === undefined || this.#isDisturbed(changes)) {
           region?.release()
           copy()

@@ -121,7 +121,7 @@ export class LogReader {
         return
       }
       if (found.end > found.start) {
-        this.#leaveHint(found.nextOffset, segment, position + found.end)
+        this.leaveHint(found.nextOffset, segment, position + found.end)
         done(null, { records: chunk.subarray(found.start, found.end), block }, found.nextOffset)
         return
       }
@@ -168,7 +168,7 @@ export class LogReader {
         block.release()
         done(null, undefined, options.startOffset)
       } else {
-        this.#leaveHint(nextOffset, segment, position + batchBytes)
+        this.leaveHint(nextOffset, segment, position + batchBytes)
         done(null, { records: target, block }, nextOffset)
       }
     })
@@ -200,7 +200,7 @@ export class LogReader {
     )
   }
 
-  #leaveHint(offset: number, segment: LogSegment, position: number): void {
+  leaveHint(offset: number, segment: LogSegment, position: number): void {
     this.#hints[this.#nextHint] = { offset, segment, position }
     this.#nextHint = (this.#nextHint + 1) % HINT_COUNT
   }

@@ -5,6 +5,7 @@ import { SeededRandom } from '../../../common/random.ts'
 import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import type { LogManager } from '../log-manager.ts'
+import { writeFully } from '../segment/disk-calls.ts'
 import { append, batchOf, openLog, openManager, read, readAll } from '../testing/log-fixture.ts'
 import type { UnifiedLog } from './unified-log.ts'
 
@@ -66,7 +67,7 @@ describe('reads that accept a file region', () => {
     const [short, long] = [await regionAt(0), await regionAt(0, 1_400_000)]
     const before = await bytesOf(short)
     await log.truncateTo(450)
-    await assert.rejects(long.sendTo(-1, 0), /was truncated/)
+    await assert.rejects(long.sendTo(-1, 0, 1), /was truncated/)
     await assert.rejects(bytesOf(long), /was truncated/)
     assert.ok(before.equals(await bytesOf(short)))
   })
@@ -80,10 +81,20 @@ describe('reads that accept a file region', () => {
     assert.ok(before.equals(await bytesOf(region)))
   })
 
-  it('are copied after a region of the segment has failed', async () => {
+  it('fail a region whose index entry disagrees with the segment', async () => {
     const region = await regionAt(0)
+    const { length } = region
     const file = await disk.open('/data/t-0/00000000000000000000.log', 'write')
-    await file.truncate(100_000)
+    await writeFully(file, [Buffer.from([0, 0, 0, 1])], length)
+    await assert.rejects(bytesOf(region), /disagrees with its index/)
+    const result = await read(log, 0, options)
+    assert.ok(result.ok && result.region === undefined && result.sizeBytes === length)
+  })
+
+  it('are copied after a region of the segment has failed', async () => {
+    const region = await regionAt(0, 1_000_000)
+    const file = await disk.open('/data/t-0/00000000000000000000.log', 'write')
+    await file.truncate(500_000)
     await assert.rejects(bytesOf(region), /shorter than it was/)
     const retry = await read(log, 0, options)
     assert.ok(retry.ok && retry.region === undefined && retry.sizeBytes > 0)

@@ -10,7 +10,7 @@ import type { FileRegion } from '../../../common/file-region.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { readAt } from '../segment/disk-calls.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
-import type { DiskReadOptions } from './log-reader.ts'
+import type { DiskReadOptions, LogReader } from './log-reader.ts'
 
 /** A shorter read is cheaper to copy. */
 const MIN_REGION_BYTES = 256 * 1024
@@ -28,18 +28,19 @@ export interface SegmentRegion extends FileRegion, Releasable {
 }
 
 export class RegionReader {
+  readonly #hints: LogReader
   /** Regions that are neither released nor truncated. */
   readonly #valid = new Set<SegmentRegion>()
   /** A failed region closes its connection. The consumer's retry is copied, so that only this partition gets the error. */
   readonly #failed = new WeakSet<LogSegment>()
 
-  /** `hint`: the position of the start offset, if known. Calls `done` once, with no region if the read has to be copied. */
-  read(
-    segment: LogSegment,
-    hint: number | undefined,
-    options: DiskReadOptions,
-    done: (region?: SegmentRegion) => void,
-  ): void {
+  constructor(hints: LogReader) {
+    this.#hints = hints
+  }
+
+  /** Calls `done` once, with no region if the read has to be copied. */
+  read(segment: LogSegment, options: DiskReadOptions, done: (region?: SegmentRegion) => void): void {
+    const hint = this.#hints.hintedPosition(segment, options.startOffset)
     const extent = this.#failed.has(segment) ? undefined : findExtent(segment, hint, options)
     if (extent === undefined) {
       done()
@@ -51,10 +52,14 @@ export class RegionReader {
         return
       }
       const region = this.#regionOf(segment, file, extent)
+      if (hint !== undefined) {
+        done(region)
+        return
+      }
       const header = Buffer.allocUnsafe(recordBatch.RECORD_BATCH_OVERHEAD)
       file.read(header, extent.position, (error, bytesRead) => {
         const isRead = error === null && bytesRead === header.length
-        if (isRead && this.#valid.has(region) && startsAt(header, options.startOffset, extent)) {
+        if (isRead && this.#valid.has(region) && holds(header, options.startOffset, extent.length)) {
           done(region)
           return
         }
@@ -66,7 +71,7 @@ export class RegionReader {
 
   /** Fails the regions that may reach `offset`. */
   truncateTo(offset: number): void {
-    for (const region of this.#valid) if (region.endOffset > offset) this.#valid.delete(region)
+    for (const region of this.#valid) if (region.endOffset >= offset) this.#valid.delete(region)
   }
 
   #regionOf(segment: LogSegment, file: DiskFile, { position, length, endOffset }: Extent): SegmentRegion {
@@ -83,15 +88,27 @@ export class RegionReader {
       }
       throw new Error(`${path} was truncated`)
     }
+    const readFully = async (target: Uint8Array, offset: number): Promise<void> => {
+      const bytesRead = await readAt(file, target, position + offset)
+      if (bytesRead < target.length) throw new Error(`${path} is shorter than it was`)
+    }
+    // The index entry is checked only now, because an earlier read at the end would defeat the kernel's readahead.
+    const readEnd = async (target: Uint8Array, offset: number): Promise<void> => {
+      const bytes = Buffer.allocUnsafe(target.length + recordBatch.RECORD_BATCH_OVERHEAD)
+      await readFully(bytes, offset)
+      const next = bytes.subarray(bytes.copy(target))
+      if (!holds(next, endOffset)) throw new Error(`${path} disagrees with its index about offset ${endOffset}`)
+      if (this.#valid.has(region)) this.#hints.leaveHint(recordBatch.baseOffset(next, 0), segment, position + length)
+    }
     const region: SegmentRegion = {
       length,
       endOffset,
-      sendTo: (socketFd, offset) =>
-        checked(async () => (await file.sendTo?.(socketFd, position + offset, length - offset)) ?? 0),
+      sendTo: (socketFd, offset, bytes) =>
+        checked(async () => (await file.sendTo?.(socketFd, position + offset, bytes)) ?? 0),
       read: (target, offset) =>
         checked(async () => {
-          const bytesRead = await readAt(file, target, position + offset)
-          if (bytesRead < target.length) throw new Error(`${path} is shorter than it was`)
+          if (offset + target.length < length) await readFully(target, offset)
+          else await readEnd(target, offset)
         }),
       release: () => {
         this.#valid.delete(region)
@@ -115,9 +132,9 @@ function findExtent(segment: LogSegment, hint: number | undefined, options: Disk
   return length < MIN_REGION_BYTES ? undefined : { position, length, endOffset: end.offset }
 }
 
-function startsAt(header: Buffer, offset: number, extent: Extent): boolean {
+function holds(header: Buffer, offset: number, maxBytes = Infinity): boolean {
   const size = recordBatch.sizeInBytes(header, 0)
-  if (recordBatch.magic(header, 0) !== recordBatch.CURRENT_MAGIC || size < header.length || size > extent.length)
+  if (recordBatch.magic(header, 0) !== recordBatch.CURRENT_MAGIC || size < header.length || size > maxBytes)
     return false
   return recordBatch.baseOffset(header, 0) <= offset && offset <= recordBatch.lastOffset(header, 0)
 }
