@@ -74,7 +74,7 @@ async function startVersion(
   const produce = async (): Promise<LoadFigures> => {
     const topic = `plain-${runCount++}`
     await admin.call('createTopic', { topic, assignments })
-    await waitUntilServing(host, Number(port), { [topic]: PARTITIONS }, 60_000)
+    await waitUntilServing(host, port, { [topic]: PARTITIONS }, 60_000)
     const load = await Load.start(
       { host, port },
       { kind: 'produce', topic, partitions: PARTITIONS, bytesPerSecond: 0, valueBytes: 100, keys: 0 },
