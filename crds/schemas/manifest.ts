@@ -107,7 +107,7 @@ export function openApi(schema: AnySchema): object {
     ...(schema.default !== undefined && { default: schema.default }),
     ...limits(schema),
     ...(required.length > 0 && { required }),
-    ...(fields !== undefined && { properties: Object.fromEntries(properties) }),
+    ...(properties.length > 0 && { properties: Object.fromEntries(properties) }),
     ...(values !== undefined && { additionalProperties: openApi(values) }),
     ...(items !== undefined && { items: openApi(items) }),
     ...validations(schema.rules),

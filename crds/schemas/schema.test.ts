@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { RESOURCES } from './definitions.ts'
+import { customResourceDefinitions } from './manifest.ts'
 import { integer, object, optional, text, type AnySchema, type Schema } from './schema.ts'
 
 describe('schemas', () => {
@@ -25,6 +26,12 @@ describe('schemas', () => {
       object<Thing>('', { size: optional(size), name }),
     ]
     assert.deepEqual(Object.keys(schemas[0]?.fields ?? {}), ['size', 'name'])
+  })
+
+  it('have no empty keyword, which the API server drops and a later server-side apply then conflicts on', () => {
+    for (const definition of customResourceDefinitions()) {
+      assert.deepEqual(JSON.stringify(definition).match(/"(?!default"|status")[\w-]+":(\{\}|\[\]|"")/g), null)
+    }
   })
 
   it('have every rule for the local store, too', () => {

@@ -5,7 +5,7 @@ metadata:
   name: users.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: be31c40476dcc7ed
+    ottla.dev/definition: 71be2db25906a8d2
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -81,7 +81,6 @@ spec:
                 certificate:
                   description: With `{}`, the operator issues a client certificate.
                   type: object
-                  properties: {}
                 serviceAccountName:
                   description: A ServiceAccount in the User's namespace whose pods log in with a projected token. The principal is system:serviceaccount:NAMESPACE:NAME.
                   type: string
