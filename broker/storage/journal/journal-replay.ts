@@ -104,7 +104,9 @@ async function* readEntries(directory: JournalDirectory, manifest: Manifest): As
         const entries: JournalEntry[] = []
         let start = 0
         while (start < limit) {
-          const frame = frameAt(buffer.subarray(start, length), id)
+          const found = frameAt(buffer.subarray(start, length), id)
+          // The checksum does not cover the id, so a write torn right after it relabels a retired frame.
+          const frame = found !== undefined && sequenceOf(found) >= manifest.firstSequence ? found : undefined
           start += frame === undefined ? ALIGNMENT_BYTES : alignUp(frame.length)
           if (frame === undefined) continue
           if (sequenceOf(frame) !== sequence) throw directory.damaged(`frame ${sequence} is unreadable`)

@@ -57,6 +57,22 @@ describe('Journal', () => {
     })
   }
 
+  it('ignores a retired frame that a torn write has given the new generation id', async () => {
+    const { disk, time, log, records } = await journaled()
+    const later = []
+    for (let rotations = 0; rotations < 2; rotations++) {
+      time.advance(60_000)
+      await settle()
+      later.push(await commit(log))
+    }
+    const path = `${JOURNAL}/0.journal`
+    const bytes = disk.peek(path) ?? assert.fail(path)
+    assert.notDeepEqual(bytes.subarray(0, 22), bytes.subarray(4096, 4096 + 22))
+    bytes.copy(bytes, 4096, 0, 22)
+    disk.poke(path, bytes)
+    assert.deepEqual(await afterPowerLoss(disk), Buffer.concat([records, ...later]))
+  })
+
   it('fsyncs a journaled segment after each MiB', async () => {
     const { disk, log } = await journaled()
     const calls = recordCalls(disk)
