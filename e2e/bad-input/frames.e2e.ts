@@ -126,8 +126,14 @@ describe('frames', () => {
       clients.some(({ isEnded }) => isEnded) ? true : undefined,
     )
     assert.ok(world().ottla.residentMib() < 900, `${world().ottla.residentMib()} MiB are resident`)
-    const closed = clients.filter(({ isEnded }) => isEnded).length
-    assert.ok(closed < clients.length, 'those that are within the limit stay')
-    await world().expectProblems(...Array<RegExp>(closed).fill(/memory for unfinished requests is exhausted/))
+    // Evictions go on while the broker reads what is in the sockets, and their log lines arrive separately.
+    const problems = await waitFor('one log line per closed client', 20_000, () => {
+      const lines = world().problems()
+      return lines.length === clients.filter(({ isEnded }) => isEnded).length ? lines : undefined
+    })
+    assert.ok(problems.length < clients.length, 'those that are within the limit stay')
+    for (const line of problems) assert.match(line, /memory for unfinished requests is exhausted/)
+    for (const client of clients) client.socket.end()
+    await Promise.all(clients.map((client) => client.ended()))
   })
 })
