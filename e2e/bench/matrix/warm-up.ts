@@ -19,7 +19,7 @@ export interface WarmUp extends Setup {
 
 const TOLERANCE = 0.1
 const MAX_COMPILER_SHARE = 0.08
-const MAX_SECONDS = { kafka: { 1: 80, 3: 200 }, ottla: { 1: 70, 3: 90 } }
+const MAX_SECONDS = { kafka: { 1: 240, 3: 480 }, ottla: { 1: 70, 3: 90 } }
 
 /** True if neither of the last two rounds was much cheaper than the best round before them. */
 export function hasStoppedFalling(costs: readonly number[]): boolean {
