@@ -46,7 +46,7 @@ export const MUTATIONS: readonly Mutation[] = [
     find: 'log.flushedOffset >= log.nextOffset',
     replace: 'log.nextOffset >= 0',
     brokers: 3,
-    seeds: 60,
+    seeds: 300,
   },
   {
     name: 'a leader acknowledges what it has written but not flushed',
