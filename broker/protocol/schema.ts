@@ -7,7 +7,7 @@
  * the field is `ignorable`. A description is data: `codec.ts` compiles it.
  */
 import { invariant } from '../../common/invariant.ts'
-import type { ByteInput } from './wire/writer.ts'
+import type { ByteInput, RecordsInput } from './wire/writer.ts'
 import { ZERO_UUID } from './wire/uuid.ts'
 import type { Int64 } from './wire/int64.ts'
 
@@ -104,7 +104,7 @@ export const string: FieldMaker<string> = primitive('string', '')
 export const uuid: FieldMaker<string> = primitive('uuid', ZERO_UUID)
 export const bytes: FieldMaker<Buffer, ByteInput> = primitive<Buffer, ByteInput>('bytes', Buffer.alloc(0))
 /** Record batches: a view of the frame, or null. They may be given as several buffers, and are null by default. */
-export const records: FieldMaker<Buffer, ByteInput> = primitive<Buffer, ByteInput>('records', null)
+export const records: FieldMaker<Buffer, RecordsInput> = primitive<Buffer, RecordsInput>('records', null)
 /** An int64 that loses no digit: for values that clients choose and read back. */
 export function exactInt64(versions: string, options: FieldOptions<Int64> = {}): Field<Int64, Int64> {
   return { ...field<Int64, Int64>({ kind: 'int64' }, versions, options, 0), isExact: true }

@@ -14,7 +14,9 @@ const MAX_STRING_BYTES = 0x7fff
 const TWO_POW_32 = 0x1_0000_0000
 
 /** What a records or bytes field may be given as: one buffer, or several that follow each other. */
-export type ByteInput = Uint8Array | readonly Chunk[]
+export type ByteInput = Uint8Array | readonly Uint8Array[]
+/** Records may also be file regions. */
+export type RecordsInput = Uint8Array | readonly Chunk[]
 
 /**
  * The unused rest of the last slab. One writer at a time owns it: it takes it when it is made and leaves the rest when it
@@ -158,22 +160,22 @@ export class Writer {
   }
 
   /** Bytes or records, by reference where they are large. */
-  bytes(value: ByteInput): void {
+  bytes(value: RecordsInput): void {
     this.int32(byteLengthOf(value))
     this.#raw(value)
   }
 
-  nullableBytes(value: ByteInput | null): void {
+  nullableBytes(value: RecordsInput | null): void {
     if (value === null) this.#word(-1)
     else this.bytes(value)
   }
 
-  compactBytes(value: ByteInput): void {
+  compactBytes(value: RecordsInput): void {
     this.#uvarint(byteLengthOf(value) + 1)
     this.#raw(value)
   }
 
-  compactNullableBytes(value: ByteInput | null): void {
+  compactNullableBytes(value: RecordsInput | null): void {
     if (value === null) this.#byte(0)
     else this.compactBytes(value)
   }
@@ -309,7 +311,7 @@ export class Writer {
     return byteLength
   }
 
-  #raw(value: ByteInput): void {
+  #raw(value: RecordsInput): void {
     if (value instanceof Uint8Array) this.#rawBuffer(value)
     else for (const part of value) this.#rawBuffer(part)
   }
@@ -361,7 +363,7 @@ export class Writer {
   }
 }
 
-function byteLengthOf(value: ByteInput): number {
+function byteLengthOf(value: RecordsInput): number {
   if (value instanceof Uint8Array) return value.length
   let byteLength = 0
   for (const part of value) byteLength += part.length
