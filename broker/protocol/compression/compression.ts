@@ -7,10 +7,11 @@
  */
 import { createRequire } from 'node:module'
 import type * as Zlib from 'node:zlib'
+import { freeBuffer } from '../../../common/free-buffer.ts'
 import { RecordsError } from '../records/records-error.ts'
 import type { Lz4Codec } from './lz4-frame.ts'
 import type { SnappyCodec } from './xerial-snappy.ts'
-import { lz4Compress, lz4Decompress } from './lz4-frame.ts'
+import { lz4Compress, lz4Decompress, lz4DecompressInto } from './lz4-frame.ts'
 import { snappyCompress, snappyDecompress } from './xerial-snappy.ts'
 import { ZstdContext } from './zstd-context.ts'
 
@@ -33,6 +34,7 @@ export interface CompressionLevels {
  * `max.message.bytes`, far below what a compression bomb makes of it (lz4: 255 times, gzip: 1,000, zstd: more).
  */
 export const DEFAULT_MAX_DECOMPRESSED_BYTES = 128 * 1024 * 1024
+const REUSED_OUTPUT_BYTES = 2 * 1024 * 1024
 
 /** The id of a compression type, as in a batch's attributes. */
 export function compressionIdOf(type: CompressionType): number {
@@ -107,17 +109,26 @@ export function withDecompressed<T>(
   use: (plain: Buffer) => T,
 ): T {
   if (type === 'none') return use(compressed)
-  const reused =
-    type === 'zstd' ? (zstdContext ??= new ZstdContext(zlib())).tryDecompress(compressed, maxBytes) : undefined
+  const reused = tryDecompressReusing(type, compressed, maxBytes)
   if (reused !== undefined) return use(reused)
   const plain = decompress(type, compressed, maxBytes)
   try {
     return use(plain)
   } finally {
-    // Frees the memory now, unless it is a slab that other buffers share.
-    const { buffer } = plain
-    if (buffer instanceof ArrayBuffer && buffer.byteLength === plain.length) buffer.transfer(0)
+    freeBuffer(plain)
   }
+}
+
+/** The result is valid until the next call. Undefined if the input is invalid, large or unusual. */
+function tryDecompressReusing(type: CompressionType, compressed: Buffer, maxBytes: number): Buffer | undefined {
+  if (type !== 'zstd' && type !== 'lz4') return undefined
+  reusedOutput ??= Buffer.allocUnsafeSlow(REUSED_OUTPUT_BYTES)
+  const output = maxBytes < reusedOutput.length ? reusedOutput.subarray(0, maxBytes) : reusedOutput
+  const sizeBytes =
+    type === 'lz4'
+      ? lz4DecompressInto(lz4(), compressed, output)
+      : (zstdContext ??= new ZstdContext(zlib())).decompressInto(compressed, output)
+  return sizeBytes === undefined ? undefined : output.subarray(0, sizeBytes)
 }
 
 function isTooLarge(error: unknown): boolean {
@@ -127,6 +138,7 @@ function isTooLarge(error: unknown): boolean {
 const require = createRequire(import.meta.url)
 let zlibModule: typeof Zlib | undefined
 let snappyModule: SnappyCodec | undefined
+let reusedOutput: Buffer | undefined
 let zstdContext: ZstdContext | undefined
 let lz4Module: Lz4Codec | undefined
 

@@ -3,12 +3,15 @@
  * reads such frames; what it doesn't do is bound its output or refuse what Kafka's Java client can't read later, so the
  * frame's structure is walked here first, without decompressing anything.
  */
+import { freeBuffer } from '../../../common/free-buffer.ts'
 import { RecordsError } from '../records/records-error.ts'
 
 /** The calls used of the native module. */
 export interface Lz4Codec {
   compressFrameSync(data: Buffer): Buffer
   decompressFrameSync(data: Buffer): Buffer
+  /** Takes one block behind the limit of its output (uint32, little-endian). */
+  uncompressSync(data: Buffer): Buffer
 }
 
 const FRAME_MAGIC = 0x184d2204
@@ -22,6 +25,9 @@ const RESERVED_OR_DICTIONARY = 0x03
 const UNCOMPRESSED_BLOCK = 0x8000_0000
 /** An LZ4 block grows by less than 255 for each byte of it. */
 const MAX_RATIO = 255
+/** Flags without optional fields, each block size, and the checksum of those two bytes: what Java and librdkafka write. */
+const PLAIN_DESCRIPTORS = [0x604082, 0x6050fb, 0x606051, 0x607073]
+const PLAIN_HEADER_BYTES = 7
 
 /** Compresses into one frame. */
 export function lz4Compress(codec: Lz4Codec, records: Buffer): Buffer {
@@ -39,6 +45,57 @@ export function lz4Decompress(codec: Lz4Codec, compressed: Buffer, maxBytes: num
   const result = codec.decompressFrameSync(compressed.subarray(0, end))
   if (result.length > maxBytes) throw tooLarge(maxBytes)
   return result
+}
+
+/**
+ * Decompresses a frame block by block into `output`, at a quarter of the cost of the frame decoder, which allocates its buffers
+ * for each call. Returns the size. Undefined: use {@link lz4Decompress}, which checks checksums and reports what is wrong.
+ */
+export function lz4DecompressInto(codec: Lz4Codec, frame: Buffer, output: Buffer): number | undefined {
+  if (!hasPlainHeader(frame)) return undefined
+  const maxBlockBytes = checkDescriptor(frame.readUInt8(4), frame.readUInt8(5))
+  let sizeBytes = 0
+  for (let start = PLAIN_HEADER_BYTES; start + 4 <= frame.length;) {
+    const word = frame.readUInt32LE(start)
+    if (word === 0) return sizeBytes
+    const length = word % UNCOMPRESSED_BLOCK
+    const end = start + 4 + length
+    if (length === 0 || length > maxBlockBytes || end > frame.length) return undefined
+    const target = output.subarray(sizeBytes, sizeBytes + Math.min(maxBlockBytes, length * MAX_RATIO) + 4)
+    if (length + 4 > target.length) return undefined
+    const blockBytes =
+      word >= UNCOMPRESSED_BLOCK
+        ? frame.copy(target, 0, start + 4, end)
+        : decompressBlock(codec, frame.subarray(start + 4, end), target)
+    if (blockBytes === 0) return undefined
+    sizeBytes += blockBytes
+    start = end
+  }
+  return undefined
+}
+
+/** Returns the size, or 0 if the block is empty, invalid or too large. The last 4 bytes of `target` are scratch space. */
+function decompressBlock(codec: Lz4Codec, block: Buffer, target: Buffer): number {
+  // The module wants its output limit in front of the block.
+  target.writeUInt32LE(target.length - 4, 0)
+  block.copy(target, 4)
+  let plain: Buffer
+  try {
+    plain = codec.uncompressSync(target.subarray(0, 4 + block.length))
+  } catch {
+    return 0
+  }
+  const sizeBytes = plain.copy(target)
+  freeBuffer(plain)
+  return sizeBytes
+}
+
+function hasPlainHeader(frame: Buffer): boolean {
+  return (
+    frame.length >= PLAIN_HEADER_BYTES &&
+    frame.readUInt32LE(0) === FRAME_MAGIC &&
+    PLAIN_DESCRIPTORS.includes(frame.readUIntBE(4, 3))
+  )
 }
 
 interface FrameMeasure {

@@ -5,7 +5,6 @@
  */
 import type * as Zlib from 'node:zlib'
 
-const OUTPUT_BYTES = 2 * 1024 * 1024
 const FRAME_MAGIC = 0xfd2fb528
 const SINGLE_SEGMENT = 0x20
 const CONTENT_CHECKSUM = 0x04
@@ -29,7 +28,6 @@ interface NativeStream extends Zlib.ZstdDecompress {
 
 export class ZstdContext {
   readonly #zlib: typeof Zlib
-  readonly #output = Buffer.allocUnsafeSlow(OUTPUT_BYTES)
   /** Always between two frames. */
   #stream: NativeStream | undefined
 
@@ -37,16 +35,15 @@ export class ZstdContext {
     this.#zlib = zlib
   }
 
-  /** The result is valid until the next call. Undefined: use the public call, which also reports what is wrong. */
-  tryDecompress(compressed: Buffer, maxBytes: number): Buffer | undefined {
+  /** Returns the size. Undefined: use the public call, which also reports what is wrong. */
+  decompressInto(compressed: Buffer, output: Buffer): number | undefined {
     if (!isOneFrame(compressed)) return undefined
     const stream: NativeStream = (this.#stream ??= this.#zlib.createZstdDecompress().on('error', () => undefined))
     const { _handle: handle, _writeState: state } = stream
     if (handle?.writeSync === undefined || state === undefined) return undefined
-    const room = Math.min(maxBytes, OUTPUT_BYTES)
-    handle.writeSync(this.#zlib.constants.ZSTD_e_end, compressed, 0, compressed.length, this.#output, 0, room)
+    handle.writeSync(this.#zlib.constants.ZSTD_e_end, compressed, 0, compressed.length, output, 0, output.length)
     const unusedBytes = state[0] ?? 0
-    if (!stream.destroyed && unusedBytes > 0 && state[1] === 0) return this.#output.subarray(0, room - unusedBytes)
+    if (!stream.destroyed && unusedBytes > 0 && state[1] === 0) return output.length - unusedBytes
     stream.destroy()
     this.#stream = undefined
     return undefined
