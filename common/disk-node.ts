@@ -7,8 +7,9 @@
 import fs from 'node:fs'
 import path from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { alignedBuffer, ALIGNMENT_BYTES } from './aligned-buffer.ts'
+import { alignedBuffer, ALIGNMENT_BYTES, contiguousBuffer } from './aligned-buffer.ts'
 import type { Disk, DiskEntry, DiskFile, DiskLock, FileStat, OpenMode } from './disk.ts'
+import { adviseSequential, readCached } from './page-cache.ts'
 import { sendfile } from './sendfile.ts'
 
 /** The most buffers that Linux takes in one writev (IOV_MAX). */
@@ -35,7 +36,7 @@ export class NodeDisk implements Disk {
   }
 
   allocate(bytes: number): Buffer {
-    return alignedBuffer(bytes)
+    return contiguousBuffer(bytes)
   }
 
   async list(folder: string): Promise<DiskEntry[]> {
@@ -144,6 +145,7 @@ class NodeFile implements DiskFile {
   readonly #fd: number
   readonly #syncsEachWrite: boolean
   readonly #counts: { reads: number; openFiles: number }
+  #isStreamed = false
 
   constructor(fd: number, counts: { reads: number; openFiles: number }, syncsEachWrite = false) {
     this.#syncsEachWrite = syncsEachWrite
@@ -163,7 +165,13 @@ class NodeFile implements DiskFile {
     readAll(this.#fd, target, 0, position, done)
   }
 
+  readCached(target: Uint8Array, position: number): boolean {
+    return readCached(this.#fd, target, position)
+  }
+
   sendTo(socketFd: number, position: number, length: number): Promise<number> {
+    if (!this.#isStreamed) adviseSequential(this.#fd)
+    this.#isStreamed = true
     return sendfile(socketFd, this.#fd, position, length)
   }
 

@@ -70,6 +70,8 @@ export interface DiskFile {
   writev(buffers: readonly Uint8Array[], position: number, done: (error: Error | null) => void): void
   /** Reads up to `target.length` bytes at `position`; `bytesRead` is smaller only at the end of the file. */
   read(target: Uint8Array, position: number, done: (error: Error | null, bytesRead: number) => void): void
+  /** See `page-cache.ts`. Absent where the file has no descriptor. */
+  readCached?(target: Uint8Array, position: number): boolean
   /** See `sendfile.ts`. Absent where the file has no descriptor. */
   sendTo?(socketFd: number, position: number, length: number): Promise<number>
   /** Makes the file's bytes and size durable (fdatasync). */

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { hasSendfile } from '../common/sendfile.ts'
+import { hasLibc } from '../common/libc.ts'
 import { createBatches } from './bench/generator/batches.ts'
 import { consume } from './bench/generator/consumer.ts'
 import { produce } from './bench/generator/producer.ts'
@@ -43,6 +43,6 @@ describe('a broker whose sendfile binding does not load', function () {
       await broker.stop()
       rmSync(dataDir, { recursive: true })
     }
-    assert.equal(lines.filter((line) => line.includes('no Koffi binary')).length, hasSendfile ? 1 : 0)
+    assert.equal(lines.filter((line) => line.includes('no Koffi binary')).length, hasLibc ? 1 : 0)
   })
 })

@@ -9,7 +9,7 @@ import { NodeDisk } from '../../common/disk-node.ts'
 import type { DiskFile } from '../../common/disk.ts'
 import type { FileRegion } from '../../common/file-region.ts'
 import { SeededRandom } from '../../common/random.ts'
-import { hasSendfile } from '../../common/sendfile.ts'
+import { hasLibc } from '../../common/libc.ts'
 import { readAt } from '../storage/segment/disk-calls.ts'
 import { sendWithRegions } from './send-regions.ts'
 
@@ -44,8 +44,7 @@ describe('a response with file regions', () => {
     const length = content.length - position
     return {
       length,
-      sendTo: async (fd, offset, bytes) =>
-        hasSendfile ? ((await file.sendTo?.(fd, position + offset, bytes)) ?? 0) : 0,
+      sendTo: async (fd, offset, bytes) => (hasLibc ? ((await file.sendTo?.(fd, position + offset, bytes)) ?? 0) : 0),
       read: async (target, offset) => onCopy(await readAt(file, target, position + offset)),
     }
   }
@@ -66,7 +65,7 @@ describe('a response with file regions', () => {
     assert.ok(
       (await received)?.equals(Buffer.concat([header, content.subarray(7), header, content.subarray(23e6), header])),
     )
-    assert.equal(copiedBytes < content.length, hasSendfile)
+    assert.equal(copiedBytes < content.length, hasLibc)
   })
 
   it('stops when the socket closes', async () => {

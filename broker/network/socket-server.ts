@@ -3,7 +3,7 @@ import { createServer, type Server, type Socket } from 'node:net'
 import type { Clock } from '../../common/clock.ts'
 import { invariant } from '../../common/invariant.ts'
 import type { Logger } from '../../common/logger.ts'
-import { hasSendfile } from '../../common/sendfile.ts'
+import { hasLibc } from '../../common/libc.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { ListenerSecurity } from '../../crds/security-settings.ts'
 import { ANONYMOUS, ANONYMOUS_PEER } from '../security/identity.ts'
@@ -240,7 +240,7 @@ export class SocketServer {
       return connection.nextReadTarget(this.#readBuffer)
     })
     const gate = identityGate(this.#processor, () => (acceptsPeers?.(name) ? ANONYMOUS_PEER : ANONYMOUS))
-    const connection = this.#connect(socket, gate, listener, hasSendfile)
+    const connection = this.#connect(socket, gate, listener, hasLibc)
     socket.once('close', () => this.#left(address, listener))
     socket.resume()
   }

@@ -89,6 +89,7 @@ export class RegionReader {
       throw new Error(`${path} was truncated`)
     }
     const readFully = async (target: Uint8Array, offset: number): Promise<void> => {
+      if (file.readCached?.(target, position + offset) === true) return
       const bytesRead = await readAt(file, target, position + offset)
       if (bytesRead < target.length) throw new Error(`${path} is shorter than it was`)
     }
