@@ -13,7 +13,7 @@ export const JOURNAL_MUTATIONS: readonly Mutation[] = [
   {
     name: 'a journal file is reused before its segments are fsynced',
     file: 'broker/storage/journal/journal.ts',
-    find: 'await this.#syncLogsOf(old)',
+    find: 'await this.#syncLogsOf(old, (share) => this.#noteRetired(share))',
     replace: '',
     brokers: 1,
     seeds: 30,

@@ -133,7 +133,72 @@ describe('Journal', () => {
       batches.push(await commit(log))
     }
     for (const file of [0, 1]) assert.equal(disk.peek(`${JOURNAL}/${file}.journal`)?.length, 4 * 4096)
+    assert.ok(log.flushedOffset < log.nextOffset)
+    held.release()
+    await settle()
+    assert.equal(log.flushedOffset, log.nextOffset)
     assert.deepEqual(await afterPowerLoss(disk), Buffer.concat(batches))
+  })
+
+  describe('while a file retires slowly', () => {
+    /** Files hold eight frames. The first has entries of four logs, whose fsyncs are held. */
+    async function retiring() {
+      const held = new HeldDisk()
+      const time = new ManualTime()
+      const manager = await openJournaled(held.disk, { time, journalBytes: 16 * 4096 })
+      const [busy = assert.fail(), ...slow] = await createLogs(manager, 5)
+      await Promise.all(slow.map((log) => commit(log)))
+      held.isHeld = ({ operation, path }) => operation === 'datasync' && /\/t-[1-4]\//.test(path)
+      const batches: Buffer[] = []
+      while (busy.flushedOffset === busy.nextOffset && batches.length < 30) batches.push(await commit(busy))
+      return { held, time, busy, batches, frames: () => (held.disk.peek(`${JOURNAL}/1.journal`)?.length ?? 0) / 4096 }
+    }
+
+    it('admits frames in step with the fsyncs, and fsyncs no segment for an append', async () => {
+      const { held, busy, batches, frames } = await retiring()
+      assert.deepEqual([frames(), busy.flushedOffset], [5, busy.nextOffset - 1])
+      const writtenBytes = held.disk.peek(SEGMENT)?.length
+      held.release('/t-1/')
+      held.release('/t-2/')
+      await settle()
+      assert.deepEqual([frames(), busy.flushedOffset], [6, busy.nextOffset])
+      assert.equal(held.disk.peek(SEGMENT)?.length, writtenBytes)
+      assert.deepEqual(await afterPowerLoss(held.disk), Buffer.concat(batches))
+    })
+
+    it('lets a large append bypass it', async () => {
+      const { busy, frames } = await retiring()
+      await commit(busy, 300_000)
+      assert.deepEqual([frames(), busy.flushedOffset], [5, busy.nextOffset])
+    })
+
+    it('falls back to the segments if the retirement finds no space, and starts again later', async () => {
+      const { held, time, busy, batches } = await retiring()
+      held.release()
+      held.isHeld = ({ path }) => path.includes('manifest')
+      for (let i = 0; i < 10; i++) batches.push(await commit(busy))
+      assert.ok(busy.flushedOffset < busy.nextOffset)
+      held.disk.setFault(({ operation, path }) =>
+        operation === 'writev' && path.includes('manifest') ? 'ENOSPC' : undefined,
+      )
+      held.release()
+      await settle()
+      assert.equal(busy.flushedOffset, busy.nextOffset)
+      assert.equal(held.disk.peek(`${JOURNAL}/1.journal`), undefined)
+      held.disk.setFault(() => undefined)
+      await time.advance(1000)
+      await settle()
+      for (let i = 0; i < 30; i++) batches.push(await commit(busy))
+      assert.equal(busy.flushedOffset, busy.nextOffset)
+      assert.notEqual(held.disk.peek(`${JOURNAL}/1.journal`), undefined)
+      assert.deepEqual(await afterPowerLoss(held.disk), Buffer.concat(batches))
+    })
+
+    it('lets a truncation through', async () => {
+      const { held, busy, batches } = await retiring()
+      await busy.truncateTo(1)
+      assert.deepEqual(await afterPowerLoss(held.disk), batches[0])
+    })
   })
 
   it('stops acknowledging when segment writes fall behind', async () => {

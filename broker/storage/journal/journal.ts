@@ -2,7 +2,7 @@
  * The write-ahead journal of a data directory: one synchronous write makes the appends of all logs durable. The rules are in
  * docs/design/storage.md.
  *
- * A log can always fsync its own segment instead. It does so while the journal is stopped or full, and when that is cheaper.
+ * A log can always fsync its own segment instead. It does so while the journal is stopped, and when that is cheaper.
  *
  * One frame is in flight; what arrives meanwhile forms the next. Beside it runs one maintenance task: start, retirement of a
  * generation, or stop. A full disk stops the journal. Any other error fails it, and its files stay for the next start.
@@ -59,10 +59,10 @@ interface Revocation {
 
 /** Writing this much of one log twice costs more than an fsync. */
 const BYPASS_BYTES = 256 * 1024
-/** The fsyncs of a few logs run in parallel, so they pay off sooner. */
-const FEW_LOGS = 8
-const FEW_LOGS_BYPASS_BYTES = 48 * 1024
-const CONCURRENT_SYNCS = 8
+/** Concurrent fsyncs share the device's cache flushes. This leaves two of the pool's threads for the frames and for reads. */
+const CONCURRENT_SYNCS = 14
+/** The share of a file that may fill before the other file's retirement has made any progress. */
+const HEAD_START = 1 / 2
 const MAX_VOLUME_SHARE = 1 / 16
 /** Room that must be left above the free space floor for appends that are acknowledged but not in their segments. */
 const HEADROOM_BYTES = 64 * 1024 * 1024
@@ -87,6 +87,8 @@ export class Journal {
   #hasRoom = false
   #fileBytes = 0
   #bypassedAppends = 0
+  /** The share of the older generation's logs that are fsynced; undefined unless it is being retired. */
+  #retiredShare: number | undefined
 
   constructor(options: JournalOptions) {
     this.#options = options
@@ -145,11 +147,13 @@ export class Journal {
     if (old === undefined || next === undefined || old !== this.#current || old.sizeBytes === 0) return
     const firstSequence = this.#sequence
     this.#current = next
+    this.#retiredShare = 0
     this.#maintain(async () => {
-      await this.#syncLogsOf(old)
+      await this.#syncLogsOf(old, (share) => this.#noteRetired(share))
       const generations = [next, this.#newGeneration(old.fileName, old.file)]
       await this.#options.directory.writeManifest({ firstSequence, generations })
       this.#generations = generations
+      this.#noteRetired(undefined)
     })
   }
 
@@ -188,14 +192,26 @@ export class Journal {
     if (this.#writing !== undefined) return
     if ((this.#current?.sizeBytes ?? 0) >= this.#fileBytes) this.rotate()
     const generation = this.#current
-    const isOpen = generation !== undefined && generation.sizeBytes < this.#fileBytes
-    this.#bypassFrom(isOpen && !this.#options.writeBuffer.isFull ? this.#bypassBytes() : 0)
+    const isAhead = this.#isAheadOfRetirement()
+    // A revocation does not wait, and its frame must not take the waiting appends along.
+    const mustBypass = isAhead ? this.#revocations.length > 0 : this.#options.writeBuffer.isFull
+    this.#bypassFrom(generation === undefined || mustBypass ? 0 : BYPASS_BYTES)
     if (generation === undefined) for (const { done } of this.#revocations.splice(0)) done(false)
-    else if (this.#ready.size > 0 || this.#revocations.length > 0) this.#writeFrame(generation)
+    else if ((this.#ready.size > 0 && !isAhead) || this.#revocations.length > 0) this.#writeFrame(generation)
   }
 
-  #bypassBytes(): number {
-    return this.#ready.size <= FEW_LOGS ? FEW_LOGS_BYPASS_BYTES : BYPASS_BYTES
+  /**
+   * A file fills no faster than the other one retires, so that appends wait for a few fsyncs at a time. Bypassing a full journal
+   * instead would cost an fsync per append, and slow the retirement further.
+   */
+  #isAheadOfRetirement(): boolean {
+    if (this.#current === undefined || this.#retiredShare === undefined) return false
+    return this.#current.sizeBytes >= this.#fileBytes * (HEAD_START + (1 - HEAD_START) * this.#retiredShare)
+  }
+
+  #noteRetired(share: number | undefined): void {
+    this.#retiredShare = share
+    if (!this.#isAheadOfRetirement()) this.#scheduleTurn()
   }
 
   /** Leaves in `#ready` only the logs for the next frame. */
@@ -255,6 +271,7 @@ export class Journal {
     }
     await directory.disk.syncFolder(directory.path)
     await directory.writeManifest({ firstSequence: this.#sequence, generations: this.#generations })
+    this.#retiredShare = undefined
     if (this.#state === 'started' && this.#failure === undefined) this.#current = this.#generations[0]
   }
 
@@ -262,6 +279,8 @@ export class Journal {
     if (this.#state !== 'started') return
     this.#state = 'stopping'
     this.#current = undefined
+    // Appends may be waiting for a retirement.
+    this.#scheduleTurn()
     this.#maintain(async () => {
       try {
         for (const generation of this.#generations) await this.#syncLogsOf(generation)
@@ -277,9 +296,14 @@ export class Journal {
     })
   }
 
-  async #syncLogsOf({ logs }: Generation): Promise<void> {
+  async #syncLogsOf(generation: Generation, onProgress?: (share: number) => void): Promise<void> {
     await this.#writing
-    await forEachConcurrently([...logs], CONCURRENT_SYNCS, (log) => log.syncJournaled())
+    const logs = [...generation.logs]
+    let synced = 0
+    await forEachConcurrently(logs, CONCURRENT_SYNCS, async (log) => {
+      await log.syncJournaled()
+      onProgress?.(++synced / logs.length)
+    })
   }
 
   #newGeneration(fileName: string, file: DiskFile): Generation {
