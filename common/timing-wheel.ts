@@ -40,7 +40,7 @@ export class TimingWheel implements Timers {
 
   schedule(delayMs: number, fire: () => void): TimerHandle {
     invariant(!this.#isClosed, 'the timing wheel is closed')
-    invariant(delayMs >= 0 && Number.isFinite(delayMs), `a delay must be finite and not negative, not ${delayMs}`)
+    invariant(delayMs >= 0 && Number.isFinite(delayMs), 'a delay must be finite and not negative')
     const deadlineMs = this.#clock.monotonicMs() - this.#startMs + delayMs
     const tick = Math.max(this.#nextTick, Math.ceil(deadlineMs / this.#tickMs))
     const entry = new Entry(this, tick, fire)

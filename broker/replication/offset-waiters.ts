@@ -42,7 +42,7 @@ export class OffsetWaiters {
       this.#head++
       next.waiter.offsetPassed()
     }
-    if (this.#head > 1024 || this.#head === this.#queue.length) {
+    if (this.#head > 1024 || (this.#head > 0 && this.size === 0)) {
       this.#queue = this.#queue.slice(this.#head)
       this.#head = 0
     }

@@ -117,7 +117,7 @@ export class LeaderEpochFileCache {
    * @returns whether anything changed, and so a flush is due.
    */
   assign(epoch: number, startOffset: number): boolean {
-    invariant(epoch >= 0 && startOffset >= 0, `epoch ${epoch} can't start at offset ${startOffset}`)
+    invariant(epoch >= 0 && startOffset >= 0, "a leader epoch can't start with a negative epoch or offset")
     const latest = this.latestEntry()
     if (latest !== undefined && latest.epoch === epoch && latest.startOffset <= startOffset) return false
     this.#removeFromEnd((entry) => entry.epoch > epoch || entry.startOffset >= startOffset)

@@ -38,7 +38,7 @@ export class OffsetIndex {
   }
 
   append(offset: number, position: number): void {
-    invariant(offset > this.lastOffset, `index offsets must grow: ${offset} after ${this.lastOffset}`)
+    invariant(offset > this.lastOffset, 'index offsets must grow')
     const at = this.#entries.add()
     this.#entries.buffer.writeInt32BE(offset - this.#baseOffset, at)
     this.#entries.buffer.writeInt32BE(position, at + 4)
