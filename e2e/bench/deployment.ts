@@ -8,6 +8,7 @@ import { parseBootstrap } from '../lib/bootstrap.ts'
 import type { BrokerProcess } from '../lib/broker.ts'
 import { createBroker } from '../lib/create-broker.ts'
 import { Cluster } from '../robustness/cluster.ts'
+import { compiledCheckout } from './compiled.ts'
 import { brokerConfig } from './contestants.ts'
 import type { Measured } from './measure.ts'
 import type { ContestantName } from './options.ts'
@@ -70,7 +71,8 @@ async function startBroker(
   config: Record<string, string>,
   { tools, folder }: Environment,
 ): Promise<Deployment> {
-  const broker = await createBroker(name === 'kafka' ? 'kafka' : 'ottla', tools, { folder, config })
+  const options = { folder, config, checkout: await compiledCheckout() }
+  const broker = await createBroker(name === 'kafka' ? 'kafka' : 'ottla', tools, options)
   await broker.start()
   return deploymentOf(name, broker)
 }
@@ -80,7 +82,8 @@ async function startBrokerWithTls(
   config: Record<string, string>,
   { tools, folder }: Environment,
 ): Promise<Deployment> {
-  const { broker, address } = await startTlsBroker(name === 'kafka' ? 'kafka' : 'ottla', tools, { folder, config })
+  const options = { folder, config, checkout: await compiledCheckout() }
+  const { broker, address } = await startTlsBroker(name === 'kafka' ? 'kafka' : 'ottla', tools, options)
   return { ...deploymentOf(name, broker), address }
 }
 
@@ -95,7 +98,7 @@ async function startCluster(
     const logDirs = cluster.brokers.map(({ dataFolder }) => dataFolder)
     return { name, brokers: 3, ...endpoints(cluster.bootstrap), pids, logDirs, end: () => cluster.kill() }
   }
-  const cluster = await Cluster.start(folder, config, false)
+  const cluster = await Cluster.start(folder, config, false, await compiledCheckout())
   // The store and the operator count too, because Kafka's controllers run inside its brokers.
   const pids = [...cluster.brokers, cluster.operator, cluster.store].map(({ pid }) => pid)
   return {

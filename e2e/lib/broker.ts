@@ -11,6 +11,8 @@ export interface BrokerOptions {
   readonly folder: string
   /** Kafka's broker configuration, by its dotted keys. */
   readonly config?: Readonly<Record<string, string>>
+  /** Ottla only: the default of {@link StartOptions.checkout}. */
+  readonly checkout?: string
 }
 
 export interface BrokerProcess {

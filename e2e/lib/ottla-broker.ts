@@ -3,6 +3,7 @@ import { mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 
 import type { BrokerOptions, BrokerProcess, StartOptions } from './broker.ts'
+import { entryPoint } from './entry-point.ts'
 import { rootFolder } from './paths.ts'
 import { type ExitStatus, LongProcess } from './process.ts'
 import { waitUntilServing } from './probe.ts'
@@ -13,6 +14,7 @@ export class OttlaBroker implements BrokerProcess {
   readonly port: number
   readonly bootstrap: string
   readonly dataFolder: string
+  readonly #checkout: string
   readonly #dataDir: string
   readonly #httpPort: number
   readonly #config: Readonly<Record<string, string>>
@@ -25,6 +27,7 @@ export class OttlaBroker implements BrokerProcess {
     this.bootstrap = `${this.host}:${port}`
     this.#dataDir = join(options.folder, 'data')
     this.dataFolder = join(this.#dataDir, 'broker-0')
+    this.#checkout = options.checkout ?? rootFolder
     this.#config = options.config ?? {}
     mkdirSync(this.#dataDir, { recursive: true })
   }
@@ -51,7 +54,7 @@ export class OttlaBroker implements BrokerProcess {
     const started = new LongProcess(
       process.execPath,
       [
-        join(options.checkout ?? rootFolder, 'cli', 'main.ts'),
+        entryPoint(options.checkout ?? this.#checkout, 'cli/main'),
         'start',
         ...['--port', String(this.port), '--http-port', String(this.#httpPort), '--host', this.host],
         ...['--data-dir', this.#dataDir],

@@ -1,5 +1,6 @@
 /** Three brokers, an operator and the store, each a process of its own, with a link to each broker. */
 import { join } from 'node:path'
+import { entryPoint } from '../lib/entry-point.ts'
 import { freePort } from '../lib/net.ts'
 import { rootFolder } from '../lib/paths.ts'
 import { LongProcess } from '../lib/process.ts'
@@ -120,7 +121,7 @@ export class Cluster {
     checkoutByBroker: Readonly<Record<number, string>> = {},
   ): Promise<Cluster> {
     const first = await freePort(1 + 3 * BROKER_COUNT)
-    const main = (name: string, root = checkout): string => join(root, 'e2e', 'robustness', `${name}-main.ts`)
+    const main = (name: string, root = checkout): string => entryPoint(root, `e2e/robustness/${name}-main`)
     const configText = JSON.stringify(config)
     const storePort = first
     const ids = Array.from({ length: BROKER_COUNT }, (_, brokerId) => brokerId)
