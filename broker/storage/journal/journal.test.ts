@@ -186,7 +186,7 @@ describe('Journal', () => {
       assert.equal(busy.flushedOffset, busy.nextOffset)
       assert.equal(held.disk.peek(`${JOURNAL}/1.journal`), undefined)
       held.disk.setFault(() => undefined)
-      await time.advance(1000)
+      time.advance(1000)
       await settle()
       for (let i = 0; i < 30; i++) batches.push(await commit(busy))
       assert.equal(busy.flushedOffset, busy.nextOffset)
