@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { createRequire } from 'node:module'
 import { randomInt, SeededRandom } from '../../../common/random.ts'
+import { withDecompressed } from './compression.ts'
 import { type Lz4Codec, lz4Compress, lz4Decompress, lz4DecompressInto } from './lz4-frame.ts'
 
 const codec = createRequire(import.meta.url)('lz4-napi') as Lz4Codec
@@ -22,9 +23,11 @@ describe('lz4DecompressInto', () => {
   const random = new SeededRandom(1)
   const text = (bytes: number): Buffer => Buffer.alloc(bytes, random.bytes(randomInt(random, 1, 300)))
 
-  for (const header of ['604082', '6050fb', '606051', '607073']) {
+  for (const [index, header] of ['604082', '6050fb', '606051', '607073'].entries()) {
+    const blockBytes = 65_536 * 4 ** index
     it(`reads compressed and stored blocks behind the header ${header}, as the frame decoder does`, () => {
-      const pieces = [text(65_536), random.bytes(65_536), text(1), text(5000)]
+      const full = [text(blockBytes), random.bytes(blockBytes)]
+      const pieces = [...(blockBytes < LIMIT / 2 ? full : []), text(5000)]
       const frame = frameOf(header, pieces)
       const plain = Buffer.concat(pieces)
       assert.ok(lz4Decompress(codec, frame, Infinity).equals(plain))
@@ -32,6 +35,15 @@ describe('lz4DecompressInto', () => {
       assert.equal(blockwise(frame, plain.length - 1), undefined)
     })
   }
+
+  it('leaves short blocks to the frame decoder, so that produce accepts only what compaction can read', () => {
+    const frame = frameOf(
+      '604082',
+      Array.from({ length: 100 }, () => Buffer.concat([random.bytes(300), Buffer.alloc(100)])),
+    )
+    assert.equal(blockwise(frame), undefined)
+    assert.throws(() => withDecompressed('lz4', frame, LIMIT, () => true), { errorName: 'MESSAGE_TOO_LARGE' })
+  })
 
   it('refuses a block that is larger than the header allows', () => {
     assert.ok(blockwise(frameOf('6050fb', [text(65_537)])))
@@ -41,7 +53,7 @@ describe('lz4DecompressInto', () => {
   it('accepts no damaged frame that the frame decoder reads differently, and leaves its input unchanged', () => {
     let accepted = 0
     for (let round = 0; round < 2000; round++) {
-      const frame = frameOf('604082', [text(randomInt(random, 1, 2000)), text(randomInt(random, 1, 100))])
+      const frame = frameOf('604082', [...(round % 4 === 0 ? [text(65_536)] : []), text(randomInt(random, 1, 2000))])
       assert.equal(blockwise(frame.subarray(0, randomInt(random, 0, frame.length - 1)), 200_000), undefined)
       frame[randomInt(random, 0, frame.length - 1)] = randomInt(random, 0, 255)
       const before = Buffer.from(frame)

@@ -58,6 +58,8 @@ export function lz4DecompressInto(codec: Lz4Codec, frame: Buffer, output: Buffer
   for (let start = PLAIN_HEADER_BYTES; start + 4 <= frame.length;) {
     const word = frame.readUInt32LE(start)
     if (word === 0) return sizeBytes
+    // Behind short blocks, the size estimate of `lz4Decompress` may refuse the frame, and a call per block costs more.
+    if (sizeBytes % maxBlockBytes !== 0) return undefined
     const length = word % UNCOMPRESSED_BLOCK
     const end = start + 4 + length
     if (length === 0 || length > maxBlockBytes || end > frame.length) return undefined
@@ -74,7 +76,7 @@ export function lz4DecompressInto(codec: Lz4Codec, frame: Buffer, output: Buffer
   return undefined
 }
 
-/** Returns the size, or 0 if the block is empty, invalid or too large. The last 4 bytes of `target` are scratch space. */
+/** Returns the size, or 0 if the block is empty, invalid or too large. The output may fill all but 4 bytes of `target`. */
 function decompressBlock(codec: Lz4Codec, block: Buffer, target: Buffer): number {
   // The module wants its output limit in front of the block.
   target.writeUInt32LE(target.length - 4, 0)
