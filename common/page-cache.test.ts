@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { contiguousBuffer } from './aligned-buffer.ts'
 import { hasLibc, loadLibc } from './libc.ts'
 import { isCached, readCached } from './page-cache.ts'
+import { sendfile } from './sendfile.ts'
 
 const MIB = 1024 * 1024
 const EXT4 = 0xef53
@@ -31,6 +32,16 @@ describe('the page cache', () => {
     assert.equal(isCached(fd, 0, 16 * MIB), false)
     assert.equal(isCached(fd, 16 * MIB - 1, 2), false)
     assert.equal(isCached(-1, 0, 1), false)
+  })
+
+  it('lets the event loop turn while cached bytes are sent to a receiver that never blocks', async () => {
+    const receiver = openSync(join(directory, 'copy'), 'w')
+    let hasTurned = false
+    setImmediate(() => (hasTurned = true))
+    let sentBytes = 0
+    for (let i = 0; i < 5; i++) sentBytes += await sendfile(receiver, fd, 0, MIB)
+    closeSync(receiver)
+    assert.deepEqual([sentBytes, hasTurned], hasLibc ? [5 * MIB, true] : [0, false])
   })
 
   it('finds cached bytes, and reads exactly those (Linux 6.5 with ext4 or XFS)', function () {

@@ -33,7 +33,7 @@ export function isCached(fd: number, position: number, length: number): boolean 
   range[1] = BigInt(length)
   const pages = Math.ceil((position + length) / PAGE_BYTES) - Math.floor(position / PAGE_BYTES)
   if (libc.cachestat(fd, range, counts) !== 0 || Number(counts[0]) < pages) return false
-  // The count includes pages whose readahead is still under way.
+  // The count includes pages whose readahead is still under way. Those mostly complete in order.
   return readCached(fd, probe, position + length - 1)
 }
 

@@ -1,15 +1,17 @@
-/** sendfile(2). Cached bytes are sent at once, and others from libuv's thread pool, so that a slow disk cannot block the event loop. */
+/** sendfile(2). Cached bytes are sent at once, and others from libuv's thread pool, so that the event loop does not wait for the disk. */
 import { closeSync } from 'node:fs'
+import { setImmediate } from 'node:timers/promises'
 import { loadLibc } from './libc.ts'
 import { isCached } from './page-cache.ts'
 
 /** Koffi refuses more than 256 pending calls. */
 const MAX_PENDING_CALLS = 64
-/** The most that a socket buffers by default. It bounds the time that a call on the event loop takes. */
+/** The most that a socket buffers by default. The event loop gets a turn whenever it has sent this much itself. */
 const MAX_BYTES_PER_CALL = 4 * 1024 * 1024
 
 let loadError: Error | undefined
 let pendingCalls = 0
+let bytesSinceTurn = 0
 
 /** Set once {@link sendfile} has found no binding. From then on it sends nothing. */
 export function sendfileLoadError(): Error | undefined {
@@ -27,7 +29,15 @@ export async function sendfile(socketFd: number, fileFd: number, position: numbe
     loadError = libc
     return 0
   }
-  if (isCached(fileFd, position, length)) return Math.max(0, libc.sendfile(socketFd, fileFd, [position], length))
+  if (isCached(fileFd, position, length)) {
+    const sentBytes = Math.max(0, libc.sendfile(socketFd, fileFd, [position], length))
+    bytesSinceTurn += sentBytes
+    if (bytesSinceTurn >= MAX_BYTES_PER_CALL) {
+      bytesSinceTurn = 0
+      await setImmediate()
+    }
+    return sentBytes
+  }
   if (pendingCalls >= MAX_PENDING_CALLS) return 0
   // If the socket closes while the call is queued, its number may go to another client or to a segment file.
   const ownFd = libc.dup(socketFd)

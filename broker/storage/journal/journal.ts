@@ -59,7 +59,7 @@ interface Revocation {
 
 /** Writing this much of one log twice costs more than an fsync. */
 const BYPASS_BYTES = 256 * 1024
-/** Concurrent fsyncs share the device's cache flushes. This leaves two of the pool's threads for the frames and for reads. */
+/** Concurrent fsyncs share the device's cache flushes. Fewer than the pool's default of 16 threads, so that frames get one. */
 const CONCURRENT_SYNCS = 14
 /** The share of a file that may fill before the other file's retirement has made any progress. */
 const HEAD_START = 1 / 2
