@@ -25,6 +25,7 @@ import { type BenchOptions, parseOptions, type Part, usage } from './options.ts'
 import { publish, renderReport } from './output/publish.ts'
 import { type Bench, type BenchContext, manyPartitions, recovery, restingMemory, startup } from './parts.ts'
 import { readResults, ResultsFile } from './results.ts'
+import { slowDisk } from './slow-disk.ts'
 import { transactionalIds, transactions } from './transactions.ts'
 
 interface SidePart {
@@ -50,6 +51,7 @@ const sideParts: Readonly<Partial<Record<Part, SidePart>>> = {
   growth: { run: growth, brokers: 'none' },
   acls: { run: acls, brokers: 'none' },
   console: { run: webConsole, brokers: 'none' },
+  'slow-disk': { run: slowDisk, brokers: 'none' },
 } satisfies Record<Exclude<Part, Cell['part']>, SidePart>
 
 /** Returns the path of the results. */

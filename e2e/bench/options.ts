@@ -23,6 +23,7 @@ export const allParts = [
   'tls',
   'acls',
   'console',
+  'slow-disk',
 ] as const
 
 export type Part = (typeof allParts)[number]

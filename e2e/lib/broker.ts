@@ -48,6 +48,8 @@ export interface StartOptions {
   readonly timeoutMs?: number
   /** Ottla only: runs the sources in this directory, such as `releasedCheckout()`. Default: this checkout. */
   readonly checkout?: string
+  /** Ottla only: more environment variables. */
+  readonly env?: Readonly<Record<string, string>>
   /** Kafka only: replaces the JVM flags of its start scripts. */
   readonly jvmFlags?: readonly string[]
 }

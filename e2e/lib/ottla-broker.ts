@@ -63,6 +63,7 @@ export class OttlaBroker implements BrokerProcess {
       ],
       {
         cwd: rootFolder,
+        env: options.env ?? {},
         onLine: (line) => {
           this.#output.push(line)
           if (line.includes('ready') && line.includes(this.bootstrap)) announceReady()
