@@ -114,7 +114,8 @@ async function runTrial(
 
 async function growPartitions({ broker, size, step, restart }: Trial): Promise<void> {
   const topics: Topic[] = []
-  const batches = createBatches(SMALL_BATCH)
+  // The smaller trial has to outgrow the tail cache too, or it would skip the segment writes and reads that the larger one pays for.
+  const batches = createBatches({ ...SMALL_BATCH, batchBytes: 16 * RECORD_BYTES })
   const load = { batches, seconds: Infinity, maxBytes: PARTITIONS_PER_TOPIC * batches.valueBytes }
   await step('create', async () => {
     while (topics.length < size / PARTITIONS_PER_TOPIC) {
