@@ -19,8 +19,9 @@ export function alignedBuffer(bytes: number): Buffer {
  * descriptor per page, which can halve a virtual disk's bandwidth.
  */
 export function contiguousBuffer(bytes: number): Buffer {
-  const libc = bytes < HUGE_PAGE_BYTES ? undefined : loadLibc()
-  if (libc === undefined || libc instanceof Error) return alignedBuffer(bytes)
+  if (bytes < HUGE_PAGE_BYTES) return alignedBuffer(bytes)
+  const libc = loadLibc()
+  if (libc instanceof Error) return alignedBuffer(bytes)
   const memory = alignedBuffer(bytes + HUGE_PAGE_BYTES)
   const start = HUGE_PAGE_BYTES - Number(libc.addressOf(memory) % BigInt(HUGE_PAGE_BYTES))
   const buffer = memory.subarray(start, start + bytes)

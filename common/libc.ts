@@ -6,7 +6,7 @@ import { asError } from './as-error.ts'
 
 export const hasLibc: boolean = process.platform === 'linux' && ['x64', 'arm64'].includes(process.arch)
 
-/** Each call returns -1 on failure. A struct of 64-bit fields is passed as an array. */
+/** Each call returns what its C function does. A struct of 64-bit fields is passed as an array. */
 export interface Libc {
   readonly addressOf: (memory: Uint8Array) => bigint
   readonly cachestat: (fd: number, range: BigUint64Array, counts: BigUint64Array) => number
