@@ -1,4 +1,7 @@
-/** Preloaded into a broker: each sync takes 2 ms longer, and appends one byte to the file `OTTLA_BENCH_SYNCS`. */
+/**
+ * Preloaded into a broker: each sync of an open file or a directory takes 2 ms longer, and appends one byte to the file
+ * `OTTLA_BENCH_SYNCS`.
+ */
 import { openSync, writeSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 
