@@ -1,7 +1,8 @@
 /** A broker's end of a connection: requests are handled in order, and answered in order (as `broker/network/connection.ts`). */
 import { withoutRegions } from '../common/file-region.ts'
 import { releaseAll } from '../common/block-pool.ts'
-import type { ConnectionInfo, RequestProcessor } from '../broker/network/request-processor.ts'
+import type { ConnectionInfo } from '../broker/network/client-request.ts'
+import type { RequestProcessor } from '../broker/network/request-processor.ts'
 
 export interface ServerConnectionPeer {
   /** Takes a frame without its length. */

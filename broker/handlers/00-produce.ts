@@ -60,8 +60,7 @@ export function produceHandler(broker: BrokerContext): ApiHandler {
     broker.replicas.append(wanted, request.acks, Math.max(0, request.timeoutMs), context.apiVersion, (results) => {
       resolve(answer(request, context, results))
     })
-    const progress = context.trackAppend(detachRecords(request))
-    if (progress !== undefined) tracker.track(ledPartitions(broker, wanted), promise, progress)
+    if (context.trackAppend(detachRecords(request))) tracker.track(ledPartitions(broker, wanted), promise, context)
     return promise
   }
 
@@ -74,12 +73,11 @@ export function produceHandler(broker: BrokerContext): ApiHandler {
     const produce = { transactionalId, batches, acks: request.acks, timeoutMs: Math.max(0, request.timeoutMs) }
     const { appended, results } = produceInTransaction(broker, produce, context)
     const partitions = ledPartitions(broker, batches)
-    const progress = context.trackAppend(detachRecords(request))
-    if (progress !== undefined) {
+    if (context.trackAppend(detachRecords(request))) {
       void appended.then(() => {
         // A partition that was stopped meanwhile would never report its writes.
         const led = partitions.filter(({ isLeader }) => isLeader)
-        tracker.track(led, Promise.allSettled([results]), progress)
+        tracker.track(led, Promise.allSettled([results]), context)
       })
     }
     return results.then((all) => answer(request, context, all))

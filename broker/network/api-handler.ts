@@ -1,13 +1,21 @@
 /** What a request handler is: one object per API key, its version range beside it. */
 import type { Decoded, Input, Message } from '../protocol/schema.ts'
 import type { Releasable } from '../../common/block-pool.ts'
-import type { AppendProgress } from '../replication/produce/append-tracker.ts'
 import type { ClientSignal } from '../replication/fetch/client-signal.ts'
 import type { ErrorCode } from '../protocol/error-codes.ts'
 import type { Identity } from '../security/identity.ts'
 
-/** What a handler knows of the request besides its body. */
-export interface RequestContext extends Identity {
+/** What a handler returns if it answers through {@link RequestContext.respond}. */
+export interface PendingResponse<Response> {
+  /** For a wrapper of the handler, before it returns: changes the response when it comes, unless that is null. */
+  rewrite(change: (response: Response) => Response): void
+}
+
+/** A response, now or later. Null: no response at all (Produce with acks=0). */
+export type Reply<Response> = Response | null | Promise<Response | null> | PendingResponse<Response>
+
+/** What a handler knows of the request besides its body, and its way to answer without a promise. */
+export interface RequestContext<Response = unknown> extends Identity {
   readonly apiVersion: number
   readonly correlationId: number
   readonly clientId: string | null
@@ -17,19 +25,33 @@ export interface RequestContext extends Identity {
   readonly remoteAddress: string
   /** Aborts when the connection is gone, so that parked work can be given up. */
   readonly signal: ClientSignal
-  /** Closes the client's connection, with a log line that says why: for what no response can say. */
-  readonly closeConnection: (reason: string) => void
-  /**
-   * Charges appended records to the connection's flow control; undefined if it has none. The handler calls this before it
-   * returns, and keeps no view of the request's frame.
-   */
-  readonly trackAppend: (recordBytes: number) => AppendProgress | undefined
-  /** For a pipelined handler whose ordered part, `trackAppend` included, is asynchronous: the next request waits for `work`. */
-  readonly holdConnectionFor: <T>(work: Promise<T>) => Promise<T>
   /** Whether the response's records may be file regions. */
   readonly sendsRegions?: boolean | undefined
+  /** The handler returns this, never in a promise, and calls `respond` or `fail` once, before or after it returns. */
+  readonly pending: PendingResponse<Response>
+  /** Encodes the response at once, or when the handler returns if it still runs. Starts no other request before it returns. */
+  respond(response: Response | null): void
+  /** Answers as if the handler had thrown `error`. */
+  fail(error: unknown): void
+  /** Closes the client's connection, with a log line that says why: for what no response can say. */
+  closeConnection(reason: string): void
+  /**
+   * Charges appended records to the connection's flow control; false if it has none. The handler calls this before it
+   * returns, and keeps no view of the request's frame. `written` and `replicated` follow once each, in that order, also
+   * when the append fails.
+   */
+  trackAppend(recordBytes: number): boolean
+  /** The records have left the write queue, and so the memory. */
+  written(): void
+  /** The request is answered, and its records are committed or no longer waited for. */
+  replicated(): void
+  /**
+   * For a pipelined handler whose ordered part is asynchronous: the next request waits for `work`, which calls
+   * `trackAppend` before the request is answered.
+   */
+  holdConnectionFor<T>(work: Promise<T>): Promise<T>
   /** Keeps what the response refers to until it was sent, or can't be any more. */
-  readonly releaseWhenSent: (held: readonly Releasable[]) => void
+  releaseWhenSent(held: readonly Releasable[]): void
 }
 
 /** An API as the connection sees it: types erased, versions checked by the caller. */
@@ -43,13 +65,12 @@ export interface ApiHandler {
   readonly responseSchema: Message
   /**
    * Whether the next request of the connection may start before this one's response is ready. The handler must have
-   * done all that is ordered when it returns its promise.
+   * done all that is ordered when it returns.
    */
   readonly isPipelined: boolean
   /** Whether a request is another broker's, which no client quota concerns. */
   isOfBroker(request: unknown, context: Pick<RequestContext, 'apiVersion'>): boolean
-  /** Null: no response at all (Produce with acks=0). */
-  /** Bytes and records in `request` are views of memory that is used again once the call returned: copy what is kept. */
+  /** Returns a {@link Reply}. Bytes and records in `request` are views of memory that is used again once the call returned: copy what is kept. */
   handle(request: unknown, context: RequestContext): unknown
   /** The response that says `error` for the whole request. */
   errorResponse(request: unknown, error: ErrorCode, message: string | null, context: RequestContext): unknown
@@ -63,10 +84,7 @@ export interface ApiDefinition<Request extends Message, Response extends Message
   readonly response: Response
   readonly isPipelined?: boolean
   readonly isOfBroker?: (request: Decoded<Request>, context: Pick<RequestContext, 'apiVersion'>) => boolean
-  readonly handle: (
-    request: Decoded<Request>,
-    context: RequestContext,
-  ) => Input<Response> | null | Promise<Input<Response> | null>
+  readonly handle: (request: Decoded<Request>, context: RequestContext<Input<Response>>) => Reply<Input<Response>>
   readonly errorResponse: (
     request: Decoded<Request>,
     error: ErrorCode,
@@ -89,7 +107,7 @@ export function defineApi<Request extends Message, Response extends Message>(
     responseSchema: response,
     isPipelined,
     isOfBroker: (body, context) => definition.isOfBroker?.(body as Decoded<Request>, context) ?? false,
-    handle: (body, context) => definition.handle(body as Decoded<Request>, context),
+    handle: (body, context) => definition.handle(body as Decoded<Request>, context as RequestContext<Input<Response>>),
     errorResponse: (body, error, message, context) =>
       definition.errorResponse(body as Decoded<Request>, error, message, context),
   }

@@ -10,8 +10,7 @@ import { encodeRequest, responseCorrelationId } from '../protocol/frame.ts'
 import { fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts'
 import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
 import { apiVersionsRequest, apiVersionsResponse } from '../protocol/messages/18-api-versions.ts'
-import type { AppendProgress } from '../replication/produce/append-tracker.ts'
-import { defineApi, type ApiHandler } from './api-handler.ts'
+import { defineApi, type ApiHandler, type RequestContext } from './api-handler.ts'
 import { apiVersionsHandler } from '../handlers/18-api-versions.ts'
 import { Connection } from './connection.ts'
 import { MemoryBudget } from './memory-budget.ts'
@@ -80,7 +79,7 @@ class FakeTimers implements Timers {
 class World {
   readonly socket = new FakeSocket()
   readonly produced: number[] = []
-  readonly appends: (AppendProgress | undefined)[] = []
+  readonly appends: RequestContext[] = []
   readonly fetched: number[] = []
   readonly warnings: string[] = []
   readonly memory: MemoryBudget
@@ -122,11 +121,11 @@ class World {
         request: produceRequest,
         response: produceResponse,
         isPipelined: true,
-        handle: (request, { correlationId, trackAppend }) => {
+        handle: (request, context) => {
+          const { correlationId } = context
           this.produced.push(correlationId)
-          this.appends.push(
-            trackAppend(tracksRecords ? (request.topicData[0]?.partitionData[0]?.records?.length ?? 0) : 0),
-          )
+          context.trackAppend(tracksRecords ? (request.topicData[0]?.partitionData[0]?.records?.length ?? 0) : 0)
+          this.appends.push(context)
           this.nowMs += requestMs
           return request.acks === 0 ? null : wait(`produce ${correlationId}`)
         },
@@ -320,7 +319,7 @@ describe('Connection', () => {
     small.client(...Array.from({ length: 8 }, () => small.produceOf(100)))
     assert.deepEqual([bulk.produced.length, small.produced.length], [2, 8])
     assert.deepEqual([bulk.socket.isPaused(), small.socket.isPaused()], [true, false])
-    for (const append of bulk.appends) append?.written()
+    for (const append of bulk.appends) append.written()
     assert.ok(memory.usedBytes < 2000, 'written records hold no memory')
     bulk.appends[0]?.replicated()
     await settle()

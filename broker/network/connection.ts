@@ -20,8 +20,8 @@ import type { Logger } from '../../common/logger.ts'
 import { sendfileLoadError } from '../../common/sendfile.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
-import type { AppendProgress } from '../replication/produce/append-tracker.ts'
 import type { ClientSignal } from '../replication/fetch/client-signal.ts'
+import { type AppendFlowControl, NOTHING_HELD } from './client-request.ts'
 import { type Frame, FrameDecoder, FrameError, ownedFrame } from './frame-decoder.ts'
 import type { MemoryBudget } from './memory-budget.ts'
 import { unwrittenBytes } from './read-buffer.ts'
@@ -31,7 +31,7 @@ import { sendWithRegions } from './send-regions.ts'
 
 const EMPTY = Buffer.alloc(0)
 const NO_BUFFERS: readonly Uint8Array[] = []
-const NOTHING_HELD: readonly Releasable[] = []
+const RESOLVED = Promise.resolve()
 /** How long requests that came together are started before other connections have a turn. */
 const MAX_TURN_MS = 20
 /** What a frame that waits costs besides its bytes. */
@@ -58,7 +58,7 @@ interface ResponseSlot {
   requestBytes: number
 }
 
-export class Connection implements ClientSignal, FrameHolder {
+export class Connection implements ClientSignal, FrameHolder, AppendFlowControl {
   readonly #socket: Socket
   readonly #processor: RequestGate
   readonly #memory: MemoryBudget
@@ -78,6 +78,7 @@ export class Connection implements ClientSignal, FrameHolder {
   /** While a response with file regions is sent, nothing else writes to the socket or ends it. */
   #isSendingRegions = false
   #isPumping = false
+  #isFlushDue = false
   #isClosed = false
   #isEnding = false
   #isPaused = false
@@ -126,6 +127,10 @@ export class Connection implements ClientSignal, FrameHolder {
 
   get sendsRegions(): boolean {
     return this.#options.sendsRegions === true && sendfileLoadError() === undefined
+  }
+
+  get flowControl(): AppendFlowControl {
+    return this
   }
 
   get isClosed(): boolean {
@@ -204,20 +209,20 @@ export class Connection implements ClientSignal, FrameHolder {
   }
 
   /** Records count as memory only until they are written, so a partition that can't commit holds none of it. */
-  trackAppend(recordBytes: number): AppendProgress {
-    const memory = this.#memory
+  appendStarted(recordBytes: number): void {
     const slot = this.#slots.at(-1)
     invariant(slot !== undefined && slot.requestBytes >= recordBytes, 'an append is tracked while its request starts')
     slot.requestBytes -= recordBytes
-    memory.unreplicated.take(this, recordBytes + APPEND_OVERHEAD_BYTES)
-    return {
-      written: () => memory.giveBack(recordBytes),
-      replicated: () => {
-        memory.unreplicated.release(this, recordBytes + APPEND_OVERHEAD_BYTES)
-        // The caller may be in the middle of updating a partition.
-        if (this.#isPaused) queueMicrotask(this.#resume)
-      },
-    }
+    this.#memory.unreplicated.take(this, recordBytes + APPEND_OVERHEAD_BYTES)
+  }
+
+  appendWritten(recordBytes: number): void {
+    this.#memory.giveBack(recordBytes)
+  }
+
+  appendReplicated(recordBytes: number): void {
+    this.#memory.unreplicated.release(this, recordBytes + APPEND_OVERHEAD_BYTES)
+    if (this.#isPaused) this.#flushSoon()
   }
 
   /** The memory for the next read: the rest of a large frame, or as much of `shared` as the connection may fill. */
@@ -342,8 +347,8 @@ export class Connection implements ClientSignal, FrameHolder {
       this.#memory.giveBack(slot.requestBytes)
       slot.requestBytes = 0
       if (!isPipelined) this.#isBusy = false
-      this.#sendReady()
-      this.#resume()
+      if (this.#isPumping) this.#sendReady()
+      else this.#flushSoon()
     })
     if (typeof outcome === 'string') {
       this.#memory.giveBack(slot.requestBytes)
@@ -352,6 +357,20 @@ export class Connection implements ClientSignal, FrameHolder {
     }
     isPipelined = outcome.isPipelined
     if (!isPipelined && slot.buffers === null) this.#isBusy = true
+  }
+
+  /** Not at once: the caller may be in the middle of updating a partition, and may complete more requests of this connection. */
+  #flushSoon(): void {
+    if (this.#isFlushDue) return
+    this.#isFlushDue = true
+    // Cheaper than queueMicrotask, which makes an async resource.
+    void RESOLVED.then(this.#flush)
+  }
+
+  readonly #flush = (): void => {
+    this.#isFlushDue = false
+    this.#sendReady()
+    this.#resume()
   }
 
   #sendReady(): void {

@@ -1,4 +1,4 @@
-import type { ConnectionInfo } from '../network/request-processor.ts'
+import type { ConnectionInfo } from '../network/client-request.ts'
 import type { Identity } from '../security/identity.ts'
 
 /** What a client's connection is to the request processor. */

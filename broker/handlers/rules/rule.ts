@@ -6,14 +6,13 @@
  */
 import { invariant } from '../../../common/invariant.ts'
 import type { AclOperation } from '../../../crds/types/user.ts'
-import type { ApiHandler, RequestContext } from '../../network/api-handler.ts'
+import type { ApiHandler, PendingResponse, Reply, RequestContext } from '../../network/api-handler.ts'
+import { ClientRequest } from '../../network/client-request.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import type { Decoded, Input, Message } from '../../protocol/schema.ts'
 import type { Access } from '../../security/authorization/access.ts'
 import { OPERATIONS_NOT_REQUESTED } from '../support/authorized-operations.ts'
 import type { BrokerContext } from '../support/broker-context.ts'
-
-export type Reply<Response> = Response | null | Promise<Response | null>
 
 export interface Call<Request, Response> {
   readonly access: Access
@@ -115,12 +114,17 @@ export function handleEach<
   }))
 }
 
-export async function mapReply<Response>(
+export function mapReply<Response>(
   reply: Reply<Response>,
   change: (response: Response) => NoInfer<Response>,
-): Promise<Response | null> {
-  const response = await reply
-  return response === null ? null : change(response)
+): Reply<Response> {
+  if (!isPending(reply)) return Promise.resolve(reply).then((response) => (response === null ? null : change(response)))
+  reply.rewrite(change)
+  return reply
+}
+
+function isPending<Response>(reply: Reply<Response>): reply is PendingResponse<Response> {
+  return reply instanceof ClientRequest
 }
 
 /** Narrows the authorized operations that a handler reported (KIP-430) to those of the client. */

@@ -13,7 +13,7 @@ import type { BrokerContext } from './broker-context.ts'
 export function validateThen<T>(
   { replicas, validation, clock }: BrokerContext,
   batches: readonly PartitionRecords[],
-  { apiVersion: produceVersion, holdConnectionFor }: RequestContext,
+  context: RequestContext,
   append: () => Promise<T>,
 ): Promise<T> {
   const tasks: ValidationTask[] = []
@@ -26,7 +26,11 @@ export function validateThen<T>(
     const { topicPartition } = leader.log
     const config = configs.get(batch.topicName) ?? leader.log.config
     configs.set(batch.topicName, config)
-    tasks.push({ batch, config, context: { topicPartition, nowMs, origin: 'client', produceVersion } })
+    tasks.push({
+      batch,
+      config,
+      context: { topicPartition, nowMs, origin: 'client', produceVersion: context.apiVersion },
+    })
   }
   const remaining = validation.validateInline(tasks)
   if (remaining.length === 0) return append()
@@ -37,5 +41,5 @@ export function validateThen<T>(
   }
   // Wrapped, so that the connection waits for the append and not for its acknowledgement.
   const appended = validation.validate(remaining).then(() => ({ acknowledged: append() }))
-  return holdConnectionFor(appended.finally(() => block.release())).then(({ acknowledged }) => acknowledged)
+  return context.holdConnectionFor(appended.finally(() => block.release())).then(({ acknowledged }) => acknowledged)
 }

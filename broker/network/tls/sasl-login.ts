@@ -5,7 +5,7 @@ import { ApiKey } from '../../protocol/api-keys.ts'
 import { apiKeyOf, type SaslSession } from '../../security/authentication/sasl-session.ts'
 import { ANONYMOUS } from '../../security/identity.ts'
 import type { RequestGate } from '../request-gate.ts'
-import type { ConnectionInfo } from '../request-processor.ts'
+import type { ConnectionInfo } from '../client-request.ts'
 import type { LoginReader } from './login-reader.ts'
 
 /** A client repeats the request if its version was too new. */
