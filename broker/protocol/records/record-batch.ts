@@ -18,7 +18,7 @@
  * Only {@link batchEnd} and {@link isValid} look at bytes that nobody checked yet. The other accessors expect a batch
  * that lies in the buffer whole and is at least 61 bytes long.
  */
-import { crc32c } from '@node-rs/crc32'
+import { crc32c } from '../../../common/crc32c.ts'
 import { invariant } from '../../../common/invariant.ts'
 import { RecordsError } from './records-error.ts'
 import { toBigInt64, type Int64 } from '../wire/int64.ts'
@@ -146,7 +146,7 @@ export function crc(buffer: Buffer, position: number): number {
 
 /** The CRC-32C that the batch should state. */
 export function computeCrc(buffer: Buffer, position: number): number {
-  return crc32c(buffer.subarray(position + ATTRIBUTES, position + sizeInBytes(buffer, position)))
+  return crc32c(buffer, position + ATTRIBUTES, position + sizeInBytes(buffer, position))
 }
 
 export function attributes(buffer: Buffer, position: number): number {
