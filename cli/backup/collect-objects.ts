@@ -1,7 +1,9 @@
 /** Reads what a backup holds. ACLs and passwords set with Kafka's tools are Users and verifiers like any other. */
 import type { Cluster } from '../../crds/types/cluster.ts'
 import { CLUSTER } from '../../operator/kubernetes/api.ts'
+import { overflowSecretNames } from '../../operator/kubernetes/security/issued-credentials.ts'
 import type { ApiClient } from '../../store/kubernetes/api-client.ts'
+import { verifierSecretName } from '../../store/verifiers/secret-verifier-store.ts'
 import { UsageError } from '../shared/errors.ts'
 import { apiKind, nameOf, refTo, toSaved, type SavedObject, type StoredObject } from './saved-object.ts'
 import { secretsOf } from './secret-references.ts'
@@ -64,7 +66,8 @@ async function readSecrets(
   const secrets = new Map<string, StoredObject>()
   const missing = new Set<string>()
   for (const resource of resources) {
-    for (const name of secretsOf(resource)) {
+    const names = secretsOf(resource)
+    for (const name of names) {
       const ref = refTo({ ...resource.metadata, name })
       const key = nameOf({ kind: 'Secret', metadata: ref })
       const secret = secrets.get(key) ?? (await api.get(apiKind('Secret'), ref))
@@ -72,6 +75,8 @@ async function readSecrets(
         warnings.push(`${key} of ${nameOf(resource)} does not exist`)
         missing.add(key)
       } else secrets.set(key, secret)
+      if (resource.kind !== 'Cluster' || name !== verifierSecretName(resource.metadata.name)) continue
+      for (const more of overflowSecretNames(resource as Cluster, secret?.metadata.annotations)) names.add(more)
     }
   }
   return { secrets: [...secrets.values()], missing }

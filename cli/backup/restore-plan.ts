@@ -5,8 +5,13 @@ import { clusterStateRef } from '../../crds/types/cluster-state.ts'
 import type { ObjectRef } from '../../crds/types/resource.ts'
 import type { TopicSpec } from '../../crds/types/topic.ts'
 import type { UserSpec } from '../../crds/types/user.ts'
-import { CLUSTER_STATE } from '../../operator/kubernetes/api.ts'
-import { ISSUED_PREFIX } from '../../operator/kubernetes/security/issued-credentials.ts'
+import { CLUSTER, CLUSTER_STATE } from '../../operator/kubernetes/api.ts'
+import {
+  ISSUED_PREFIX,
+  OVERFLOW_ANNOTATION,
+  overflowCount,
+  overflowSecretNames,
+} from '../../operator/kubernetes/security/issued-credentials.ts'
 import { HOLDER_ANNOTATION, userSecretRef } from '../../operator/kubernetes/security/user-secret.ts'
 import { canonicalText } from '../../operator/resources/hash.ts'
 import { authoritySecretName } from '../../operator/resources/security/names.ts'
@@ -36,8 +41,9 @@ export interface RestoreOptions {
 /** What decides a step besides the object itself. Objects are identified by {@link nameOf}. */
 interface Situation extends RestoreOptions {
   readonly live: ReadonlyMap<string, StoredObject>
-  /** The namespaces of the Clusters that will rebuild their metadata from volumes. */
+  /** The namespaces of the Clusters that may yet rebuild their metadata from volumes. */
   readonly recovering: ReadonlySet<string>
+  /** With their overflow Secrets. */
   readonly verifierSecrets: ReadonlySet<string>
   /** By Secret. */
   readonly users: ReadonlyMap<string, SavedObject>
@@ -66,10 +72,11 @@ export async function planRestore(api: ApiClient, backup: Backup, options: Resto
     // A Cluster that exists has created any PVC that it lacked.
     const steps = options.hasVolumes && !live.has(nameOf(saved)) ? await planVolumes(api, backup, cluster, claims) : []
     volumeSteps.push(...steps, ...claims.flatMap((claim) => replacedVolume(backup, claim)))
-    const state = await api.get(CLUSTER_STATE, clusterStateRef(namespace))
-    if (claims.length + steps.length > 0 && (state === undefined || state.spec.recovery !== undefined))
-      recovering.add(namespace)
-    verifierSecrets.add(secretName({ namespace, name: verifierSecretName(name) }))
+    if (claims.length + steps.length > 0 && !(await isServing(api, cluster))) recovering.add(namespace)
+    const verifiers = secretName({ namespace, name: verifierSecretName(name) })
+    const { annotations } = objects.find((each) => nameOf(each) === verifiers)?.metadata ?? {}
+    verifierSecrets.add(verifiers)
+    for (const name of overflowSecretNames(cluster, annotations)) verifierSecrets.add(secretName({ namespace, name }))
   }
   const users = new Map(
     objects
@@ -93,6 +100,14 @@ export async function planVolumesOnly(api: ApiClient, ref: ObjectRef): Promise<R
   return [{ action: namespace === undefined ? 'create' : 'unchanged', object }, ...steps]
 }
 
+/** Any broker can request a recovery as it starts, so only a ready Cluster is known to need none. */
+async function isServing(api: ApiClient, { metadata }: Cluster): Promise<boolean> {
+  const { conditions = [] } = (await api.get(CLUSTER, metadata))?.status ?? {}
+  const state = await api.get(CLUSTER_STATE, clusterStateRef(metadata.namespace))
+  const isReady = conditions.some(({ type, status }) => type === 'Ready' && status === 'True')
+  return isReady && state !== undefined && state.spec.recovery === undefined
+}
+
 function stepFor(object: SavedObject, situation: Situation): RestoreStep {
   const { kind, metadata, spec } = object
   const name = nameOf(object)
@@ -101,7 +116,7 @@ function stepFor(object: SavedObject, situation: Situation): RestoreStep {
     const home = (spec as TopicSpec | undefined)?.clusterNamespace ?? metadata.namespace ?? ''
     const isRecovered = RECOVERED_KINDS.includes(kind) && situation.recovering.has(home)
     return isRecovered
-      ? { action: 'skip', object, detail: 'the operator recovers it from the volumes' }
+      ? { action: 'skip', object, detail: 'the volumes may have a newer copy' }
       : { action: 'create', object }
   }
   if (situation.verifierSecrets.has(name)) return mergeVerifiers(object, live)
@@ -123,6 +138,8 @@ function stepFor(object: SavedObject, situation: Situation): RestoreStep {
 function mergeVerifiers(object: SavedObject, live: StoredObject): RestoreStep {
   const issued = Object.entries(object.metadata.annotations ?? {}).filter(([key]) => key.startsWith(ISSUED_PREFIX))
   const annotations = { ...Object.fromEntries(issued), ...live.metadata.annotations }
+  const overflow = overflowCount(object.metadata.annotations)
+  if (overflow > overflowCount(annotations)) annotations[OVERFLOW_ANNOTATION] = String(overflow)
   const data = { ...object.data, ...live.data }
   if (canonicalText([annotations, data]) === canonicalText([live.metadata.annotations ?? {}, live.data ?? {}])) {
     return { action: 'unchanged', object }

@@ -162,7 +162,7 @@ describe('backup and restore', () => {
         'create User kafka/tools',
         'create User kafka/mine',
         'create User shop/app',
-        'skip Topic shop/orders (the operator recovers it from the volumes)',
+        'skip Topic shop/orders (the volumes may have a newer copy)',
         'create Connector kafka/sink',
         'create ConnectCluster kafka/main',
         'create Cluster kafka/ottla',
@@ -171,8 +171,22 @@ describe('backup and restore', () => {
     assert.deepEqual((await get('Cluster', 'kafka/ottla')).metadata.managedFields, MANAGERS)
     assert.deepEqual((await get('Namespace', 'shop')).metadata.labels, { team: 'shop' })
     assert.doesNotMatch(JSON.stringify((await get('PersistentVolume', 'pv-0')).spec), /uid/)
-    api.put(CLUSTER_STATE, { metadata: refOf('kafka/ottla'), spec: {} })
-    assert.deepEqual(await restore(), ['create Topic shop/orders'])
+  })
+
+  it('leaves a Topic to the volumes until the Cluster is ready, also before brokers request the recovery', async () => {
+    api = new FakeApi()
+    await restore()
+    const cluster = await get('Cluster', 'kafka/ottla')
+    for (const [spec, status, action] of [
+      [{}, undefined, 'skip'],
+      [{}, 'False', 'skip'],
+      [{ recovery: {} }, 'True', 'skip'],
+      [{}, 'True', 'create'],
+    ] as const) {
+      api.put(CLUSTER_STATE, { metadata: refOf('kafka/ottla'), spec })
+      api.put(apiKind('Cluster'), { ...cluster, status: status && { conditions: [{ type: 'Ready', status }] } })
+      assert.match((await restore()).join(), new RegExp(`^${action} Topic shop/orders`))
+    }
   })
 
   it('restores Topics when there are no volumes', async () => {
@@ -294,6 +308,21 @@ describe('backup and restore', () => {
         (await get('User', 'kafka/denied')).spec,
       ],
       [{ new: 'new' }, { id: 'old', new: 'new' }, { password: 'old' }, { acls: [DENY] }],
+    )
+  })
+
+  it('saves the further records of generated credentials, and adds missing ones', async () => {
+    put('Secret', 'kafka/ottla-verifiers', {}, { annotations: { 'issued.ottla.dev/overflow': '2' } })
+    put('Secret', 'kafka/ottla-issued-1', {}, { annotations: { 'issued.ottla.dev/a': 'old' } })
+    await collect()
+    assert.ok(warnings.includes('Secret kafka/ottla-issued-2 of Cluster kafka/ottla does not exist'))
+    put('Secret', 'kafka/ottla-verifiers', {}, { annotations: { 'issued.ottla.dev/overflow': '1' } })
+    put('Secret', 'kafka/ottla-issued-1', {}, { annotations: { 'issued.ottla.dev/b': 'new' } })
+    await restore()
+    const annotations = async (name: string): Promise<unknown> => (await get('Secret', name)).metadata.annotations
+    assert.deepEqual(
+      [await annotations('kafka/ottla-verifiers'), await annotations('kafka/ottla-issued-1')],
+      [{ 'issued.ottla.dev/overflow': '2' }, { 'issued.ottla.dev/a': 'old', 'issued.ottla.dev/b': 'new' }],
     )
   })
 

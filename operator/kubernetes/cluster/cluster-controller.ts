@@ -28,6 +28,7 @@ import { findIncidents, type Incident } from '../incidents.ts'
 import { LastingWarnings } from './lasting-warnings.ts'
 import { deferToLimitRanges } from './limit-ranges.ts'
 import { findListenerProblems } from './listener-problems.ts'
+import { NewClaims, readClaims } from './new-claims.ts'
 import { applyObject, RefusedObjectError, removeOthers } from '../object-applier.ts'
 import { refreshConfigFiles, setBootstrapLabels, setReadinessGates } from './pod-marks.ts'
 import { reconcileBrokerSecrets, type BrokerSecrets } from '../security/broker-secrets.ts'
@@ -81,6 +82,7 @@ export class ClusterController {
   readonly #options: ClusterControllerOptions
   readonly #size: BrokerSize
   readonly #addresses: BrokerAddresses
+  readonly #newClaims: NewClaims
   readonly #warnings: LastingWarnings
   #incidents: readonly Incident[] = []
   #clientAccess: ClientAccess | undefined
@@ -88,6 +90,7 @@ export class ClusterController {
   constructor(options: ClusterControllerOptions) {
     this.#options = options
     this.#size = new BrokerSize(options.api, options.store, options.clock)
+    this.#newClaims = new NewClaims(options.api)
     this.#warnings = new LastingWarnings(options.events, options.clock)
     this.#addresses = new BrokerAddresses(options.api, options.store, options.clock)
   }
@@ -118,6 +121,7 @@ export class ClusterController {
     const view = { ...requested, cluster: withPullSecrets(stage.cluster, installation, requested.serviceAccount) }
     await setReadinessGates(api, view, clock)
     await setBootstrapLabels(api, view)
+    await this.#newClaims.mark(cluster, state)
     warnOfIgnoredConfigs(this.#options.events, cluster)
     warnOfUnencryptedSasl(this.#options.events, cluster)
     warnOfSharedNodes(this.#options.events, view)
@@ -174,7 +178,7 @@ export class ClusterController {
       // New pods are made from what the StatefulSet's controller has seen: a change of it comes first.
       const roll = isSettled ? await this.#roll(view) : undefined
       if (recovering === undefined) await this.#size.removeGone(view, size)
-      if (isSettled) await deleteUnboundClaims(api, events, view)
+      if (isSettled) await deleteUnboundClaims(api, events, view, state, this.#newClaims)
       const listenerProblems = await findListenerProblems(api, view, size.brokers, secrets?.files)
       for (const each of listenerProblems) this.#warnings.add(each)
       const problem = hindrance ?? recovering ?? stage.problem ?? secrets?.problem
@@ -237,7 +241,8 @@ export class ClusterController {
       name,
       uid,
     }))
-    const problem = await resizeVolumes(api, events, cluster, brokers)
+    const claims = await readClaims(api, cluster, brokers)
+    const problem = await resizeVolumes(api, events, cluster, claims)
     // A StatefulSet that is made anew knows nothing of a restart that was asked for.
     const mayReplace = !isRestartRequested(view)
     const feasible = withFeasibleClaims(cluster, statefulSet, { mayReplace, mayGrow: problem === undefined })
@@ -255,6 +260,7 @@ export class ClusterController {
     let isSettled = !isInTheWay
     for (const object of isInTheWay ? [] : wanted.filter(isOfPods)) {
       if (await applyObject(api, cluster, object)) isSettled = false
+      this.#newClaims.expectAbsent(claims)
     }
     return { isSettled, problem }
   }

@@ -65,7 +65,6 @@ describe('the Cluster controller on different platforms', () => {
   })
 
   it("protects existing PVCs from Argo CD once, keeping the user's annotations", async () => {
-    await world.rounds(4)
     const ref = { namespace: 'kafka', name: 'data-ottla-0' }
     const annotations = { team: 'a', 'argocd.argoproj.io/sync-options': 'Delete=confirm' }
     const metadata = { ...ref, uid: 'claim', generation: 1, labels: selectorLabels(await world.cluster()), annotations }

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import type { ClusterSpec } from '../../../crds/types/cluster.ts'
 import { clusterStateRef } from '../../../crds/types/cluster-state.ts'
 import { POD, STATEFUL_SET, VOLUME_CLAIM } from '../api.ts'
 import { TestWorld } from '../testing/test-world.ts'
@@ -79,12 +80,20 @@ describe('a cancelled scale-out', () => {
     assert.equal(await world.volumeSize(3), '10Gi')
   })
 
-  it('deletes an unbound PVC that has no Broker, unless a user created it', async () => {
+  it('keeps an unbound PVC that was there before', async () => {
     await world.giveClaim(3, '10Gi')
-    await world.giveClaim(4, '10Gi')
-    await world.api.patch(VOLUME_CLAIM, ref('data-ottla-4'), [{ op: 'remove', path: '/metadata/labels' }])
+    await scaleOut()
+    await cancel()
+    assert.equal(await world.volumeSize(3), '10Gi')
+  })
+
+  it('deletes an unbound PVC after a restart of the operator', async () => {
+    await scaleOut()
+    await world.giveClaim(3, '10Gi')
     await world.rounds(1)
-    assert.deepEqual([await world.volumeSize(3), await world.volumeSize(4)], [undefined, '10Gi'])
+    await world.restartOperator()
+    await cancel()
+    assert.equal(await world.volumeSize(3), undefined)
   })
 
   it('does not add a broker to a recovery', async () => {
@@ -147,5 +156,36 @@ describe('a cancelled scale-out', () => {
     await world.api.patch(VOLUME_CLAIM, ref('data-ottla-3'), [later])
     await world.rounds(2)
     assert.equal(await world.volumeSize(3), '50Gi')
+  })
+})
+
+describe('the unbound PVCs of a new Cluster', () => {
+  let world: TestWorld
+  const begin = (spec: Partial<ClusterSpec> = {}): void => {
+    world = new TestWorld({ storage: { size: '10Gi' }, ...spec })
+    for (const brokerId of [0, 1, 2]) world.unschedulable.add(brokerId)
+  }
+  afterEach(() => world.store.close())
+
+  for (const [title, spec] of Object.entries({ "the operator's image": {}, 'a pinned image': { image: 'ottla:0' } })) {
+    it(`stay if another tool restored them, with ${title}`, async () => {
+      begin(spec)
+      for (const ordinal of [0, 1, 2, 3]) await world.giveClaim(ordinal, '5Gi')
+      await world.rounds(4)
+      assert.deepEqual([await world.volumeSize(0), await world.volumeSize(3)], ['5Gi', '5Gi'])
+    })
+  }
+
+  it('are replaced after each mistyped size, except a restored copy', async () => {
+    begin()
+    for (const size of ['10Gi', '2000Gi']) {
+      await world.rounds(1)
+      for (const ordinal of size === '10Gi' ? [0, 1] : [0]) await world.giveClaim(ordinal, size)
+      await world.rounds(1)
+      await world.api.patch(VOLUME_CLAIM, ref('data-ottla-1'), [{ op: 'add', path: '/metadata/uid', value: 'copy' }])
+      await world.change({ storage: { size: size === '10Gi' ? '2000Gi' : '20Gi' } })
+      await world.rounds(4)
+      assert.deepEqual([await world.volumeSize(0), await world.volumeSize(1)], [undefined, '10Gi'])
+    }
   })
 })

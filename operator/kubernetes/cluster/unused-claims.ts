@@ -1,5 +1,6 @@
 /** PVCs that cannot hold records. Only these are deleted regardless of `deletionPolicy`. */
 import type { Cluster } from '../../../crds/types/cluster.ts'
+import type { ClusterState } from '../../../crds/types/cluster-state.ts'
 import { refOf } from '../../../crds/types/resource.ts'
 import type { ApiClient } from '../../../store/kubernetes/api-client.ts'
 import { DATA_VOLUME, ordinalOf, selectorLabels, selectorText } from '../../resources/names.ts'
@@ -7,6 +8,7 @@ import { quantityValue } from '../../resources/quantity.ts'
 import { VOLUME_CLAIM, type VolumeClaim } from '../api.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import type { Events } from '../events.ts'
+import { isNewClaim, type NewClaims } from './new-claims.ts'
 
 export function requestOf(claim: Partial<Pick<VolumeClaim, 'spec'>> | undefined): string | undefined {
   return claim?.spec?.resources?.requests?.['storage']
@@ -27,10 +29,17 @@ function hasSource({ spec }: VolumeClaim): boolean {
 }
 
 /**
- * Deletes the StatefulSet's unbound PVCs that no broker needs, and those with an earlier size: an unbound PVC cannot be resized, and
- * the StatefulSet creates it again for its pending pod. Call it only while the StatefulSet is as it should be. Errors: StoreError.
+ * Deletes the unbound PVCs that the StatefulSet created, if no broker needs them or they have an earlier size: an unbound PVC cannot
+ * be resized, and the StatefulSet creates it again for its pending pod. Any other may be about to bind to a volume with records.
+ * Call it only while the StatefulSet is as it should be. Errors: StoreError.
  */
-export async function deleteUnboundClaims(api: ApiClient, events: Events, view: ClusterView): Promise<void> {
+export async function deleteUnboundClaims(
+  api: ApiClient,
+  events: Events,
+  view: ClusterView,
+  state: ClusterState,
+  newClaims: NewClaims,
+): Promise<void> {
   const { cluster, statefulSet, pods, holders } = view
   if (statefulSet === undefined) return
   const { replicas = Infinity, volumeClaimTemplates: [template] = [] } = statefulSet.spec
@@ -39,6 +48,7 @@ export async function deleteUnboundClaims(api: ApiClient, events: Events, view: 
     const { name, uid, resourceVersion, creationTimestamp, deletionTimestamp } = claim.metadata
     const brokerId = ordinalOf(cluster, name.slice(`${DATA_VOLUME}-`.length))
     if (brokerId === undefined || deletionTimestamp !== undefined || !isUnbound(claim)) continue
+    if (!isNewClaim(claim, state)) continue
     const isLeftOver = brokerId >= replicas && !pods.has(brokerId) && !holders.has(brokerId)
     // A PVC of this StatefulSet stays, whatever size a webhook gave it: the next one would be the same.
     const isOutdated =
@@ -46,6 +56,7 @@ export async function deleteUnboundClaims(api: ApiClient, events: Events, view: 
       quantityValue(requestOf(claim) ?? '') !== quantityValue(size)
     if (!isLeftOver && !isOutdated) continue
     await api.delete(VOLUME_CLAIM, refOf(claim), { preconditions: { uid, resourceVersion } })
+    if (brokerId < replicas) newClaims.expect(brokerId)
     const cause = isLeftOver ? 'its broker was removed' : `it is replaced by one of ${size}`
     const message = `deleted the PVC ${name}, which never had a volume: ${cause}`
     events.tell(cluster, { type: 'Normal', reason: 'UnboundClaimDeleted', message })

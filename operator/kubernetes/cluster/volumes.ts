@@ -24,11 +24,9 @@ export async function resizeVolumes(
   api: ApiClient,
   events: Events,
   cluster: Cluster,
-  brokers: number,
+  found: readonly (VolumeClaim | undefined)[],
 ): Promise<ClusterProblem | undefined> {
   const { size } = cluster.spec.storage
-  const ordinals = Array.from({ length: brokers }, (_, ordinal) => ordinal)
-  const found = await Promise.all(ordinals.map((ordinal) => api.get(VOLUME_CLAIM, claimRef(cluster, ordinal))))
   const claims = found.filter((claim) => claim !== undefined).filter((claim) => !isUnbound(claim))
   let kept: VolumeClaim | undefined
   for (const claim of claims.filter((each) => isLess(size, requestOf(each)))) {

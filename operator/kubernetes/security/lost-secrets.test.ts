@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { ALLOW_NEW_CREDENTIALS_ANNOTATION } from '../../../crds/types/cluster-security.ts'
-import { refOf } from '../../../crds/types/resource.ts'
+import { API_VERSION, refOf } from '../../../crds/types/resource.ts'
 import { annotate } from '../../../store/annotations.ts'
 import { CLUSTER_STATE } from '../api.ts'
 import { ref, SECURED, SecureWorld } from '../testing/secure-world.ts'
@@ -49,12 +49,75 @@ describe('a secured Cluster on existing volumes', () => {
       world = new SecureWorld()
       if (volumes === 'retained') world.giveVolumes([0, 1, 2], '1Gi')
       await world.controller.reconcile()
-      world.giveVolumes([0, 1, 2], '1Gi')
+      if (volumes === 'new')
+        for (const id of [0, 1, 2]) await world.giveClaim(id, '1Gi', { volumeName: `pvc-claim-${id}` })
       await world.change(SECURED)
       await world.controller.reconcile()
       assert.equal((await world.api.get(SECRET, ref('ottla-ca'))) !== undefined, hasCa)
     })
   }
+
+  describe('that began without security, and on which its brokers do not start', () => {
+    const begin = (image?: string): void => {
+      world.store.close()
+      world = new SecureWorld(image === undefined ? {} : { image })
+      for (const id of [0, 1, 2]) world.unschedulable.add(id)
+    }
+    const assertWaits = async (): Promise<void> => {
+      await world.rounds(2)
+      await world.change({ ...SECURED, image: undefined as never })
+      await world.rounds(2)
+      assert.deepEqual([await world.reason('Ready'), await world.files('ottla-ca')], ['CaMissing', {}])
+    }
+
+    it('waits after a pinned image is unpinned', async () => {
+      begin('ottla:pinned')
+      world.giveVolumes([0, 1, 2], '1Gi')
+      await assertWaits()
+    })
+
+    it('waits although a broker with a blank volume has started', async () => {
+      begin('ottla:pinned')
+      world.giveVolumes([1, 2], '1Gi')
+      world.unschedulable.delete(0)
+      await assertWaits()
+    })
+
+    it('waits if the StatefulSet has adopted the PVCs', async () => {
+      begin('ottla:pinned')
+      await world.rounds(1)
+      world.giveVolumes([0, 1, 2], '1Gi', [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'ottla', uid: 'set' }])
+      await assertWaits()
+    })
+
+    it('waits if new PVCs were bound to former volumes', async () => {
+      begin()
+      await world.rounds(1)
+      for (const id of [0, 1, 2]) await world.giveClaim(id, '1Gi', { volumeName: `former-${id}` })
+      await assertWaits()
+    })
+  })
+
+  it('creates the CA for unsecured brokers that have run, whatever a scale-in left behind', async () => {
+    world.store.close()
+    world = new SecureWorld()
+    await world.rounds(2)
+    world.giveVolumes([0, 1, 2, 3], '1Gi')
+    await world.change(SECURED)
+    await world.rounds(1)
+    assert.equal(await world.eventCount('CaCreated'), 1)
+  })
+
+  it('does not take Brokers that were restored with their status for running ones', async () => {
+    world.store.close()
+    world = new SecureWorld({ ...SECURED, image: 'ottla:pinned' })
+    world.giveVolumes([0, 1, 2], '1Gi')
+    for (const broker of await former.store.list('Broker')) {
+      world.api.put({ apiVersion: API_VERSION, kind: 'Broker', plural: 'brokers' }, broker)
+    }
+    await world.rounds(1)
+    assert.deepEqual([await world.reason('Ready'), await world.files('ottla-ca')], ['CaMissing', {}])
+  })
 
   it('creates new ones once per request', async () => {
     await world.rounds(1)

@@ -108,7 +108,7 @@ export async function recordSecurity(
 }
 
 /** Any one trace is enough, since the others may be lost. */
-function wasSecured(view: ClusterView, { spec }: ClusterState): boolean {
+export function wasSecured(view: ClusterView, { spec }: ClusterState): boolean {
   return (
     spec.security !== undefined ||
     hasSecurity(spec.features) ||

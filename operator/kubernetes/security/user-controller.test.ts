@@ -351,6 +351,46 @@ describe('the User controller', () => {
       })
     }
 
+    describe('when the verifier Secret has no room for its record', () => {
+      beforeEach(async () => {
+        const full = Array.from({ length: 5000 }, (_, index) => [`issued.ottla.dev/${index}`, 'holder'] as const)
+        const patch = { op: 'add', path: '/metadata/annotations', value: Object.fromEntries(full) } as const
+        await world.api.patch(SECRET, ref('ottla-verifiers'), [patch])
+        await create({ password: {} })
+      })
+
+      it('waits for a Secret that is restored after its User', async () => {
+        const password = await file('password')
+        const saved = await loseNamespace()
+        await create({ password: {} })
+        assert.deepEqual([await reason(), await file('password')], ['CredentialMissing', ''])
+        await restore(saved)
+        assert.ok(await accepts(password))
+      })
+
+      it('waits while the further records are missing too, until an empty Secret gives them up', async () => {
+        await loseNamespace()
+        world.api.remove(SECRET, ref('ottla-issued-1'))
+        await create({ password: {} })
+        assert.match((await status()).conditions?.[0]?.message ?? '', /^Secret ottla-issued-1 .* is missing/)
+        assert.equal(await file('password'), '')
+        await world.putSecret('ottla-issued-1', {})
+        await resync()
+        assert.ok(await accepts(await file('password')))
+      })
+
+      it('issues a new one after the Secret or the User is deleted on purpose', async () => {
+        const passwords = new Set([await file('password')])
+        world.api.remove(SECRET, secretRef())
+        await resync()
+        passwords.add(await file('password'))
+        await remove()
+        await create({ password: {} }, 'kafka')
+        passwords.add(await file('password'))
+        assert.deepEqual([passwords.size, passwords.has('')], [3, false])
+      })
+    })
+
     it('replaces a lost one once per request', async () => {
       await create({ password: {} })
       await loseNamespace()

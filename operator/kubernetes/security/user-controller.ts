@@ -191,7 +191,7 @@ export class UserController {
       if (!needsSecret(user) && user.status?.secretName === undefined) continue
       try {
         const cluster = this.#lastClusters.get(homeOf(user))
-        if (cluster !== undefined) await (await this.#issuedCredentials(cluster))?.forget(user)
+        if (cluster !== undefined) await (await IssuedCredentials.read(api, cluster))?.forget(user)
         await deleteUserSecret(api, user)
       } catch (error) {
         // Without access to Secrets, retries would never end.
@@ -214,7 +214,7 @@ export class UserController {
     }
     this.#lastClusters.set(namespace, cluster)
     const access = accessOf(namespace)
-    const issuedCredentials = access && (await this.#issuedCredentials(cluster))
+    const issuedCredentials = access && (await IssuedCredentials.read(api, cluster))
     if (access === undefined || issuedCredentials === undefined) {
       const pending = failure(
         'ClusterPending',
@@ -282,11 +282,6 @@ export class UserController {
     const used = new Set([...items.map(received<User>), ...this.#usersOf(namespace)].map(verifierIdOf))
     await this.#collectors.get(namespace)?.collect(this.#verifierStore(cluster), used, clock.monotonicMs())
     return 'done'
-  }
-
-  #issuedCredentials({ metadata: { namespace, name } }: Cluster): Promise<IssuedCredentials | undefined> {
-    const { api, logger } = this.#options
-    return IssuedCredentials.read(api, { namespace, name: verifierSecretName(name) }, logger)
   }
 
   #verifierStore({ metadata: { namespace, name } }: Cluster): SecretVerifierStore {

@@ -60,16 +60,22 @@ export async function reconcileCredentials(context: CredentialContext, user: Use
   if (live !== undefined && !isSecretOf(user, live)) {
     return failure('NameConflict', `Secret ${ref.name} was not created by the operator. Delete it, or rename the User.`)
   }
-  const isLost = live === undefined && hasGeneratedCredential(user) && issuedCredentials.hasPredecessor(user)
-  if (isLost && !allowsNewCredentials(user)) {
+  const isNew = live === undefined && hasGeneratedCredential(user) && !allowsNewCredentials(user)
+  const lost = isNew ? lostCredential(issuedCredentials, user) : undefined
+  if (lost !== undefined) {
     const request = `kubectl annotate -n ${ref.namespace} user.ottla.dev/${user.metadata.name} ${ALLOW_NEW_CREDENTIALS_ANNOTATION}=true`
-    const message = `Secret ${ref.name} held this User's credential, and is missing. Restore it, or request a new credential: ${request}`
-    return failure('CredentialMissing', message)
+    return failure('CredentialMissing', `${lost}, and is missing. Restore it, or request a new credential: ${request}`)
   }
   const outcome = await issue(context, user, live)
   // Only now: from here on, a missing Secret is a request for a new credential.
   if (hasGeneratedCredential(user) && outcome.issued?.secretName !== undefined) await issuedCredentials.record(user)
   return outcome
+}
+
+function lostCredential(issued: IssuedCredentials, user: User): string | undefined {
+  if (issued.hasPredecessor(user)) return `Secret ${userSecretRef(user).name} held this User's credential`
+  const records = issued.missingSecret(user)
+  return records && `Secret ${records} of the Cluster's namespace lists the Users that had a credential`
 }
 
 function issue(context: CredentialContext, user: User, live: Secret | undefined): Promise<UserOutcome> {
