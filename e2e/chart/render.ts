@@ -88,8 +88,8 @@ export async function helm4Upgrade(live: object, ...values: readonly string[]): 
   }
 }
 
-export async function manifestsFor(args: readonly string[]): Promise<readonly Manifest[]> {
-  const { stdout } = await runProgramOk(helmProgram(), args)
+export async function manifestsFor(args: readonly string[], helmVersion?: 3 | 4): Promise<readonly Manifest[]> {
+  const { stdout } = await runProgramOk(helmProgram(helmVersion), args)
   return parseAllDocuments(stdout).flatMap((document) => {
     assert.deepEqual(document.errors, [])
     const manifest = document.toJS() as Manifest | null

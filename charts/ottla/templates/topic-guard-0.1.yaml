@@ -3,13 +3,27 @@ Brokers of 0.1.0 rely on the Topic CRD to validate configs: they treat a misspel
 Today's CRD leaves that to the operator, so this policy refuses such changes while the Topic's cluster has one of those brokers.
 
 - It is a hook, so that it is in force before the Job replaces the CRD. Like the CRD it stays, and so also covers a rollback.
-- It is left out if Helm sees Brokers and all are newer. Where Helm only renders, it sees none.
+- Kubernetes lets only those who may read all Brokers create it, which the installer needs for nothing else. So it is left out, and
+  no Broker is read, if the Topic CRD and the operator's role are newer than 0.1.0.
+- It is also left out if Helm sees Brokers and all are newer. Where Helm only renders, it sees nothing.
 - Its failurePolicy is Ignore: without the Broker CRD it cannot be evaluated, and must not block Topics then.
 */ -}}
-{{- if .Values.metadataGuard.enabled }}
+{{- /* A refused lookup cannot be caught, but Helm's error quotes the template's name. */ -}}
+{{- define "An upgrade from 0.1.0 needs get and list on all brokers.ottla.dev, or metadataGuard.enabled=false" }}
+{{- (lookup "ottla.dev/v1alpha1" "Broker" "" "").items | default list | toJson }}
+{{- end }}
+{{- $isNeeded := .Values.metadataGuard.enabled }}
+{{- if $isNeeded }}
+{{- $crd := lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "topics.ottla.dev" }}
+{{- $fields := dig "spec" "versions" (list dict) $crd | first | dig "schema" "openAPIV3Schema" "properties" "spec" "properties" dict }}
+{{- $role := lookup "rbac.authorization.k8s.io/v1" "ClusterRole" "" (printf "%s-operator" (include "ottla.globalName" .)) }}
+{{- $isOldOperator := and $role (not (contains "\"users\"" (toJson $role.rules))) }}
+{{- $isNeeded = or $isOldOperator (not (hasKey $fields "replicationFactor")) }}
+{{- end }}
+{{- if $isNeeded }}
 {{- $brokers := list }}
 {{- if lookup "apiextensions.k8s.io/v1" "CustomResourceDefinition" "" "brokers.ottla.dev" }}
-{{- $brokers = (lookup "ottla.dev/v1alpha1" "Broker" "" "").items | default list }}
+{{- $brokers = include "An upgrade from 0.1.0 needs get and list on all brokers.ottla.dev, or metadataGuard.enabled=false" . | fromJsonArray }}
 {{- end }}
 {{- $namespaces := list }}
 {{- range $brokers }}
