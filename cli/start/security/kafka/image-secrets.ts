@@ -7,13 +7,14 @@ import { Precedence, type Settings } from '../../settings.ts'
 import { readText } from './read-file.ts'
 
 export interface ImageSecrets {
-  /** Passwords by user name. Bitnami's well-known default user is not created. */
+  /** Passwords by user name. Bitnami's well-known default password is not used. */
   readonly clientUsers: ReadonlyMap<string, string>
   readonly interBrokerUser: readonly [name: string, password: string] | undefined
   readonly jaasFile: string | undefined
 }
 
 const SECRETS_DIR = '/etc/kafka/secrets'
+const BITNAMI_DEFAULT_USER = 'user'
 const BITNAMI_CONFIG_DIRS = ['/bitnami/kafka/config', '/opt/bitnami/kafka/config']
 
 /** Adds Kafka's configs to `settings`. Errors: {@link SecuritySettingsError}. */
@@ -36,6 +37,7 @@ export async function applyImageSecrets(
   if (settings.isBitnami) setDefault(settings, 'sasl.enabled.mechanisms', 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512')
   const list = async (name: string): Promise<string[]> => (await takeSecret(settings, name))?.match(/[^,;\s]+/g) ?? []
   const [names, passwords] = [await list('client.users'), await list('client.passwords')]
+  if (names.length === 0 && passwords.length > 0) names.push(BITNAMI_DEFAULT_USER)
   if (names.length !== passwords.length)
     throw new SecuritySettingsError('KAFKA_CLIENT_PASSWORDS must have one password for each of KAFKA_CLIENT_USERS')
   const [name, password] = [

@@ -135,6 +135,19 @@ describe("Kafka's security configs", () => {
     assert.deepEqual(usersOf((await listenersOf(environment))[0]), {})
   })
 
+  it("gives a lone password to Bitnami's default user, and warns that it has no default password", async () => {
+    const environment = {
+      KAFKA_CFG_LISTENERS: 'A://k:1,B://k:2',
+      KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP: 'A:SASL_PLAINTEXT,B:SASL_PLAINTEXT',
+    }
+    const { security, warning } = await optionsOf({ ...environment, KAFKA_CLIENT_PASSWORDS: 'hunter2' })
+    assert.deepEqual(
+      [usersOf(security?.kafka?.listeners[0]), security?.users, warning],
+      [{ user: 'hunter2' }, [{ name: 'user', password: 'hunter2' }], undefined],
+    )
+    assert.match((await optionsOf(environment)).warning ?? '', /: Bitnami's default user \(.*KAFKA_CLIENT_PASSWORDS\)$/)
+  })
+
   it('secures nothing for configs that no listener uses', async () => {
     const { security, warning = '' } = await optionsOf({
       KAFKA_SSL_KEYSTORE_PASSWORD: 'hunter2',

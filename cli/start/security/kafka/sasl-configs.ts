@@ -38,6 +38,7 @@ export async function resolveSasl(listener: string, context: SaslContext): Promi
   const passwords = new Map<string, string>()
   if (mechanisms.includes('PLAIN')) {
     const modules = await loginModules(listener, 'PLAIN', context)
+    if (!modules) warnOfDefaultUser(context)
     const users = modules ? plainUsers(modules) : [...image.clientUsers, ...interBrokerUser]
     for (const [name, password] of users) if (!passwords.has(name)) passwords.set(name, password)
     if (passwords.size === 0 && mechanisms.length === 1) {
@@ -47,6 +48,7 @@ export async function resolveSasl(listener: string, context: SaslContext): Promi
     }
   }
   const scram: readonly string[] = mechanisms.filter((each) => each !== 'PLAIN')
+  if (scram.length > 0) warnOfDefaultUser(context)
   const scramUsers = new Map(scram.length > 0 ? image.clientUsers : [])
   const own = isInterBroker ? configs.get('sasl.mechanism.inter.broker.protocol')?.value.toUpperCase() : undefined
   if (own !== undefined && scram.includes(own)) {
@@ -57,6 +59,13 @@ export async function resolveSasl(listener: string, context: SaslContext): Promi
     if (name && password) scramUsers.set(name, password)
   }
   return { mechanisms, passwords, scramUsers }
+}
+
+/** Call it where Bitnami's image would admit its default user. */
+function warnOfDefaultUser({ configs: { settings }, image }: SaslContext): void {
+  const name = "Bitnami's default user"
+  if (!settings.isBitnami || image.clientUsers.size > 0 || settings.ignored.some((each) => each.name === name)) return
+  settings.ignored.push({ name, reason: 'its password is public; to create it, set KAFKA_CLIENT_PASSWORDS' })
 }
 
 /** Leaving a mechanism out admits nobody more, so it is an error only if none is left. */
