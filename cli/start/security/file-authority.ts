@@ -2,8 +2,7 @@
  * A certificate authority in the data directory. `NAME.crt` is its public certificate. Each `.pem` file holds a key and its
  * certificate, so that both are replaced in one step, and only its owner can read it.
  */
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import {
   createAuthority,
   isCurrent,
@@ -15,6 +14,7 @@ import {
 } from '../../../common/certificates.ts'
 import type { Clock } from '../../../common/clock.ts'
 import { UsageError } from '../../shared/errors.ts'
+import { readIfExists, replace } from './files.ts'
 
 export interface FileAuthority {
   readonly certFile: string
@@ -54,19 +54,4 @@ async function readPair(path: string): Promise<CertifiedKey | undefined> {
   const key = (await readIfExists(path)) ?? ''
   const pair = { key, cert: splitBundle(key)[0] ?? '' }
   return keyPairProblem(pair) === undefined ? pair : undefined
-}
-
-async function readIfExists(path: string): Promise<string | undefined> {
-  try {
-    return await readFile(path, 'utf8')
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined
-    throw error
-  }
-}
-
-async function replace(path: string, text: string, mode = 0o600): Promise<void> {
-  await mkdir(dirname(path), { recursive: true })
-  await writeFile(`${path}.tmp`, text, { mode, flush: true })
-  await rename(`${path}.tmp`, path)
 }

@@ -41,8 +41,9 @@ export async function startSecurity(
   { store, clock, timers, logger }: Dependencies,
 ): Promise<StandaloneSecurity> {
   const { listeners, users, httpsPort, kafka, allowsDowngrade, ...general } = security
-  await recordSecurityLevel(security, store)
   const directory = resolve(options.dataDir, 'security')
+  const others = kafka?.listeners ?? (general.plaintext === 'Enabled' ? options.listeners : [])
+  await recordSecurityLevel(security, [...others, ...listeners], directory, store)
   const keyPair = (name: string): KeyPairFiles => ({ certFile: join(directory, name), keyFile: join(directory, name) })
   const [server, replication] = [keyPair('server.pem'), keyPair('replication.pem')]
   const clusterCa = await openAuthority(directory, 'cluster-ca', clock)
@@ -86,11 +87,7 @@ export async function startSecurity(
     ...(httpsPort !== undefined && { web: { ...server, port: portOfBroker(httpsPort, brokerId) } }),
   })
   return {
-    listeners: [
-      ...(kafka?.listeners ?? (general.plaintext === 'Enabled' ? options.listeners : [])),
-      ...secure,
-      { ...replicationListener(settingsOf(0), LOOPBACK), host: LOOPBACK },
-    ],
+    listeners: [...others, ...secure, { ...replicationListener(settingsOf(0), LOOPBACK), host: LOOPBACK }],
     settingsOf,
     resolvePeer: ({ port }) => ({ host: LOOPBACK, port }),
     close: keepRenewing(renew, timers, logger),
