@@ -1,3 +1,6 @@
+// Reading the global of this name calls a getter each time.
+import { performance } from 'node:perf_hooks'
+
 /**
  * Time as a constructor parameter. Wall-clock time is data (record timestamps); every timeout, lease and rate uses
  * monotonic time, so that a clock step can't expire or prolong anything.

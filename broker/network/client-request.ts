@@ -17,7 +17,7 @@ import type { ClientSignal } from '../replication/fetch/client-signal.ts'
 import type { Identity } from '../security/identity.ts'
 import type { ApiHandler, PendingResponse, RequestContext } from './api-handler.ts'
 import type { RequestTimes } from './request-metrics.ts'
-import { countErrors } from './response-errors.ts'
+import type { ErrorCounter } from './response-errors.ts'
 
 /**
  * Takes the response's buffers (null where the request has no response) and what they lie in, to be released
@@ -49,6 +49,7 @@ export interface ConnectionInfo extends ClientSignal {
 export interface ServedApi {
   readonly handler: ApiHandler
   readonly times: RequestTimes
+  readonly countErrors: ErrorCounter
   readonly clock: Clock
   readonly logger: Logger
   readonly quotas: ClientQuotas | undefined
@@ -219,7 +220,7 @@ export class ClientRequest implements RequestContext, PendingResponse<unknown> {
 
   /** Also charges the request to its quotas and counts it. */
   #encode(response: unknown): readonly Chunk[] | null {
-    const { handler, times, clock, quotas } = this.#api
+    const { handler, times, countErrors, clock, quotas } = this.#api
     const isCharged = quotas?.isActive === true && !(this.isPeer && handler.isOfBroker(this.#body, this))
     const told = isCharged ? this.#throttled(quotas, response) : response
     const buffers =
@@ -227,7 +228,7 @@ export class ClientRequest implements RequestContext, PendingResponse<unknown> {
         ? null
         : encodeResponseChunks(handler.responseSchema, this.apiVersion, this.correlationId, told as object)
     times.count++
-    countErrors(handler.responseSchema.fields, response, times.errorCounts)
+    countErrors(response, times.errorCounts)
     times.total.record(clock.monotonicMs() - this.#startMs)
     return buffers
   }

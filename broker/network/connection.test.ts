@@ -22,6 +22,7 @@ class FakeSocket extends Duplex {
   remoteAddress = '10.0.0.1'
   bytesWritten = 0
   readonly sent: Buffer[] = []
+  writeCount = 0
   /** While set, the client takes nothing. */
   isStuck = false
   #blocked: (() => void) | undefined
@@ -39,6 +40,7 @@ class FakeSocket extends Duplex {
   }
 
   override _writev(chunks: { chunk: Buffer }[], done: () => void): void {
+    this.writeCount++
     for (const { chunk } of chunks) this.sent.push(chunk)
     if (this.isStuck) this.#blocked = done
     else done()
@@ -209,6 +211,15 @@ describe('Connection', () => {
     await settle()
     assert.deepEqual(world.socket.responses(), [1, 2, 3])
     assert.equal(world.memory.usedBytes, 0)
+  })
+
+  it('sends responses that are ready together in one write, and starts no request within a respond', async () => {
+    const world = new World({ maxInFlightRequests: 2 })
+    world.client(world.produce(1), world.produce(2), world.produce(3))
+    for (const context of world.appends) context.respond({})
+    assert.deepEqual(world.produced, [1, 2])
+    await settle()
+    assert.deepEqual([world.produced, world.socket.responses(), world.socket.writeCount], [[1, 2, 3], [1, 2], 1])
   })
 
   it('starts what follows a request that is not pipelined only after it', async () => {

@@ -17,25 +17,25 @@ import type { Clock } from '../../common/clock.ts'
 import { type Chunk, isInMemory } from '../../common/file-region.ts'
 import { invariant } from '../../common/invariant.ts'
 import type { Logger } from '../../common/logger.ts'
+import { runSoon } from '../../common/run-soon.ts'
 import { sendfileLoadError } from '../../common/sendfile.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import type { ClientSignal } from '../replication/fetch/client-signal.ts'
 import { type AppendFlowControl, NOTHING_HELD } from './client-request.ts'
-import { type Frame, FrameDecoder, FrameError, ownedFrame } from './frame-decoder.ts'
+import { FrameDecoder, FrameError } from './frame-decoder.ts'
+import { Inbox } from './inbox.ts'
 import type { MemoryBudget } from './memory-budget.ts'
+import type { WindowHolder } from './produce-window.ts'
 import { unwrittenBytes } from './read-buffer.ts'
 import type { FrameHolder } from './receive-budget.ts'
 import type { RequestGate } from './request-gate.ts'
 import { sendWithRegions } from './send-regions.ts'
+import { queueWrite, tryWrite } from './socket-writes.ts'
 
-const EMPTY = Buffer.alloc(0)
 const NO_BUFFERS: readonly Uint8Array[] = []
-const RESOLVED = Promise.resolve()
 /** How long requests that came together are started before other connections have a turn. */
 const MAX_TURN_MS = 20
-/** What a frame that waits costs besides its bytes. */
-const WAITING_FRAME_OVERHEAD_BYTES = 128
 /** What tracking an append costs besides its records. */
 const APPEND_OVERHEAD_BYTES = 256
 /** How much is read of a new frame while memory for waiting frames is short. */
@@ -56,9 +56,10 @@ interface ResponseSlot {
   /** What `buffers` lie in. */
   held: readonly Releasable[]
   requestBytes: number
+  next: ResponseSlot | undefined
 }
 
-export class Connection implements ClientSignal, FrameHolder, AppendFlowControl {
+export class Connection implements ClientSignal, FrameHolder, WindowHolder, AppendFlowControl {
   readonly #socket: Socket
   readonly #processor: RequestGate
   readonly #memory: MemoryBudget
@@ -67,12 +68,15 @@ export class Connection implements ClientSignal, FrameHolder, AppendFlowControl 
   readonly #logger: Logger
   readonly #options: ConnectionOptions
   readonly #decoder: FrameDecoder
-  readonly #inbox: Frame[] = []
-  readonly #slots: ResponseSlot[] = []
+  readonly #inbox = new Inbox()
   readonly #closeListeners = new Set<() => void>()
   readonly remoteAddress: string
-  /** Whether a request that is not pipelined is being handled. */
-  #isBusy = false
+  unreplicatedBytes = 0
+  #firstSlot: ResponseSlot | undefined
+  #lastSlot: ResponseSlot | undefined
+  #slotCount = 0
+  /** Of the request that is being handled, if it is not pipelined. */
+  #busySlot: ResponseSlot | undefined
   /** Whether a pipelined request has yet to do its ordered part. */
   #isHeld = false
   /** While a response with file regions is sent, nothing else writes to the socket or ends it. */
@@ -81,12 +85,12 @@ export class Connection implements ClientSignal, FrameHolder, AppendFlowControl 
   #isFlushDue = false
   #isClosed = false
   #isEnding = false
+  /** Whether the client sends no more. */
+  #isHalfClosed: boolean
   #isPaused = false
   /** While it is set, no request is started: the client is over a quota. */
   #throttleTimer: TimerHandle | undefined
   #throttledUntilMs = 0
-  /** Of the frames in the inbox, with their overhead. */
-  #inboxBytes = 0
   #unsentBytes = 0
   /** When other connections have to get a turn; Infinity while the connection has started all that it got. */
   #turnEndMs = Infinity
@@ -114,6 +118,7 @@ export class Connection implements ClientSignal, FrameHolder, AppendFlowControl 
     this.#decoder = new FrameDecoder(options.maxFrameBytes)
     this.#lastActivityMs = clock.monotonicMs()
     this.#lastTakenMs = this.#lastActivityMs
+    this.#isHalfClosed = socket.readableEnded
     this.remoteAddress = socket.remoteAddress ?? 'unknown'
     socket.setNoDelay(true)
     socket.on('drain', this.#resume)
@@ -139,7 +144,7 @@ export class Connection implements ClientSignal, FrameHolder, AppendFlowControl 
 
   /** Also called when the client sends no more: it may wait for what it asked for, but then it should get that soon. */
   onClose(listener: () => void): void {
-    if (this.#isClosed || this.#socket.readableEnded) listener()
+    if (this.#isClosed || this.#isHalfClosed) listener()
     else this.#closeListeners.add(listener)
   }
 
@@ -204,13 +209,13 @@ export class Connection implements ClientSignal, FrameHolder, AppendFlowControl 
       return await work
     } finally {
       this.#isHeld = false
-      queueMicrotask(this.#resume)
+      this.#flushSoon()
     }
   }
 
   /** Records count as memory only until they are written, so a partition that can't commit holds none of it. */
   appendStarted(recordBytes: number): void {
-    const slot = this.#slots.at(-1)
+    const slot = this.#lastSlot
     invariant(slot !== undefined && slot.requestBytes >= recordBytes, 'an append is tracked while its request starts')
     slot.requestBytes -= recordBytes
     this.#memory.unreplicated.take(this, recordBytes + APPEND_OVERHEAD_BYTES)
@@ -232,35 +237,29 @@ export class Connection implements ClientSignal, FrameHolder, AppendFlowControl 
     return this.#memory.received.isUnderPressure ? shared.subarray(0, missingBytes || SHORT_READ_BYTES) : shared
   }
 
-  /** Takes bytes that came; they are not looked at again after the call. */
-  receive(chunk: Buffer): void {
+  /** Takes the first `length` bytes of `chunk`; they are not looked at again after the call. */
+  receive(chunk: Buffer, length = chunk.length): void {
     if (this.#isClosed) return
     this.#lastActivityMs = this.#clock.monotonicMs()
     if (this.#isEnding) return
-    const knownFrames = this.#inbox.length
+    const knownBytes = this.#inbox.bytes
     try {
-      this.#decoder.push(chunk, this.#inbox)
+      this.#decoder.push(chunk, this.#inbox, length)
     } catch (error) {
       if (!(error instanceof FrameError)) throw error
       this.fail(error.message)
       return
     }
-    const hasProgressed = this.#inbox.length > knownFrames
-    for (let i = knownFrames; i < this.#inbox.length; i++) this.#inboxBytes += waitingBytes(this.#inbox[i])
+    const hasProgressed = this.#inbox.bytes > knownBytes
     this.#pump()
-    this.#keepWaitingFrames()
+    this.#inbox.own()
     this.#countHeld(hasProgressed)
-  }
-
-  /** Copies frames that could not be handled yet out of the chunk's memory. */
-  #keepWaitingFrames(): void {
-    for (const [i, frame] of this.#inbox.entries()) this.#inbox[i] = ownedFrame(frame)
   }
 
   /** Tells what the connection holds of requests that are not worked on yet; may close it. */
   #countHeld(hasProgressed: boolean): void {
     if (this.#isClosed) return
-    this.#memory.received.set(this, this.#decoder.pendingBytes + this.#inboxBytes, hasProgressed)
+    this.#memory.received.set(this, this.#decoder.pendingBytes + this.#inbox.bytes, hasProgressed)
   }
 
   evict(reason: string): void {
@@ -269,22 +268,21 @@ export class Connection implements ClientSignal, FrameHolder, AppendFlowControl 
 
   /** Lets go of responses that nobody takes any more; those that are not ready yet come here again. */
   #dropSlots(): void {
-    for (const slot of this.#slots) {
+    for (let slot = this.#firstSlot; slot !== undefined; slot = slot.next) {
       releaseAll(slot.held)
       slot.held = NOTHING_HELD
     }
   }
 
   #dropInbox(): void {
-    this.#inbox.length = 0
-    this.#inboxBytes = 0
+    this.#inbox.clear()
     this.#countHeld(false)
   }
 
   readonly #resume = (): void => {
-    const waiting = this.#inbox.length
+    const waitingBytes = this.#inbox.bytes
     this.#pump()
-    if (this.#inbox.length < waiting) this.#countHeld(true)
+    if (this.#inbox.bytes < waitingBytes) this.#countHeld(true)
   }
 
   readonly #onTurn = (): void => {
@@ -295,14 +293,15 @@ export class Connection implements ClientSignal, FrameHolder, AppendFlowControl 
   #pump(): void {
     if (this.#isPumping || this.#isClosed) return
     this.#isPumping = true
-    this.#socket.cork()
     try {
-      while (this.#canStart()) {
-        const frame = this.#inbox.shift()
-        if (frame === undefined) break
-        this.#inboxBytes -= waitingBytes(frame)
+      for (
+        let frame = this.#inbox.first;
+        frame !== undefined && this.#canStart(frame.bytes);
+        frame = this.#inbox.first
+      ) {
+        this.#inbox.removeFirst()
         // Responses may be ready before the event loop turns, and start the next request each: the turn counts, not the call.
-        if (this.#inbox.length > 0 && this.#turnEndMs === Infinity) {
+        if (!this.#inbox.isEmpty && this.#turnEndMs === Infinity) {
           this.#turnEndMs = this.#clock.monotonicMs() + MAX_TURN_MS
           setImmediate(this.#onTurn)
         }
@@ -311,19 +310,18 @@ export class Connection implements ClientSignal, FrameHolder, AppendFlowControl 
       }
     } finally {
       this.#isPumping = false
-      this.#socket.uncork()
     }
     this.#adjustReading()
   }
 
-  #canStart(): boolean {
-    const [next] = this.#inbox
-    if (this.#isBusy || this.#isClosed || next === undefined || this.#throttleTimer !== undefined) return false
+  #canStart(frame: Buffer): boolean {
+    if (this.#busySlot !== undefined || this.#isClosed || this.#throttleTimer !== undefined) return false
     if (this.#isHeld || this.#isSendingRegions) return false
     if (this.#turnEndMs !== Infinity && this.#clock.monotonicMs() >= this.#turnEndMs) return false
-    if (this.#slots.length >= this.#options.maxInFlightRequests) return false
-    if (this.#socket.writableNeedDrain || this.#memory.unreplicated.isFullFor(this)) return false
-    if (this.#memory.isExhausted && !this.#hasPriority(next.bytes)) {
+    if (this.#slotCount >= this.#options.maxInFlightRequests) return false
+    if (this.#unsentBytes > 0 && this.#socket.writableNeedDrain) return false
+    if (this.#memory.unreplicated.isFullFor(this)) return false
+    if (this.#memory.isExhausted && !this.#hasPriority(frame)) {
       this.#memory.whenFree(this.#resume)
       return false
     }
@@ -333,20 +331,22 @@ export class Connection implements ClientSignal, FrameHolder, AppendFlowControl 
   /** Replication goes first, and so does one small request per connection. A consumer's Fetch is small, but its response is not. */
   #hasPriority(frame: Buffer): boolean {
     if (frame.length >= 2 && frame.readInt16BE(0) === ApiKey.Fetch) return this.#processor.isReplicaFetch(frame)
-    return this.#slots.length === 0 && this.#memory.fitsReserve(frame.length)
+    return this.#slotCount === 0 && this.#memory.fitsReserve(frame.length)
   }
 
   #start(frame: Buffer): void {
-    const slot: ResponseSlot = { buffers: null, held: NOTHING_HELD, requestBytes: frame.length }
-    this.#slots.push(slot)
+    const slot: ResponseSlot = { buffers: null, held: NOTHING_HELD, requestBytes: frame.length, next: undefined }
+    if (this.#lastSlot === undefined) this.#firstSlot = slot
+    else this.#lastSlot.next = slot
+    this.#lastSlot = slot
+    this.#slotCount++
     this.#memory.take(frame.length)
-    let isPipelined = false
     const outcome = this.#processor.process(frame, this, this.#options.listener, (buffers, held) => {
       slot.buffers = buffers ?? NO_BUFFERS
       slot.held = held
       this.#memory.giveBack(slot.requestBytes)
       slot.requestBytes = 0
-      if (!isPipelined) this.#isBusy = false
+      if (this.#busySlot === slot) this.#busySlot = undefined
       if (this.#isPumping) this.#sendReady()
       else this.#flushSoon()
     })
@@ -355,16 +355,14 @@ export class Connection implements ClientSignal, FrameHolder, AppendFlowControl 
       this.fail(outcome)
       return
     }
-    isPipelined = outcome.isPipelined
-    if (!isPipelined && slot.buffers === null) this.#isBusy = true
+    if (!outcome.isPipelined && slot.buffers === null) this.#busySlot = slot
   }
 
   /** Not at once: the caller may be in the middle of updating a partition, and may complete more requests of this connection. */
   #flushSoon(): void {
     if (this.#isFlushDue) return
     this.#isFlushDue = true
-    // Cheaper than queueMicrotask, which makes an async resource.
-    void RESOLVED.then(this.#flush)
+    runSoon(this.#flush)
   }
 
   readonly #flush = (): void => {
@@ -373,39 +371,50 @@ export class Connection implements ClientSignal, FrameHolder, AppendFlowControl 
     this.#resume()
   }
 
+  /** Sends the responses whose turn has come, in one write. */
   #sendReady(): void {
     if (this.#isClosed) {
       this.#dropSlots()
       return
     }
-    this.#socket.cork()
-    for (let slot = this.#slots[0]; slot !== undefined && slot.buffers !== null; slot = this.#slots[0]) {
-      if (this.#isSendingRegions) break
-      this.#send(slot.buffers, slot.held)
-      this.#slots.shift()
+    if (this.#isSendingRegions) return
+    let buffers: readonly Chunk[] = NO_BUFFERS
+    let held = NOTHING_HELD
+    for (let slot = this.#firstSlot; slot !== undefined && slot.buffers !== null; slot = this.#firstSlot) {
+      buffers = joined(buffers, slot.buffers)
+      held = joined(held, slot.held)
+      this.#firstSlot = slot.next
+      // A slot that was promoted would keep all later ones alive until the next major collection.
+      slot.next = undefined
+      if (--this.#slotCount === 0) this.#lastSlot = undefined
     }
-    this.#socket.uncork()
+    if (buffers.length === 0) releaseAll(held)
+    else this.#send(buffers, held)
     this.#finishIfDone()
   }
 
-  /** Queues a response; its bytes count as held memory until the kernel has them. */
   #send(buffers: readonly Chunk[], held: readonly Releasable[]): void {
-    let bytes = 0
-    for (const buffer of buffers) bytes += buffer.length
-    if (bytes === 0) {
-      releaseAll(held)
+    if (!buffers.every(isInMemory)) {
+      void this.#sendRegions(buffers, this.#countUnsent(buffers), held)
       return
     }
+    const rest = tryWrite(this.#socket, buffers)
+    if (rest.length === 0) {
+      this.#onSent(0, held)
+      return
+    }
+    const bytes = this.#countUnsent(buffers)
+    queueWrite(this.#socket, rest, () => this.#onSent(bytes, held))
+  }
+
+  /** Responses count as held memory until the kernel has them. Returns their size. */
+  #countUnsent(buffers: readonly Chunk[]): number {
+    let bytes = 0
+    for (const buffer of buffers) bytes += buffer.length
     this.#memory.take(bytes)
     if (this.#unsentBytes === 0) this.#lastTakenMs = this.#clock.monotonicMs()
     this.#unsentBytes += bytes
-    if (!buffers.every(isInMemory)) {
-      void this.#sendRegions(buffers, bytes, held)
-      return
-    }
-    const last = buffers.length - 1
-    for (let i = 0; i < last; i++) this.#socket.write(buffers[i] ?? EMPTY)
-    this.#socket.write(buffers[last] ?? EMPTY, () => this.#onSent(bytes, held))
+    return bytes
   }
 
   async #sendRegions(chunks: readonly Chunk[], bytes: number, held: readonly Releasable[]): Promise<void> {
@@ -435,7 +444,7 @@ export class Connection implements ClientSignal, FrameHolder, AppendFlowControl 
 
   #adjustReading(): void {
     const isWindowFull = !this.#isEnding && this.#memory.unreplicated.isFullFor(this)
-    const shouldPause = (this.#inbox.length > 0 || isWindowFull) && !this.#isClosed
+    const shouldPause = (!this.#inbox.isEmpty || isWindowFull) && !this.#isClosed
     if (shouldPause === this.#isPaused) return
     this.#isPaused = shouldPause
     if (shouldPause) this.#socket.pause()
@@ -444,18 +453,14 @@ export class Connection implements ClientSignal, FrameHolder, AppendFlowControl 
 
   #onEnd(): void {
     // The client sends no more, and maybe is gone; what it asked for is still answered, but nothing is waited for.
+    this.#isHalfClosed = true
     this.#tellListeners()
-    if (this.#inbox.length > 0 || this.#slots.length > 0 || this.#isSendingRegions) {
-      this.#finishIfDone()
-    } else {
-      this.#socket.end()
-    }
+    this.#finishIfDone()
   }
 
   #finishIfDone(): void {
     if (this.#isSendingRegions) return
-    const isHalfClosed = this.#socket.readableEnded
-    if ((this.#isEnding || isHalfClosed) && this.#slots.length === 0 && this.#inbox.length === 0) this.#socket.end()
+    if ((this.#isEnding || this.#isHalfClosed) && this.#slotCount === 0 && this.#inbox.isEmpty) this.#socket.end()
   }
 
   /** Closes at once because the client broke the protocol or can't be answered; one log line says why. */
@@ -473,8 +478,7 @@ export class Connection implements ClientSignal, FrameHolder, AppendFlowControl 
     this.#memory.forget(this.#resume)
     this.#memory.giveBack(this.#unsentBytes)
     this.#unsentBytes = 0
-    this.#inbox.length = 0
-    this.#inboxBytes = 0
+    this.#inbox.clear()
     this.#memory.received.set(this, 0, false)
     this.#dropSlots()
     // Requests under way give their bytes back when they complete.
@@ -488,6 +492,6 @@ export class Connection implements ClientSignal, FrameHolder, AppendFlowControl 
   }
 }
 
-function waitingBytes(frame: Frame | undefined): number {
-  return frame === undefined ? 0 : frame.bytes.length + WAITING_FRAME_OVERHEAD_BYTES
+function joined<T>(first: readonly T[], second: readonly T[]): readonly T[] {
+  return first.length === 0 ? second : first.concat(second)
 }

@@ -12,19 +12,26 @@ export const framePool = new BlockPool({ blockBytes: 1024 * 1024 + 32 * 1024, ma
 
 export interface Frame {
   /** Without the size prefix. */
-  readonly bytes: Buffer
+  bytes: Buffer
   /** The memory of `bytes`, to be released after use. Undefined for a view of a chunk. */
-  readonly block: Block | undefined
+  block: Block | undefined
+  /** For the list that the frame waits in. */
+  next: Frame | undefined
 }
 
-/** Returns the frame in memory that outlives its chunk. */
-export function ownedFrame(frame: Frame): Frame {
-  if (frame.block !== undefined) return frame
+export interface FrameSink {
+  push(frame: Frame): unknown
+}
+
+/** Moves the frame to memory that outlives its chunk. */
+export function ownFrame(frame: Frame): void {
+  if (frame.block !== undefined) return
   const { bytes } = frame
   // Node packs small buffers into slabs, where each block would take a kilobyte.
   const block =
     bytes.length < 1024 ? new Block(undefined, Buffer.allocUnsafe(bytes.length)) : framePool.take(bytes.length)
-  return { bytes: block.bytes.subarray(0, bytes.copy(block.bytes)), block }
+  frame.bytes = block.bytes.subarray(0, bytes.copy(block.bytes))
+  frame.block = block
 }
 
 /**
@@ -65,22 +72,22 @@ export class FrameDecoder {
     return isWorthIt ? this.#frame.subarray(this.#filledBytes) : undefined
   }
 
-  /** Appends the frames that `chunk` completes, without their size prefix, to `frames`. Errors: {@link FrameError}; the stream can't go on after it. */
-  push(chunk: Buffer, frames: Frame[]): void {
+  /** Appends the frames that `chunk`, up to `end`, completes, without their size prefix, to `frames`. Errors: {@link FrameError}; the stream can't go on after it. */
+  push(chunk: Buffer, frames: FrameSink, end = chunk.length): void {
     let position = 0
-    while (position < chunk.length) {
+    while (position < end) {
       if (this.#frameBytes < 0) {
-        position = this.#readPrefix(chunk, position)
+        position = this.#readPrefix(chunk, position, end)
         if (this.#frameBytes < 0) return
       }
       const missingBytes = this.#frameBytes - this.#filledBytes
-      if (this.#filledBytes === 0 && chunk.length - position >= missingBytes) {
-        frames.push({ bytes: chunk.subarray(position, position + missingBytes), block: undefined })
+      if (this.#filledBytes === 0 && end - position >= missingBytes) {
+        frames.push({ bytes: chunk.subarray(position, position + missingBytes), block: undefined, next: undefined })
         this.#frameBytes = -1
         position += missingBytes
         continue
       }
-      const bytes = Math.min(missingBytes, chunk.length - position)
+      const bytes = Math.min(missingBytes, end - position)
       this.#fill(chunk, position, bytes)
       position += bytes
       if (bytes === missingBytes) this.#finish(frames)
@@ -90,12 +97,12 @@ export class FrameDecoder {
   }
 
   /** Reads what is there of the prefix; returns the position after it. */
-  #readPrefix(chunk: Buffer, position: number): number {
-    if (this.#prefixBytes === 0 && chunk.length - position >= 4) {
+  #readPrefix(chunk: Buffer, position: number, end: number): number {
+    if (this.#prefixBytes === 0 && end - position >= 4) {
       this.#frameBytes = this.#checked(chunk, position)
       return position + 4
     }
-    const bytes = Math.min(4 - this.#prefixBytes, chunk.length - position)
+    const bytes = Math.min(4 - this.#prefixBytes, end - position)
     chunk.copy(this.#prefix, this.#prefixBytes, position, position + bytes)
     this.#prefixBytes += bytes
     if (this.#prefixBytes === 4) {
@@ -122,8 +129,8 @@ export class FrameDecoder {
     this.#frame = grown.bytes.subarray(0, bytes)
   }
 
-  #finish(frames: Frame[]): void {
-    frames.push({ bytes: this.#frame, block: this.#block })
+  #finish(frames: FrameSink): void {
+    frames.push({ bytes: this.#frame, block: this.#block, next: undefined })
     this.#block = undefined
     this.#frameBytes = -1
     this.#frame = EMPTY

@@ -7,6 +7,7 @@ import type { Input, Message } from '../protocol/schema.ts'
 import type { PeerEndpoint } from '../peers/peer-endpoint.ts'
 import type { PeerApi, PeerConnection, PeerNetwork, PeerOutcome } from '../peers/peer-network.ts'
 import { type Frame, FrameDecoder } from './frame-decoder.ts'
+import { queueWrite, tryWrite } from './socket-writes.ts'
 
 /** Opens a TLS connection; undefined if this peer is reached in plaintext. */
 export type ConnectSecurely = (peer: PeerEndpoint, options: TcpNetConnectOpts) => Socket | undefined
@@ -83,9 +84,7 @@ class SocketPeerConnection implements PeerConnection {
       timer,
     })
     const socket = (this.#socket ??= this.#open())
-    socket.cork()
-    for (const frame of frames) socket.write(frame)
-    socket.uncork()
+    queueWrite(socket, tryWrite(socket, frames))
   }
 
   close(): void {
@@ -99,7 +98,7 @@ class SocketPeerConnection implements PeerConnection {
     const onread = {
       buffer: () => decoder.readTarget ?? this.#readBuffer,
       callback: (bytesRead: number, buffer: Uint8Array) => {
-        this.#onBytes(socket, decoder, (buffer as Buffer).subarray(0, bytesRead))
+        this.#onBytes(socket, decoder, buffer as Buffer, bytesRead)
         return true
       },
     }
@@ -114,11 +113,11 @@ class SocketPeerConnection implements PeerConnection {
     return socket
   }
 
-  #onBytes(socket: Socket, decoder: FrameDecoder, bytes: Buffer): void {
+  #onBytes(socket: Socket, decoder: FrameDecoder, bytes: Buffer, length: number): void {
     if (this.#socket !== socket) return
     const frames: Frame[] = []
     try {
-      decoder.push(bytes, frames)
+      decoder.push(bytes, frames, length)
     } catch (error) {
       this.#break(error instanceof Error ? error : new Error(String(error)))
       return

@@ -1,3 +1,8 @@
+/** A connection's part of the window. Only the window changes it. */
+export interface WindowHolder {
+  unreplicatedBytes: number
+}
+
 /**
  * Flow control for producers: the bytes that each connection has appended and that are not replicated yet.
  *
@@ -8,7 +13,8 @@
  */
 export class ProduceWindow {
   readonly #limitBytes: number
-  readonly #bytesByConnection = new Map<object, number>()
+  /** Connections that hold something. */
+  #holderCount = 0
   #usedBytes = 0
 
   constructor(limitBytes: number) {
@@ -19,19 +25,18 @@ export class ProduceWindow {
     return this.#usedBytes
   }
 
-  isFullFor(connection: object): boolean {
-    if (this.#usedBytes < this.#limitBytes) return false
-    return (this.#bytesByConnection.get(connection) ?? 0) >= this.#limitBytes / this.#bytesByConnection.size
+  isFullFor(connection: WindowHolder): boolean {
+    return this.#usedBytes >= this.#limitBytes && connection.unreplicatedBytes >= this.#limitBytes / this.#holderCount
   }
 
-  take(connection: object, bytes: number): void {
-    const heldBytes = (this.#bytesByConnection.get(connection) ?? 0) + bytes
-    if (heldBytes === 0) this.#bytesByConnection.delete(connection)
-    else this.#bytesByConnection.set(connection, heldBytes)
+  take(connection: WindowHolder, bytes: number): void {
+    if (connection.unreplicatedBytes === 0) this.#holderCount++
+    connection.unreplicatedBytes += bytes
+    if (connection.unreplicatedBytes === 0) this.#holderCount--
     this.#usedBytes += bytes
   }
 
-  release(connection: object, bytes: number): void {
+  release(connection: WindowHolder, bytes: number): void {
     this.take(connection, -bytes)
   }
 }

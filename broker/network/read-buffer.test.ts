@@ -24,8 +24,8 @@ describe('reading sockets into a shared buffer', () => {
 
   function firstRead(): Promise<{ text: string; isShared: boolean }> {
     return new Promise((resolve) => {
-      socket = readIntoBuffer(socket, buffer, (bytes) => {
-        resolve({ text: bytes.toString(), isShared: bytes.buffer === buffer.buffer })
+      socket = readIntoBuffer(socket, buffer, (bytes, length) => {
+        resolve({ text: bytes.toString('utf8', 0, length), isShared: bytes.buffer === buffer.buffer })
         return buffer
       })
       socket.resume()

@@ -9,8 +9,8 @@
 import { Socket, type SocketConstructorOpts } from 'node:net'
 import { heldBackBytes } from './tls/sliced-writes.ts'
 
-/** Called with bytes that are valid only during the call. Returns the memory for the next read, which is not empty. */
-export type BytesListener = (bytes: Buffer) => Buffer
+/** Called with the first `length` bytes of `buffer`, which are valid only during the call. Returns the memory for the next read, which is not empty. */
+export type BytesListener = (buffer: Buffer, length: number) => Buffer
 
 type Handle = {
   readonly fd?: number
@@ -26,7 +26,7 @@ type WithHandle = { _handle?: Handle | null }
  */
 export function readIntoBuffer(accepted: Socket, buffer: Buffer, onBytes: BytesListener): Socket {
   const { _handle: handle } = accepted as unknown as WithHandle
-  const fallBack = (): Socket => accepted.on('data', onBytes).pause()
+  const fallBack = (): Socket => accepted.on('data', (bytes: Buffer) => onBytes(bytes, bytes.length)).pause()
   if (typeof handle?.useUserBuffer !== 'function') return fallBack()
   let target = buffer
   const options = {
@@ -37,7 +37,7 @@ export function readIntoBuffer(accepted: Socket, buffer: Buffer, onBytes: BytesL
     onread: {
       buffer: () => target,
       callback: (bytesRead: number) => {
-        target = onBytes(target.subarray(0, bytesRead))
+        target = onBytes(target, bytesRead)
         return true
       },
     },

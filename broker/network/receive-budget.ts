@@ -31,6 +31,7 @@ export class ReceiveBudget {
 
   /** What `holder` holds now; `hasProgressed`: a frame of it was completed, so that it counts as young again. */
   set(holder: FrameHolder, bytes: number, hasProgressed: boolean): void {
+    if (bytes === 0 && this.#usedBytes === 0) return
     const before = this.#held.get(holder) ?? 0
     if (bytes === 0) {
       if (before !== 0) this.#held.delete(holder)

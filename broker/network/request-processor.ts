@@ -12,6 +12,7 @@ import { ClientRequest, type ConnectionInfo, NOTHING_HELD, type Respond, type Se
 import { legacyProduceResponse } from './legacy-produce.ts'
 import type { ClientQuotas } from '../quota/client-quotas.ts'
 import type { RequestMetrics } from './request-metrics.ts'
+import { errorCounterOf } from './response-errors.ts'
 
 /** A request that is being handled, or the reason for which the connection has to be closed. */
 export type ProcessOutcome = { readonly isPipelined: boolean } | string
@@ -94,7 +95,8 @@ export class RequestProcessor {
 
   #serve(handler: ApiHandler): ServedApi {
     const times = this.#metrics.of(handler.name)
-    return { handler, times, clock: this.#clock, logger: this.#logger, quotas: this.#quotas }
+    const countErrors = errorCounterOf(handler.responseSchema.fields)
+    return { handler, times, countErrors, clock: this.#clock, logger: this.#logger, quotas: this.#quotas }
   }
 
   /** ApiVersions answers in version 0 what it does support (KIP-511); any other request can't be answered in a form the client knows. */

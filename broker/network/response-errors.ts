@@ -1,37 +1,27 @@
 import type { Fields, FieldType } from '../protocol/schema.ts'
 
-/** Adds the error codes in a value, other than NONE, to `counts`. */
-type ErrorCounter = (value: unknown, counts: Map<number, number>) => void
+/** Adds the error codes in a response, other than NONE, to `counts`. */
+export type ErrorCounter = (response: unknown, counts: Map<number, number>) => void
 
-const counters = new WeakMap<Fields, ErrorCounter | null>()
-
-/** Counts a response's error codes at every level, as Kafka does. Visits only the fields that can hold one. */
-export function countErrors(fields: Fields, response: unknown, counts: Map<number, number>): void {
-  let counter = counters.get(fields)
-  if (counter === undefined) counters.set(fields, (counter = counterOf({ kind: 'struct', fields })))
-  counter?.(response, counts)
+/** Counts error codes at every level, as Kafka does. Compiled like a codec, it visits only the fields that can hold one. */
+export function errorCounterOf(fields: Fields): ErrorCounter {
+  // The source is made from descriptions in this program only, never from input.
+  // eslint-disable-next-line @typescript-eslint/no-implied-eval
+  return new Function('v0', 'counts', statementsFor({ kind: 'struct', fields }, 0)) as ErrorCounter
 }
 
-const countCode: ErrorCounter = (code, counts) => {
-  if (typeof code === 'number' && code !== 0) counts.set(code, (counts.get(code) ?? 0) + 1)
-}
-
-function counterOf(type: FieldType): ErrorCounter | null {
+/** Empty if the type has no error code. The value is in the variable `v<depth>`. */
+function statementsFor(type: FieldType, depth: number): string {
+  const [value, inner] = [`v${depth}`, `v${depth + 1}`]
   if (type.kind === 'array') {
-    const count = counterOf(type.element)
-    if (count === null) return null
-    return (items, counts) => {
-      if (Array.isArray(items)) for (const item of items) count(item, counts)
-    }
+    const count = statementsFor(type.element, depth + 1)
+    return count && `if (Array.isArray(${value})) for (const ${inner} of ${value}) { ${count} }\n`
   }
-  if (type.kind !== 'struct') return null
-  const members = Object.entries(type.fields).flatMap(([name, field]) => {
-    const count = name === 'errorCode' ? countCode : counterOf(field.type)
-    return count === null ? [] : [{ name, count }]
+  if (type.kind !== 'struct') return ''
+  const countCode = `if (typeof ${inner} === 'number' && ${inner} !== 0) counts.set(${inner}, (counts.get(${inner}) ?? 0) + 1)\n`
+  const members = Object.entries(type.fields).map(([name, field]) => {
+    const count = name === 'errorCode' ? countCode : statementsFor(field.type, depth + 1)
+    return count && `{ const ${inner} = ${value}?.${name}\n${count} }\n`
   })
-  if (members.length === 0) return null
-  return (struct, counts) => {
-    if (typeof struct !== 'object' || struct === null) return
-    for (const { name, count } of members) count((struct as Record<string, unknown>)[name], counts)
-  }
+  return members.join('')
 }

@@ -3,6 +3,7 @@ import type { Socket } from 'node:net'
 import { type Chunk, type FileRegion, isInMemory } from '../../common/file-region.ts'
 import { framePool } from './frame-decoder.ts'
 import { descriptorOf } from './read-buffer.ts'
+import { queueWrite } from './socket-writes.ts'
 
 const COPY_BYTES = 32 * 1024
 
@@ -49,9 +50,5 @@ async function copyPiece(socket: Socket, region: FileRegion, offset: number, end
 /** Resolves once the kernel has the bytes or the socket has failed, which its `error` event reports. */
 function write(socket: Socket, buffers: readonly Uint8Array[]): Promise<unknown> {
   if (buffers.length === 0 || !socket.writable) return Promise.resolve()
-  return new Promise((resolve) => {
-    socket.cork()
-    for (const [i, buffer] of buffers.entries()) socket.write(buffer, i === buffers.length - 1 ? resolve : undefined)
-    socket.uncork()
-  })
+  return new Promise<void>((resolve) => queueWrite(socket, buffers, resolve))
 }

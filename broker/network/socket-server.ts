@@ -237,8 +237,8 @@ export class SocketServer {
       return
     }
     invariant(tls === undefined && authentication === undefined, 'a secure listener is never served in plaintext')
-    const socket = readIntoBuffer(accepted, this.#readBuffer, (bytes) => {
-      connection.receive(bytes)
+    const socket = readIntoBuffer(accepted, this.#readBuffer, (bytes, length) => {
+      connection.receive(bytes, length)
       return connection.nextReadTarget(this.#readBuffer)
     })
     const gate = identityGate(this.#processor, () => (acceptsPeers?.(name) ? ANONYMOUS_PEER : ANONYMOUS))

@@ -168,8 +168,8 @@ class DecoderGenerator {
     const readLength = `r.${this.#unit.method('arrayLength', isNullable)}(${Math.max(1, minBytes(element, this.#unit))})`
     return this.#unit.addFunction(
       'r',
-      `const n = ${readLength}\n${isNullable ? 'if (n < 0) return null\n' : ''}const a = []\n` +
-        `for (let i = 0; i < n; i++) a.push(${this.#read(element, false, false)})\nreturn a\n`,
+      `const n = ${readLength}\n${isNullable ? 'if (n < 0) return null\n' : ''}const a = new Array(n)\n` +
+        `for (let i = 0; i < n; i++) a[i] = ${this.#read(element, false, false)}\nreturn a\n`,
     )
   }
 }

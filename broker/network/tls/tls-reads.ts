@@ -9,21 +9,21 @@ const TLS_RECORD_BYTES = 16 * 1024
 type WithHandle = { _handle?: { useUserBuffer?: (buffer: Buffer) => void } | null }
 
 /**
- * The bytes are valid only during the call. Each socket has its own buffer: records that were already received are decrypted
+ * The first `length` bytes of the buffer are valid only during the call. Each socket has its own buffer: records that were already received are decrypted
  * into it even after the socket is paused or destroyed.
  */
-export function readTlsIntoBuffer(socket: Socket, onBytes: (bytes: Buffer) => void): void {
+export function readTlsIntoBuffer(socket: Socket, onBytes: (buffer: Buffer, length: number) => void): void {
   const { _handle: handle } = socket as unknown as WithHandle
   const symbols = Object.getOwnPropertySymbols(socket)
   const [bufferField, callbackField] = ['kBuffer', 'kBufferCb'].map((name) =>
     symbols.find(({ description }) => description === name),
   )
   if (!bufferField || !callbackField || handle?.useUserBuffer === undefined || socket.readableLength > 0) {
-    socket.on('data', onBytes)
+    socket.on('data', (bytes: Buffer) => onBytes(bytes, bytes.length))
     return
   }
   const buffer = Buffer.allocUnsafeSlow(TLS_RECORD_BYTES)
-  const callback = (bytesRead: number): void => onBytes(buffer.subarray(0, bytesRead))
+  const callback = (bytesRead: number): void => onBytes(buffer, bytesRead)
   Object.assign(socket, { [bufferField]: buffer, [callbackField]: callback })
   handle.useUserBuffer(buffer)
 }

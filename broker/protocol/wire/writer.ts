@@ -18,11 +18,14 @@ export type ByteInput = Uint8Array | readonly Uint8Array[]
 /** Records may also be file regions. */
 export type RecordsInput = Uint8Array | readonly Chunk[]
 
+const EMPTY = Buffer.alloc(0)
+
 /**
- * The unused rest of the last slab. One writer at a time owns it: it takes it when it is made and leaves the rest when it
+ * The last slab, which is unused from `spareStart` on. One writer at a time owns it: it takes it when it is made and leaves the rest when it
  * finishes. A writer that is made meanwhile, or after one that failed, starts a slab of its own.
  */
 let spareSlab: Buffer | null = null
+let spareStart = 0
 
 /**
  * Writes the primitive types of the Kafka protocol into a list of buffers.
@@ -34,9 +37,10 @@ let spareSlab: Buffer | null = null
 export class Writer {
   #slab: Buffer
   /** Where the current run of small values begins in the slab. */
-  #start = 0
-  #position = 0
-  #buffers: (Buffer | FileRegion)[] = []
+  #start: number
+  #position: number
+  /** Made with its first entry: most messages have one, and an empty array would grow to many. */
+  #buffers: (Buffer | FileRegion)[] | undefined
   /** Bytes of the buffers in the list. */
   #listedBytes = 0
   /** How many tagged fields are open. Their bytes have to stay in one run, so nothing goes by reference inside. */
@@ -44,6 +48,8 @@ export class Writer {
 
   constructor() {
     this.#slab = spareSlab ?? Buffer.allocUnsafeSlow(SLAB_BYTES)
+    this.#start = spareSlab === null ? 0 : spareStart
+    this.#position = this.#start
     spareSlab = null
   }
 
@@ -223,11 +229,12 @@ export class Writer {
   #finish(): (Buffer | FileRegion)[] {
     this.#list()
     // A short rest would make the next writer grow at once, and small messages mustn't keep a large slab in memory.
-    const isReusable = this.#slab.buffer.byteLength === SLAB_BYTES && this.#slab.length - this.#start >= 256
-    spareSlab = isReusable ? this.#slab.subarray(this.#start) : null
-    const buffers = this.#buffers
-    this.#buffers = []
-    this.#slab = Buffer.alloc(0)
+    const isReusable = this.#slab.length === SLAB_BYTES && SLAB_BYTES - this.#start >= 256
+    spareSlab = isReusable ? this.#slab : null
+    spareStart = this.#start
+    const buffers = this.#buffers ?? []
+    this.#buffers = undefined
+    this.#slab = EMPTY
     this.#start = 0
     this.#position = 0
     return buffers
@@ -246,7 +253,8 @@ export class Writer {
     const size = this.byteLength - 4
     if (size > 0x7fffffff) throw new EncodeError(`a message of ${size} bytes is larger than a frame can be`)
     const buffers = this.#finish()
-    if (Buffer.isBuffer(buffers[0])) buffers[0].writeInt32BE(size, 0)
+    const first = buffers[0]
+    if (first !== undefined && isInMemory(first)) first.writeInt32BE(size, 0)
     return buffers
   }
 
@@ -318,7 +326,12 @@ export class Writer {
 
   #reference(value: Buffer | FileRegion): void {
     this.#list()
-    this.#buffers.push(value)
+    this.#add(value)
+  }
+
+  #add(value: Buffer | FileRegion): void {
+    if (this.#buffers === undefined) this.#buffers = [value]
+    else this.#buffers.push(value)
     this.#listedBytes += value.length
   }
 
@@ -337,8 +350,7 @@ export class Writer {
   /** Ends the current run of small values and puts it in the list. */
   #list(): void {
     if (this.#position === this.#start) return
-    this.#buffers.push(this.#slab.subarray(this.#start, this.#position))
-    this.#listedBytes += this.#position - this.#start
+    this.#add(this.#slab.subarray(this.#start, this.#position))
     this.#start = this.#position
   }
 
