@@ -82,6 +82,7 @@ export interface Pod {
   readonly podUid: string
   /** When this process began, by the wall clock (RFC 3339, UTC). */
   readonly startedAt: string
+  readonly node?: string
 }
 
 export interface BrokerDependencies {

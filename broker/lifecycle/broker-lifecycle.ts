@@ -23,7 +23,7 @@ export interface Registration {
   readonly endpoints: NonNullable<BrokerStatus['endpoints']>
   readonly rack: string | undefined
   readonly version: string
-  readonly pod: Pick<BrokerStatus, 'podUid' | 'startedAt'> | undefined
+  readonly pod: Pick<BrokerStatus, 'podUid' | 'startedAt' | 'node'> | undefined
   readonly highestProducerId: number
   readonly features: NonNullable<BrokerStatus['features']>
   readonly lost: NonNullable<BrokerStatus['lost']>

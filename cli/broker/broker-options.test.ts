@@ -18,6 +18,11 @@ describe('the options of ottla broker', () => {
     assert.equal(parseBrokerOptions(['--help'], {}), undefined)
   })
 
+  it('include the node, if the pod names one', () => {
+    assert.equal(parseBrokerOptions(ARGS, { ...POD, OTTLA_NODE_NAME: 'n1' })?.pod.node, 'n1')
+    assert.equal(parseBrokerOptions(ARGS, { ...POD, OTTLA_NODE_NAME: '' })?.pod.node, undefined)
+  })
+
   for (const [name, args, environment, message] of [
     ['no data dir', ARGS.slice(0, 2), POD, /needs --config and --data-dir/],
     ['an unknown flag', [...ARGS, '--port', '1'], POD, /--port.*see ottla broker --help/],

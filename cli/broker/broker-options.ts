@@ -16,6 +16,7 @@ export const BROKER_USAGE = `Usage: ottla broker --config FILE --data-dir FOLDER
 
 Runs one broker of a cluster on Kubernetes. The operator starts it in a pod of a StatefulSet, whose ordinal is the broker's
 id, with POD_NAME, POD_NAMESPACE and POD_UID in the environment. With OTTLA_CLUSTER_DOMAIN it advertises a fully qualified name.
+OTTLA_NODE_NAME names its node, so that the replicas of a partition are placed on different nodes.
 
   --config FILE      YAML: listeners, security, topicNamespaces and config; read again when it changes
   --data-dir FOLDER  where the logs are kept
@@ -29,7 +30,7 @@ export interface BrokerCommandOptions {
   readonly logLevel: LogLevel
   readonly brokerId: number
   readonly clusterDomain?: string
-  readonly pod: { readonly name: string; readonly namespace: string; readonly uid: string }
+  readonly pod: { readonly name: string; readonly namespace: string; readonly uid: string; readonly node?: string }
 }
 
 export interface BrokerFile {
@@ -64,7 +65,8 @@ export function parseBrokerOptions(
   if (ordinal === undefined) {
     throw new UsageError(`the pod ${name} has no ordinal at the end of its name: brokers run in a StatefulSet`)
   }
-  const pod = { name, namespace, uid }
+  const node = environment['OTTLA_NODE_NAME']
+  const pod = { name, namespace, uid, ...(node ? { node } : {}) }
   return {
     configFile,
     dataDir,

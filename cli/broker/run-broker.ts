@@ -102,7 +102,7 @@ export async function runBroker(
       listeners: listenersOf(file, port, advertisedHost),
       security: file.security && { ...file.security, ...opened.security },
       webHosts: serviceNames(pod, options.clusterDomain),
-      pod: { podUid: pod.uid, startedAt },
+      pod: { podUid: pod.uid, startedAt, ...(pod.node !== undefined && { node: pod.node }) },
     },
     { disk, clock: systemClock, timers, random: systemRandom, logger, store, probe: new DiskCanary(folder) },
     { web },

@@ -34,6 +34,7 @@ const status = object<BrokerStatus>('State reported by the broker and the operat
   incarnation: optional(text('A unique id for each start of the process.')),
   podUid: optional(text("The UID of the broker's pod.")),
   startedAt: optional(text('When the process started.')),
+  node: optional(text("The node of the broker's pod. Replicas are spread over nodes.")),
   directoryId: optional(text('The directory id found on the volume.')),
   cleanShutdownEpoch: optional(integer('The broker epoch of the last clean shutdown.')),
   endpoints: optional(endpoints('The advertised address of each listener.')),

@@ -6,6 +6,7 @@ import type {
   ClusterStorage,
   ContainerResources,
   ExternalListener,
+  PlacementRepair,
   PodTemplate,
   ServiceOverride,
   TopicNamespace,
@@ -164,6 +165,17 @@ const spec = object<ClusterSpec>('The desired state of the cluster.', {
   rack: optional(
     object<NonNullable<ClusterSpec['rack']>>('Rack awareness for replica placement.', {
       topologyKey: text("The node label whose value is the broker's rack.", { minSize: 1, maxSize: 317 }),
+    }),
+  ),
+  placementRepair: optional(
+    object<PlacementRepair>('Moves replicas of a partition that share a node to a free node.', {
+      enabled: optional(truth('With false, such partitions are only reported. Default: true.')),
+      delaySeconds: optional(
+        integer('How long no broker must have joined, left or restarted before replicas move. Default: 300.', {
+          min: 0,
+          max: 86_400,
+        }),
+      ),
     }),
   ),
   resources: optional(

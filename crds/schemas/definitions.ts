@@ -154,6 +154,7 @@ export const RESOURCES: Readonly<Record<Kind | 'Cluster', ResourceDefinition>> =
         { name: 'Cordoned', type: 'boolean', path: '.spec.cordoned' },
         condition('Drained'),
         text('Rack', '.spec.rack'),
+        { ...text('Node', '.status.node'), isDetail: true },
         text('Version', '.status.version'),
         condition('Ready'),
         readyReason,

@@ -34,6 +34,8 @@ export interface BrokerStatus {
   /** From the broker: the pod that this incarnation runs in, and when its process started (RFC 3339, UTC). */
   readonly podUid?: string
   readonly startedAt?: string
+  /** From the broker: the Kubernetes node of that pod. Absent outside Kubernetes, and before 0.3.0. */
+  readonly node?: string
   /** From the broker: on the volume. */
   readonly directoryId?: string
   /** From the broker: the broker epoch of the incarnation that shut down cleanly, read from the clean-shutdown mark; absent after an unclean stop. */

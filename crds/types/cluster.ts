@@ -15,6 +15,7 @@ export interface ClusterSpec {
   /** Kafka broker configs, verbatim: dotted key to value as text. */
   readonly config?: Readonly<Record<string, string>>
   readonly rack?: { readonly topologyKey: string }
+  readonly placementRepair?: PlacementRepair
   /** Of the broker's container, as Kubernetes has them. */
   readonly resources?: ContainerResources
   readonly template?: PodTemplate
@@ -26,6 +27,16 @@ export interface ClusterSpec {
   readonly ipFamilyPolicy?: 'SingleStack' | 'PreferDualStack' | 'RequireDualStack'
   readonly security?: ClusterSecurity
 }
+
+/** Whether and when the operator moves replicas of a partition that share a node. */
+export interface PlacementRepair {
+  /** Default: true. */
+  readonly enabled?: boolean
+  /** How long the brokers must be unchanged first. */
+  readonly delaySeconds?: number
+}
+
+export const DEFAULT_REPAIR_DELAY_SECONDS = 300
 
 /** A port without a list of peers admits every source. */
 export interface ClusterNetworkPolicy {

@@ -49,6 +49,15 @@ const CASES: readonly Case[] = [
   raised('OttlaUnderMinIsr', 'kafka_server_replicamanager_underminisrpartitioncount', 1),
   raised('OttlaHangingTransaction', 'kafka_server_replicamanager_partitionswithlatetransactionscount', 1),
   raised('OttlaUnderReplicated', 'kafka_server_replicamanager_underreplicatedpartitions', 10),
+  {
+    alert: 'OttlaCollocatedReplicas',
+    series: {
+      'ottla_operator_collocated_partitions{namespace="kafka"}': '0x9 2x39 0x10',
+      'ottla_operator_collocated_partitions{namespace="repaired"}': '0x9 2x19 0x30',
+    },
+    fires: [40, 49],
+    silent: [9, 39, 51],
+  },
   raised('OttlaBrokerDown', 'kafka_controller_kafkacontroller_fencedbrokercount', 5),
   {
     alert: 'OttlaOfflineLogDirectory',

@@ -108,6 +108,7 @@ export class BrokerFacts implements ReplicaFacts, RecoveryFacts {
     return [...this.#brokers.values()].map((broker) => ({
       brokerId: broker.spec.brokerId,
       rack: rackOf(broker),
+      node: broker.status?.node,
       isUsable:
         broker.status?.acknowledged !== undefined && broker.spec.cordoned !== true && broker.spec.drain !== true,
       isLive: this.epoch(broker.spec.brokerId) !== FENCED_EPOCH && !isIsolated(broker),

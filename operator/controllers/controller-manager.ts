@@ -19,6 +19,7 @@ import { fillController } from './brokers/fill-controller.ts'
 import { internalTopicControllers } from './topics/internal-topic-controller.ts'
 import { leaderBalanceController } from './brokers/leader-balance-controller.ts'
 import { LivenessController } from './brokers/liveness-controller.ts'
+import { repairController, type RepairDelayMs } from './brokers/repair-controller.ts'
 import type { Notices } from './notices.ts'
 import { RecoveryController } from './recovery/recovery-controller.ts'
 import type { Repetition } from './repetition.ts'
@@ -46,6 +47,8 @@ export interface ControllerOptions {
   /** Told of Topics that can't be as they are wanted. */
   readonly notices?: Notices | undefined
   readonly findTeardown?: TeardownCheck | undefined
+  /** Absent where brokers have no nodes. */
+  readonly repairDelayMs?: RepairDelayMs
 }
 
 export interface Controllers {
@@ -117,7 +120,7 @@ class ControllerManager implements StandbyControllers {
   #isLeading = false
 
   constructor(options: ControllerOptions) {
-    const { store, timers, random, logger, observer } = options
+    const { store, timers, random, logger, observer, repairDelayMs } = options
     this.#timers = timers
     this.#config = new LiveConfig(options.config, logger)
     const shared = { ...options, config: this.#config, namespace: options.store.namespace }
@@ -129,12 +132,18 @@ class ControllerManager implements StandbyControllers {
       sessionTimeoutMs: options.config.get('broker.session.timeout.ms'),
     })
     const brokers = (): Broker[] => [...this.#brokers.values()]
-    const views = { topics: this.#topics, slices: this.#slices, brokers: () => this.#facts }
+    const views = {
+      topics: this.#topics,
+      slices: this.#slices,
+      brokers: () => this.#facts,
+      isActing: () => this.#isActing(),
+    }
     this.#repetitions = [
       leaderBalanceController(shared),
       drainController({ ...shared, brokers }),
       fillController({ ...shared, brokers }),
-      ...internalTopicControllers({ ...shared, ...views, isActing: () => this.#isActing() }),
+      ...(repairDelayMs ? [repairController({ ...shared, ...views, repairDelayMs })] : []),
+      ...internalTopicControllers({ ...shared, ...views }),
       deletionPruner({ ...shared, watched: () => ({ state: this.#state, brokers: brokers(), slices: this.#slices }) }),
     ]
     const ofQueues = { timers, random, logger, observer }

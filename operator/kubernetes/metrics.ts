@@ -22,6 +22,8 @@ export interface Counted {
   readonly isReady: boolean
   /** Of a Cluster. */
   readonly incidents?: readonly Incident[]
+  /** Of a Cluster that this operator has reconciled. */
+  readonly collocatedPartitions?: number | undefined
 }
 
 const DURATION_BUCKETS_SECONDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30]
@@ -90,6 +92,15 @@ export class OperatorMetrics implements WorkObserver {
           for (const { pod, node, reason } of incidents)
             it.set({ namespace, broker_pod: pod, broker_node: node, reason }, 1)
         }
+      },
+    )
+    gauge(
+      'ottla_operator_collocated_partitions',
+      'Partitions with two replicas on one node although another node is free.',
+      ['namespace'],
+      (it) => {
+        for (const { namespace, collocatedPartitions } of counts().clusters)
+          if (collocatedPartitions !== undefined) it.set({ namespace }, collocatedPartitions)
       },
     )
     gauge('ottla_operator_queue_length', 'Pending reconciles.', ['controller'], (it) => {

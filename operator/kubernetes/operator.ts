@@ -111,8 +111,8 @@ export class Operator {
   clusters(): Counted[] {
     return [...this.#clusters.values()].map((cluster) => {
       const runtime = this.#runtimes.get(cluster.metadata.namespace)
-      const incidents = runtime?.cluster.metadata.uid === cluster.metadata.uid ? runtime.incidents : []
-      return { ...counted(cluster), incidents }
+      const own = runtime?.cluster.metadata.uid === cluster.metadata.uid ? runtime : undefined
+      return { ...counted(cluster), incidents: own?.incidents ?? [], collocatedPartitions: own?.collocatedPartitions }
     })
   }
 

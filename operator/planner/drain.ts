@@ -3,7 +3,7 @@ import { copiesOf, targetOf } from '../../crds/rules/replica-moves.ts'
 import {
   add,
   count,
-  isLess,
+  leastBy,
   topicOf,
   type KeyedEntry,
   type MoveFacts,
@@ -12,6 +12,7 @@ import {
   type PlacementLoad,
 } from './placement.ts'
 import { electFirst, type CanLead } from './election.ts'
+import { FailureDomains } from './failure-domains.ts'
 import { retarget } from './reassignment.ts'
 
 /**
@@ -19,8 +20,9 @@ import { retarget } from './reassignment.ts'
  * off, or carried out in part, is taken up by the next.
  *
  *  1. Leaderships go first, to members of the ISR that stay.
- *  2. Each replica gets a successor in its place, on another rack than the others where there is one, by the moves that
- *     `reassignment.ts` describes: the old replica goes when the new one is in the ISR, so that no partition ever has less.
+ *  2. Each replica gets a successor in its place, in another rack and on another node than the others where there is one, by
+ *     the moves that `reassignment.ts` describes: the old replica goes when the new one is in the ISR, so that no partition ever
+ *     has less. A replica waits for a busy broker rather than go to one in a more crowded failure domain.
  * A broker takes part in only so many moves at once. Moves that wait for a dead broker count for nobody. A replica
  * for which there is no other broker stays where it is.
  */
@@ -59,6 +61,7 @@ class DrainPlanner implements DrainPlan {
   readonly progress = new Map<number, DrainProgress>()
   readonly #facts: DrainFacts
   readonly #limits: typeof DRAIN_LIMITS
+  readonly #domains: FailureDomains
   readonly #load: PlacementLoad
   readonly #topicLoads = new Map<string, PlacementLoad>()
   /** Moves under way, by broker. */
@@ -68,6 +71,7 @@ class DrainPlanner implements DrainPlan {
   constructor(entries: readonly KeyedEntry[], facts: DrainFacts, limits: typeof DRAIN_LIMITS) {
     this.#facts = facts
     this.#limits = limits
+    this.#domains = new FailureDomains(facts.brokers)
     this.#load = loadOf(entries.map(([, entry]) => targetOf(entry)))
     const byTopic = Map.groupBy(entries, ([key]) => topicOf(key))
     for (const [topic, own] of byTopic) this.#topicLoads.set(topic, loadOf(own.map(([, entry]) => targetOf(entry))))
@@ -130,13 +134,9 @@ class DrainPlanner implements DrainPlan {
         continue
       }
       if (!this.#hasBudget(brokerId)) continue
-      const chosen = this.#best(
-        free.filter((broker) => this.#hasBudget(broker.brokerId)),
-        index,
-        target.filter((id) => id !== brokerId),
-        this.#topicLoad(key),
-      )
-      if (chosen !== undefined) target = target.with(index, chosen)
+      const staying = target.filter((id) => !this.#facts.isDraining(id))
+      const chosen = this.#best(free, index, staying, this.#topicLoad(key))
+      if (chosen !== undefined && this.#hasBudget(chosen)) target = target.with(index, chosen)
     }
     return target
   }
@@ -147,15 +147,15 @@ class DrainPlanner implements DrainPlan {
     others: readonly number[],
     topic: PlacementLoad,
   ): number | undefined {
-    const racks = others.map((id) => this.#facts.brokers.find(({ brokerId }) => brokerId === id)?.rack)
-    const cost = ({ brokerId, rack }: PlacementBroker): number[] => [
-      racks.filter((other) => other === rack).length,
+    const cost = ({ brokerId }: PlacementBroker): number[] => [
+      ...this.#domains.crowding(brokerId, others),
+      Number(!this.#hasBudget(brokerId)),
       ...(index === 0 ? [count(topic.leaders, brokerId), count(this.#load.leaders, brokerId)] : []),
       count(topic.replicas, brokerId),
       count(this.#load.replicas, brokerId),
       brokerId,
     ]
-    return candidates.toSorted((a, b) => (isLess(cost(a), cost(b)) ? -1 : 1))[0]?.brokerId
+    return leastBy(candidates, cost)?.brokerId
   }
 
   #hasBudget(brokerId: number): boolean {

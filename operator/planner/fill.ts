@@ -11,15 +11,16 @@ import {
   type PlacementBroker,
   type PlacementLoad,
 } from './placement.ts'
+import { FailureDomains } from './failure-domains.ts'
 import { retarget } from './reassignment.ts'
 
 /**
  * Gives brokers that joined a cluster their share of its replicas. Pure and level-based, as the drain is.
  *
  * A newcomer takes replicas from whoever has most, one of a partition, until it has as many as the average, rounded down; and as
- * many of the preferred leaders. A move never takes a partition to fewer racks. Only so many copies are made at once, and others
- * that are under way count; a move that has made its own, and waits for a dead broker, holds up nothing. Nothing is moved between
- * those that were there before: where people put replicas, they stay.
+ * many of the preferred leaders. A move never crowds a rack or a node more than before, and moves that part replicas on one node go
+ * first. Only so many copies are made at once, and others that are under way count; a move that has made its own, and waits for a
+ * dead broker, holds up nothing. Nothing is moved between those that were there before: where people put replicas, they stay.
  */
 export const MAX_FILLING_MOVES = 10
 
@@ -53,7 +54,7 @@ export function planFill(entries: readonly KeyedEntry[], facts: FillFacts, maxMo
   for (const newcomer of newcomers) {
     const { brokerId } = newcomer
     let moves = entries.filter(([, entry]) => copiesOf(entry).includes(brokerId)).length
-    let next = newcomer.isLive ? bestMove(entries, changes, newcomer, load, shares, takers) : undefined
+    let next = newcomer.isLive ? bestMove(entries, changes, newcomer, load, shares, facts.brokers) : undefined
     if (newcomer.isLive && next === undefined && moves === 0) done.push(brokerId)
     for (; next !== undefined && moves < maxMoves; moves++) {
       const { key, entry, index, from } = next
@@ -65,7 +66,7 @@ export function planFill(entries: readonly KeyedEntry[], facts: FillFacts, maxMo
       )
       shift(load.replicas, from, brokerId)
       if (index === 0) shift(load.leaders, from, brokerId)
-      next = bestMove(entries, changes, newcomer, load, shares, takers)
+      next = bestMove(entries, changes, newcomer, load, shares, facts.brokers)
     }
   }
   for (const [key, entry] of entries) if (changes.get(key) === entry) changes.delete(key)
@@ -79,10 +80,12 @@ function bestMove(
   newcomer: PlacementBroker,
   load: PlacementLoad,
   shares: { readonly replicas: number; readonly leaders: number },
-  takers: readonly PlacementBroker[],
+  brokers: readonly PlacementBroker[],
 ): Move | undefined {
   const { brokerId } = newcomer
   if (count(load.replicas, brokerId) >= shares.replicas) return undefined
+  const domains = new FailureDomains(brokers)
+  const takers = brokers.filter(({ isUsable }) => isUsable).map((taker) => taker.brokerId)
   const wantsLeader = count(load.leaders, brokerId) < shares.leaders
   const topics = Map.groupBy(
     entries.filter(([key, entry]) => targetOf(changed.get(key) ?? entry).includes(brokerId)),
@@ -96,8 +99,13 @@ function bestMove(
     for (const [index, from] of entry.replicas.entries()) {
       // Only from those that have more than the newcomer would.
       const isGiving = count(load.replicas, from) > count(load.replicas, brokerId) + 1
-      if (!isGiving || losesRack(entry, index, newcomer, takers)) continue
+      if (!isGiving) continue
+      const [inRack, onNode] = domains.change(entry.replicas, from, brokerId)
+      if (inRack > 0 || onNode > 0) continue
+      // A repair would move it again.
+      if (domains.freerBrokers(entry.replicas.with(index, brokerId), brokerId, takers).length > 0) continue
       const cost = [
+        onNode,
         Number((index === 0) !== wantsLeader),
         -count(index === 0 ? load.leaders : load.replicas, from),
         topics.get(topicOf(key))?.length ?? 0,
@@ -106,18 +114,6 @@ function bestMove(
     }
   }
   return best?.move
-}
-
-/** Whether the partition would be in fewer racks with the newcomer in the place of a replica. */
-function losesRack(
-  { replicas }: PartitionEntry,
-  index: number,
-  { rack }: PlacementBroker,
-  brokers: readonly PlacementBroker[],
-): boolean {
-  const rackOf = (id: number): string | undefined => brokers.find(({ brokerId }) => brokerId === id)?.rack
-  const before = replicas.map(rackOf)
-  return new Set(before.with(index, rack)).size < new Set(before).size
 }
 
 function shift(counts: Map<number, number>, from: number, to: number): void {

@@ -3,18 +3,18 @@
  * replicas yet are placed, so that planning a plan changes nothing.
  *
  * Leaders (the first replica of each partition) and replicas are spread evenly, first over the topic's own partitions,
- * then over the whole cluster, and the replicas of a partition over as many racks as there are. The second replica leads when
- * the first is gone: those are spread as well, so that no single broker gets all that another one led.
+ * then over the whole cluster, and the replicas of a partition over as many racks, and then nodes, as there are. The second
+ * replica leads when the first is gone: those are spread as well, so that no single broker gets all that another one led.
  */
-export interface PlacementBroker {
-  readonly brokerId: number
-  readonly rack: string | undefined
+import { parsePartitionKey, type PartitionEntry } from '../../crds/types/partition-slice.ts'
+import { FailureDomains, type LocatedBroker } from './failure-domains.ts'
+
+export interface PlacementBroker extends LocatedBroker {
   /** Takes new replicas: was acknowledged once, and is neither cordoned nor drained. */
   readonly isUsable: boolean
   /** Alive; the others get replicas only where there are not enough (as in Kafka), and join the ISR when they are back. */
   readonly isLive: boolean
 }
-import { parsePartitionKey, type PartitionEntry } from '../../crds/types/partition-slice.ts'
 
 /** Counts per broker id; updated by what is planned, so that the plans of one pass see each other. */
 export interface PlacementLoad {
@@ -78,9 +78,9 @@ export function placePartitions(
 }
 
 /**
- * The replicas of a partition with their number changed. More: the brokers that have least, on other racks where there are
- * some; undefined if there are too few. Fewer: first those go that are not in the ISR, then those of brokers that take no new ones,
- * as they are drained, then the last in assignment order.
+ * The replicas of a partition with their number changed. More: the brokers that have least, in other failure domains where there
+ * are some; undefined if there are too few. Fewer: first those go that are not in the ISR, then those of brokers that take no new
+ * ones, as they are drained, then those that share a failure domain, then the last in assignment order.
  */
 export function resizeReplicas(
   brokers: readonly PlacementBroker[],
@@ -91,8 +91,13 @@ export function resizeReplicas(
   if (wanted < replicas.length) {
     const isUsable = (id: number): boolean => brokers.some((broker) => broker.brokerId === id && broker.isUsable)
     const worth = (id: number): number => 2 * Number(isr.includes(id)) + Number(isUsable(id))
-    const kept = [...replicas].sort((a, b) => worth(b) - worth(a)).slice(0, wanted)
-    return replicas.filter((brokerId) => kept.includes(brokerId))
+    const domains = new FailureDomains(brokers)
+    let kept = replicas
+    while (kept.length > wanted) {
+      const dropped = leastBy(kept.toReversed(), (id) => [worth(id), ...domains.crowding(id, kept).map((n) => -n)])
+      kept = kept.filter((id) => id !== dropped)
+    }
+    return kept
   }
   const chosen = choose(hostsOf(brokers, replicas), wanted, loadOf([]), load, replicas)
   if (chosen.length < wanted) return undefined
@@ -158,8 +163,10 @@ function choose(
   given: readonly number[] = [],
 ): number[] {
   const chosen = given.flatMap((brokerId) => usable.find((broker) => broker.brokerId === brokerId) ?? [])
+  const domains = new FailureDomains(usable)
   while (chosen.length < replicas) {
     const [leader] = chosen
+    const ids = chosen.map(({ brokerId }) => brokerId)
     const succeeding = ({ successions }: PlacementLoad, { brokerId }: PlacementBroker): number =>
       chosen.length === 1 ? count(successions, successionOf([leader?.brokerId ?? -1, brokerId])) : 0
     const cost = (broker: PlacementBroker): number[] =>
@@ -173,22 +180,28 @@ function choose(
           ]
         : [
             Number(!broker.isLive),
-            chosen.filter((other) => other.rack === broker.rack).length,
+            ...domains.crowding(broker.brokerId, ids),
             count(topic.replicas, broker.brokerId),
             succeeding(topic, broker),
             count(cluster.replicas, broker.brokerId),
             succeeding(cluster, broker),
           ]
-    let best: { broker: PlacementBroker; cost: number[] } | undefined
-    for (const broker of usable) {
-      if (chosen.includes(broker)) continue
-      const candidate = { broker, cost: cost(broker) }
-      if (best === undefined || isLess(candidate.cost, best.cost)) best = candidate
-    }
+    const free = usable.filter((broker) => !chosen.includes(broker))
+    const best = leastBy(free, cost)
     if (best === undefined) break
-    chosen.push(best.broker)
+    chosen.push(best)
   }
   return chosen.map((broker) => broker.brokerId)
+}
+
+/** The first of the items with the lowest cost. Costs are compared element by element. */
+export function leastBy<T>(items: readonly T[], costOf: (item: T) => readonly number[]): T | undefined {
+  let best: { readonly item: T; readonly cost: readonly number[] } | undefined
+  for (const item of items) {
+    const cost = costOf(item)
+    if (best === undefined || isLess(cost, best.cost)) best = { item, cost }
+  }
+  return best?.item
 }
 
 export function isLess(a: readonly number[], b: readonly number[]): boolean {

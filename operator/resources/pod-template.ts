@@ -128,6 +128,7 @@ function container(cluster: Cluster, image: string): Json<V1Container> {
       { name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } },
       { name: 'POD_NAMESPACE', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } },
       { name: 'POD_UID', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } },
+      { name: 'OTTLA_NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } },
       ...(clusterDomain === undefined ? [] : [{ name: 'OTTLA_CLUSTER_DOMAIN', value: clusterDomain }]),
       ...heapOption(resources?.limits?.['memory']),
     ],

@@ -5,7 +5,7 @@ metadata:
   name: brokers.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 197685fcaa2df8b0
+    ottla.dev/definition: 49259b7bcfc822f3
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -112,6 +112,9 @@ spec:
                   type: string
                 startedAt:
                   description: When the process started.
+                  type: string
+                node:
+                  description: The node of the broker's pod. Replicas are spread over nodes.
                   type: string
                 directoryId:
                   description: The directory id found on the volume.
@@ -422,6 +425,10 @@ spec:
         - name: Rack
           type: string
           jsonPath: .spec.rack
+        - name: Node
+          type: string
+          jsonPath: .status.node
+          priority: 1
         - name: Version
           type: string
           jsonPath: .status.version

@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 30a202198cadac0d
+    ottla.dev/definition: fc855eb42e248bda
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -381,6 +381,19 @@ spec:
                       type: string
                       minLength: 1
                       maxLength: 317
+                placementRepair:
+                  description: Moves replicas of a partition that share a node to a free node.
+                  type: object
+                  properties:
+                    enabled:
+                      description: 'With false, such partitions are only reported. Default: true.'
+                      type: boolean
+                    delaySeconds:
+                      description: 'How long no broker must have joined, left or restarted before replicas move. Default: 300.'
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 86400
                 resources:
                   description: Compute resources of the broker container.
                   type: object

@@ -262,6 +262,17 @@ groups:
             Its expansion failed or is stuck. See kubectl describe pvc -n {{ $labels.namespace }} data-{{ $labels.broker_pod }}.
           runbook: docs/operate/monitoring.md#ottlavolumenotexpanded
 
+      - alert: OttlaCollocatedReplicas
+        expr: max by (namespace) (ottla_operator_collocated_partitions) > 0
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $value }} partitions in {{ $labels.namespace }} have two replicas on one node'
+          description: >-
+            Another node is free, but they have not been moved. See the CollocatedReplicas condition in
+            kubectl describe clusters -n {{ $labels.namespace }}.
+          runbook: docs/operate/monitoring.md#ottlacollocatedreplicas
+
       - alert: OttlaCertificateExpiring
         expr: min by (namespace, ottla_cluster, listener) (ottla_tls_certificate_expiry_timestamp_seconds) - time() < 7 * 86400
         for: 15m

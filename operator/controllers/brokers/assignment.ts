@@ -1,4 +1,4 @@
-/** All partitions and brokers from consistent reads, as the planners of drain, fill and leader balance take them. */
+/** All partitions and brokers from consistent reads, as the planners of drain, fill, repair and leader balance take them. */
 import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import type { ResourceStore } from '../../../store/resource-store.ts'
 import type { MoveFacts, KeyedEntry } from '../../planner/placement.ts'
@@ -17,6 +17,14 @@ export interface Assignment {
   ) => Promise<ReadonlyMap<string, EditOutcome>>
 }
 
+export function moveFacts(brokers: BrokerFacts): MoveFacts {
+  return {
+    brokers: brokers.placement(),
+    canLead: (brokerId, key) => brokers.canLead(brokerId, key),
+    epoch: (brokerId) => brokers.epoch(brokerId),
+  }
+}
+
 /** Errors: StoreError. */
 export async function readAssignment(store: ResourceStore): Promise<Assignment> {
   const view = SliceView.of(await store.list('PartitionSlice'))
@@ -25,11 +33,7 @@ export async function readAssignment(store: ResourceStore): Promise<Assignment> 
   return {
     brokers,
     entries: located.map(({ key, entry }) => [key, entry]),
-    facts: {
-      brokers: brokers.placement(),
-      canLead: (brokerId, key) => brokers.canLead(brokerId, key),
-      epoch: (brokerId) => brokers.epoch(brokerId),
-    },
+    facts: moveFacts(brokers),
     apply: (changes, pace) =>
       SliceEdits.ofPlan(located, changes).apply(store, store.namespace, view, pace && { ...pace, brokers }),
   }

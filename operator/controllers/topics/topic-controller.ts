@@ -13,6 +13,7 @@ import { TOPIC_FINALIZER, type Topic, type TopicStatus } from '../../../crds/typ
 import { REASSIGN_ANNOTATION } from '../../../crds/rules/topic-commands.ts'
 import { BrokerFacts } from '../broker-facts.ts'
 import type { Notice, Notices } from '../notices.ts'
+import { pinPartitions } from './pinned-partitions.ts'
 import { placedRecord } from './placement-guard.ts'
 import { tellOfRecoveries } from '../recovery-log.ts'
 import { HANDOVERS_PER_PASS, outcomeOf, SliceEdits } from '../slice-edits.ts'
@@ -282,6 +283,7 @@ export class TopicController {
         { op: 'remove', path },
       ]
     })
+    if (names.includes(REASSIGN_ANNOTATION)) operations.push(...pinPartitions(plan.topic, plan.moves?.reassigned ?? []))
     const { partitions, replicas } = plan.topic.spec
     const [count, ...others] = new Set(entries.map(({ entry }) => targetOf(entry).length))
     const isOther = count !== undefined && others.length === 0 && count !== replicas

@@ -26,6 +26,8 @@ export interface TopicMoves {
   change(located: LocatedEntry): PartitionEntry
   /** Annotations whose commands are done, or can't be read, with the entries as they are now. */
   doneCommands(entries: readonly LocatedEntry[]): string[]
+  /** The partitions that a valid command reassigns, or whose move it cancels. */
+  readonly reassigned: readonly number[]
   /** The number of replicas that the entries are made for once they are as {@link change} wants them. */
   readonly replicationFactor: number
   /** Whether every entry has as many replicas as are wanted, or is on its way there. */
@@ -53,6 +55,7 @@ export function planMoves(topic: Topic, brokers: BrokerFacts, load: PlacementLoa
     resizeProblem(brokers.placement(), targetOf(entry), wanted)
 
   return {
+    reassigned: [...(reassign?.keys() ?? [])],
     replicationFactor: wanted,
     isResized: (entries) => entries.every(isSized),
     canResize: (entries) => entries.some((each) => !isSized(each) && problemOf(each) === undefined),

@@ -7,6 +7,8 @@ import type { ApiClient, ApiKind } from '../../../store/kubernetes/api-client.ts
 import { ApiError } from '../../../store/kubernetes/api-error.ts'
 import { refOf, type ObjectRef } from '../../../crds/types/resource.ts'
 import { StoreError, type ResourceStore } from '../../../store/resource-store.ts'
+import { BrokerFacts } from '../../controllers/broker-facts.ts'
+import { findCollocation } from '../../planner/collocation.ts'
 import type { ClusterSize } from '../../planner/cluster-size.ts'
 import type { RollStep } from '../../planner/rolling.ts'
 import { clusterObjects } from '../../resources/cluster-objects.ts'
@@ -85,6 +87,7 @@ export class ClusterController {
   readonly #newClaims: NewClaims
   readonly #warnings: LastingWarnings
   #incidents: readonly Incident[] = []
+  #collocatedPartitions: number | undefined
   #clientAccess: ClientAccess | undefined
 
   constructor(options: ClusterControllerOptions) {
@@ -98,6 +101,11 @@ export class ClusterController {
   /** As the last reconcile found them. */
   get incidents(): readonly Incident[] {
     return this.#incidents
+  }
+
+  /** As the last reconcile counted them; undefined before the first. */
+  get collocatedPartitions(): number | undefined {
+    return this.#collocatedPartitions
   }
 
   /** As of the last secured spec that was applied. */
@@ -135,7 +143,10 @@ export class ClusterController {
     const listeners = isRefused ? cluster.status?.listeners : await this.#addresses.bootstrapServers(view)
     if (steps.secrets !== undefined) this.#clientAccess = clientAccess(cluster, steps.secrets, listeners)
     const incidents = await this.#reportIncidents(view)
-    await this.#writeStatus(cluster, { view, incidents, clusterId: state.spec.clusterId, listeners, ...steps })
+    const collocation = findCollocation(view.entries, new BrokerFacts([...view.brokers.values()]).placement())
+    this.#collocatedPartitions = collocation.collocated.length
+    const { clusterId } = state.spec
+    await this.#writeStatus(cluster, { view, incidents, collocation, clusterId, listeners, ...steps })
     this.#warnings.report(cluster)
     await protectVolumes(api, cluster)
     if (isRefused) await this.#renewCertificates(view, state)

@@ -23,6 +23,7 @@ import type { Incident } from '../incidents.ts'
 import { BrokerConnections, endedIn, hasBrokenOff } from './process-end.ts'
 import type { ClientAccess } from '../security/client-access.ts'
 import { isDowngradeAllowed } from '../security/migration.ts'
+import { repairDelayMs } from './shared-nodes.ts'
 import { teardownCheck } from './teardown.ts'
 
 /** The store of a cluster, on the Kubernetes API. */
@@ -122,6 +123,7 @@ export class ClusterRuntime {
       observer,
       notices: events,
       findTeardown: teardownCheck(api, cluster),
+      repairDelayMs: () => repairDelayMs(this.#latest),
     })
     this.#queue = new WorkQueue({ name: 'clusters', process: () => this.#process(), timers, random, logger, observer })
     this.#connections = new BrokerConnections({
@@ -163,6 +165,10 @@ export class ClusterRuntime {
 
   get incidents(): readonly Incident[] {
     return this.#controller.incidents
+  }
+
+  get collocatedPartitions(): number | undefined {
+    return this.#controller.collocatedPartitions
   }
 
   get clientAccess(): ClientAccess | undefined {

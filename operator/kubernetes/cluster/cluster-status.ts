@@ -4,6 +4,7 @@ import type { Cluster, ClusterStatus } from '../../../crds/types/cluster.ts'
 import type { Condition } from '../../../crds/types/resource.ts'
 import { withCondition } from '../../controllers/conditions.ts'
 import type { ClusterSize } from '../../planner/cluster-size.ts'
+import type { Collocation } from '../../planner/collocation.ts'
 import type { RollStep } from '../../planner/rolling.ts'
 import type { ClusterProblem } from '../../resources/cluster-problem.ts'
 import { canonicalText } from '../../resources/hash.ts'
@@ -16,6 +17,7 @@ import { brokerFinding, type Incident } from '../incidents.ts'
 import { listenersReady } from './listener-problems.ts'
 import { orphanedData } from './orphaned-data.ts'
 import { tooManyPartitions } from './partition-count.ts'
+import { collocatedReplicas } from './shared-nodes.ts'
 import { rotationCondition } from '../security/authority-secret.ts'
 import type { BrokerSecrets } from '../security/broker-secrets.ts'
 
@@ -34,6 +36,7 @@ export interface ClusterFindings {
   readonly problem: ClusterProblem | undefined
   /** The most severe first. */
   readonly incidents?: readonly Incident[]
+  readonly collocation?: Collocation
   /** Of a secured cluster whose spec is applied. */
   readonly secrets?: BrokerSecrets | undefined
   /** Undefined where the spec is refused. */
@@ -44,7 +47,7 @@ export interface ClusterFindings {
 
 /** The status that a Cluster should have; the very object that it has when nothing differs. Pure. */
 export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock: Clock): ClusterStatus {
-  const { view, clusterId, listeners, listenerProblems, secrets } = findings
+  const { view, clusterId, listeners, listenerProblems, secrets, collocation } = findings
   const { generation } = cluster.metadata
   const told: readonly (readonly [string, Told])[] = [
     ['Ready', readiness(cluster, findings)],
@@ -54,6 +57,7 @@ export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock
     ['OrphanedData', orphanedData([...(view?.brokers.values() ?? [])])],
     ...(listenerProblems ? [['ListenersReady', listenersReady(listenerProblems)] as const] : []),
     ['TooManyPartitions', tooManyPartitions(view?.entries ?? [])],
+    ...(collocation ? [['CollocatedReplicas', collocatedReplicas(cluster, collocation)] as const] : []),
   ]
   let { conditions } = cluster.status ?? {}
   for (const [type, condition] of told) {

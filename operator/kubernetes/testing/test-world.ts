@@ -217,7 +217,7 @@ export class TestWorld {
       (await this.store.create({ kind: 'Broker', metadata: ref, spec: { brokerId } }))
     const incarnation = pod.metadata.uid
     const acknowledged = isBroken ? undefined : { incarnation, brokerEpoch: 1 }
-    const value = { ...broker.status, incarnation, acknowledged, podUid: pod.metadata.uid }
+    const value = { ...broker.status, incarnation, acknowledged, podUid: pod.metadata.uid, node: pod.spec.nodeName }
     await this.store.patch('Broker', refOf(broker), [{ op: 'add', path: '/status', value }], { subresource: 'status' })
   }
 }
