@@ -128,7 +128,7 @@ describe('moves of replicas', function () {
     await until('the old replicas to go', () => !before.some(hasLog))
     assert.equal(await listed(), undefined)
     const resource = cluster.broker.metadata.topicResource('t')
-    assert.deepEqual(resource?.metadata.annotations, {})
+    assert.deepEqual(resource?.metadata.annotations, { 'ottla.dev/pinned-partitions': '0' })
   })
 
   it('delete no replica that was moved since, once the metadata went back to a backup: it may be the only one', async () => {
