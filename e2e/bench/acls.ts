@@ -4,7 +4,7 @@ import { mkdtempSync } from 'node:fs'
 import { join } from 'node:path'
 
 import type { AclRule } from '../../crds/types/user.ts'
-import { brokerConfig } from './contestants.ts'
+import { brokerConfig, isOttla } from './contestants.ts'
 import { type Deployment, deploymentOf } from './deployment.ts'
 import { createTopic } from './generator/topic.ts'
 import { cpuSecondsOf } from './machine.ts'
@@ -21,7 +21,7 @@ const CELL = defineCell(1, 'tail', 'generator', { batchBytes: 4096 })
 
 export async function acls({ options, recorder, folder, clients }: BenchContext): Promise<void> {
   const load = { seconds: options.quick ? 0.5 : 1.5 }
-  for (const name of options.contestants.filter((each) => each !== 'kafka')) {
+  for (const name of options.contestants.filter(isOttla)) {
     await using cleanup = new AsyncDisposableStack()
     const start = async (
       settings: Parameters<typeof startSecuredOttla>[1],
@@ -52,8 +52,8 @@ export async function acls({ options, recorder, folder, clients }: BenchContext)
         return {
           toolCpuSeconds: cpuSecondsOf([process.pid]) - ownBefore,
           metrics: [
-            { name: 'throughput', unit: '%', better: 'higher', target: 97, value: percent(throughput) },
-            { name: 'CPU per GB', unit: '%', better: 'lower', target: 103, value: percent(cpu) },
+            { name: 'throughput', unit: '%', better: 'higher', value: percent(throughput) },
+            { name: 'CPU per GB', unit: '%', better: 'lower', value: percent(cpu) },
           ],
         }
       },

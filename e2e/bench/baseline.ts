@@ -9,11 +9,11 @@ import { waitUntilServing } from '../lib/probe.ts'
 import { releasedCheckout } from '../lib/released.ts'
 import { sleep } from '../../common/testing/wait.ts'
 import { Cluster } from '../robustness/cluster.ts'
-import { brokerConfig } from './contestants.ts'
+import { brokerConfig, isOttla } from './contestants.ts'
 import { Load, type LoadFigures } from './load.ts'
 import type { ContestantName } from './options.ts'
 import { throughput, type Bench } from './parts.ts'
-import { median } from './report.ts'
+import { median } from './matrix/statistics.ts'
 
 const PARTITIONS = 6
 const RUN_MS = 2000
@@ -25,7 +25,7 @@ interface Version {
 
 export async function baseline(bench: Bench): Promise<void> {
   const { options, recorder } = bench
-  for (const name of options.contestants.filter((each) => each !== 'kafka')) {
+  for (const name of options.contestants.filter(isOttla)) {
     await using cleanup = new AsyncDisposableStack()
     const earlier = await startVersion(bench, name, options.baseline ?? (await releasedCheckout()), cleanup)
     const current = await startVersion(bench, name, rootFolder, cleanup)
@@ -45,7 +45,6 @@ export async function baseline(bench: Bench): Promise<void> {
             name: "share of the baseline's throughput",
             unit: '%',
             better: 'higher',
-            target: 97,
             value: (100 * rateOf(current)) / rateOf(earlier),
           },
         ],

@@ -16,14 +16,14 @@ import { Load, type LoadFigures, type ProduceLoad } from './load.ts'
 import { processCpuSeconds, residentBytes } from './machine.ts'
 import type { Outcome } from './measure.ts'
 import type { Bench } from './parts.ts'
-import { median } from './report.ts'
+import { median } from './matrix/statistics.ts'
 import { WireClient } from './wire-client.ts'
 
 const KEYS = 1_000_000
 const VALUE_BYTES = 100
 const SEGMENT_BYTES = 64 * 1024 * 1024
 const STEADY_BYTES_PER_SECOND = 20e6
-/** What is offered is a little more than the target, so that the target can be reached. */
+/** What is offered is a little more than the nominal rate, so that this rate can be reached. */
 const OFFERED = 1.01
 /** Resource types, and the operation, of IncrementalAlterConfigs. */
 const TOPIC = 2
@@ -103,7 +103,7 @@ async function compactOnce(contestant: Contestant, bytes: number): Promise<Outco
         { name: 'produce p99 without', ...latency, value: medianMs(without, 'p99Us') },
         { name: 'produce p99 beside', ...latency, value: medianMs(beside, 'p99Us') },
         {
-          ...{ name: 'p99 beside to without', unit: 'x', better: 'lower', target: 2 },
+          ...{ name: 'p99 beside to without', unit: 'x', better: 'lower' },
           value: medianMs(beside, 'p99Us') / medianMs(without, 'p99Us'),
         },
         {
@@ -158,10 +158,10 @@ async function keepUpOnce(contestant: Contestant, seconds: number): Promise<Outc
     return {
       toolCpuSeconds: cpuSeconds,
       metrics: [
-        { name: 'produced', unit: 'MB/s', better: 'higher', target: 20, value: bytes / elapsedSeconds / 1e6 },
+        { name: 'produced', unit: 'MB/s', better: 'higher', value: bytes / elapsedSeconds / 1e6 },
         { name: 'most to compact, first half', unit: 's of updates', better: 'lower', value: first },
         { name: 'most to compact, second half', unit: 's of updates', better: 'lower', value: second },
-        { name: 'growth of that', unit: 'x', better: 'lower', target: 1.25, value: second / first },
+        { name: 'growth of that', unit: 'x', better: 'lower', value: second / first },
         { name: 'log at the end', unit: 'MB', better: 'lower', value: logBytes / 1e6 },
         { name: 'produce p99 of the worst second', unit: 'ms', better: 'lower', value: worstP99Us / 1000 },
         { name: 'broker CPU', unit: 'cores', better: 'lower', value: used / elapsedSeconds },

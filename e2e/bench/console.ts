@@ -57,13 +57,12 @@ export async function webConsole({ options, recorder, folder }: BenchContext): P
       return {
         toolCpuSeconds: cpuSecondsOf([process.pid]) - cpuBefore,
         metrics: [
-          { name: 'slowest response', unit: 'ms', better: 'lower', target: 1000, value: slowestMs },
+          { name: 'slowest response', unit: 'ms', better: 'lower', value: slowestMs },
           { name: 'produce p99, closed', unit: 'ms', better: 'lower', value: p99(latencies.closed) },
           {
             name: 'produce p99, open to closed',
             unit: '%',
             better: 'lower',
-            target: 110,
             value: (100 * p99(latencies.open)) / p99(latencies.closed),
           },
         ],

@@ -1,23 +1,44 @@
-/** The brokers that are compared: Kafka, and Ottla with flushing as in Kafka and with its default, fsync. */
+/** The brokers that are compared: Kafka and Ottla, each with and without an fsync before it acknowledges. */
 import { join } from 'node:path'
 
 import { clientTraits } from '../interop/world.ts'
 import { WorkerClient } from '../interop/client.ts'
 import type { KafkaTools } from '../kafka/tools.ts'
-import type { BrokerProcess } from '../lib/broker.ts'
+import type { BrokerKind, BrokerProcess } from '../lib/broker.ts'
 import { createBroker } from '../lib/create-broker.ts'
 import { waitUntilServing } from '../lib/probe.ts'
 import type { ContestantName } from './options.ts'
 
+const NEVER = '9223372036854775807'
+/** The kernel sizes the socket buffers, as it does for Ottla. Kafka's fixed defaults throttle it on loopback. */
+const KAFKA_CONFIG = {
+  'socket.send.buffer.bytes': '-1',
+  'socket.receive.buffer.bytes': '-1',
+  'replica.socket.receive.buffer.bytes': '-1',
+}
+
 export const brokerConfig: Readonly<Record<ContestantName, Readonly<Record<string, string>>>> = {
-  // The kernel sizes the socket buffers, as it does for Ottla. Kafka's fixed defaults throttle it on loopback.
-  kafka: {
-    'socket.send.buffer.bytes': '-1',
-    'socket.receive.buffer.bytes': '-1',
-    'replica.socket.receive.buffer.bytes': '-1',
-  },
-  ottla: { 'log.flush.interval.messages': '9223372036854775807' },
+  kafka: KAFKA_CONFIG,
+  'kafka-fsync': { ...KAFKA_CONFIG, 'log.flush.interval.messages': '1' },
+  ottla: { 'log.flush.interval.messages': NEVER },
   'ottla-fsync': {},
+}
+
+/** Gives one topic the contestant's flush policy, whatever the broker's is. */
+export function topicConfig(name: ContestantName): Record<string, string> {
+  return { 'flush.messages': hasFsync(name) ? '1' : NEVER }
+}
+
+export function hasFsync(name: ContestantName): boolean {
+  return name.endsWith('-fsync')
+}
+
+export function isOttla(name: ContestantName): boolean {
+  return name.startsWith('ottla')
+}
+
+export function kindOf(name: ContestantName): BrokerKind {
+  return isOttla(name) ? 'ottla' : 'kafka'
 }
 
 /**
@@ -45,8 +66,7 @@ export class Contestant {
   /** A broker of its own with an empty data folder, not yet started. */
   static async create(name: ContestantName, tools: KafkaTools, folder: string): Promise<Contestant> {
     const config = { ...sharedConfig, ...brokerConfig[name] }
-    const kind = name === 'kafka' ? 'kafka' : 'ottla'
-    return new Contestant(name, await createBroker(kind, tools, { folder: join(folder, name), config }), tools)
+    return new Contestant(name, await createBroker(kindOf(name), tools, { folder: join(folder, name), config }), tools)
   }
 
   get pids(): readonly number[] {

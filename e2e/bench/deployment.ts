@@ -10,7 +10,7 @@ import type { BrokerProcess } from '../lib/broker.ts'
 import { createBroker } from '../lib/create-broker.ts'
 import { Cluster } from '../robustness/cluster.ts'
 import { compiledCheckout } from './compiled.ts'
-import { brokerConfig } from './contestants.ts'
+import { brokerConfig, kindOf } from './contestants.ts'
 import type { Measured } from './measure.ts'
 import type { ContestantName } from './options.ts'
 import { startTlsBroker } from './secured-broker.ts'
@@ -43,7 +43,11 @@ export async function deploy(
   { tools, folder }: Environment,
 ): Promise<Deployment> {
   const directory = mkdtempSync(join(folder, `${name}-`))
-  const config = { ...PROMPT_DELETION, ...(name === 'kafka' ? KAFKA_PROMPT_DELETION : {}), ...brokerConfig[name] }
+  const config = {
+    ...PROMPT_DELETION,
+    ...(kindOf(name) === 'kafka' ? KAFKA_PROMPT_DELETION : {}),
+    ...brokerConfig[name],
+  }
   const startSingle = tls === true ? startBrokerWithTls : startBroker
   const started = await (brokers === 1 ? startSingle : startCluster)(name, config, { tools, folder: directory })
   const end = async (): Promise<void> => {
@@ -67,7 +71,7 @@ async function startBroker(
   { tools, folder }: Environment,
 ): Promise<Deployment> {
   const options = { folder, config, checkout: await compiledCheckout() }
-  const broker = await createBroker(name === 'kafka' ? 'kafka' : 'ottla', tools, options)
+  const broker = await createBroker(kindOf(name), tools, options)
   await broker.start()
   return deploymentOf(name, broker)
 }
@@ -78,7 +82,7 @@ async function startBrokerWithTls(
   { tools, folder }: Environment,
 ): Promise<Deployment> {
   const options = { folder, config, checkout: await compiledCheckout() }
-  const { broker, address } = await startTlsBroker(name === 'kafka' ? 'kafka' : 'ottla', tools, options)
+  const { broker, address } = await startTlsBroker(kindOf(name), tools, options)
   return { ...deploymentOf(name, broker), address }
 }
 
@@ -87,7 +91,7 @@ async function startCluster(
   config: Record<string, string>,
   { tools, folder }: Environment,
 ): Promise<Deployment> {
-  if (name === 'kafka') {
+  if (kindOf(name) === 'kafka') {
     const cluster = await KafkaCluster.start(tools, folder, 3, config)
     const pids = cluster.brokers.map(({ pid }) => pid)
     const logDirs = cluster.brokers.map(({ dataFolder }) => dataFolder)

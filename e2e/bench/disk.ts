@@ -1,11 +1,19 @@
 /** The disk under the benchmark: its bandwidth, and the size and caching of the benchmark's own files. */
 import { randomBytes } from 'node:crypto'
-import { readdirSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { runProgramOk } from '../../common/testing/process.ts'
 
-const PROBE_BYTES = 96 * 1024 * 1024
+const PROBE_BYTES = 192 * 1024 * 1024
+const PAGE_BYTES = 4096
+
+/** The dirty pages that the kernel accepts before it holds writers to the disk's rate. */
+export function dirtyAllowanceBytes(): number {
+  const pages = /^nr_dirty_threshold (\d+)/m.exec(readFileSync('/proc/vmstat', 'utf8'))?.[1]
+  if (pages === undefined) throw new Error('/proc/vmstat has no nr_dirty_threshold')
+  return Number(pages) * PAGE_BYTES
+}
 
 /** Writes back the dirty pages of the file system that holds `directory`. */
 export async function syncFileSystem(directory: string): Promise<void> {

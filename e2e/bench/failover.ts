@@ -11,7 +11,7 @@ import { parseBootstrap } from '../lib/bootstrap.ts'
 import { sleep, waitFor } from '../../common/testing/wait.ts'
 import { Cluster } from '../robustness/cluster.ts'
 import { RemoteStore } from '../robustness/remote-store.ts'
-import { brokerConfig } from './contestants.ts'
+import { brokerConfig, isOttla } from './contestants.ts'
 import { LeaderClient } from './leader-client.ts'
 import { processCpuSeconds } from './machine.ts'
 import type { Measured, Metric, Outcome } from './measure.ts'
@@ -28,8 +28,8 @@ const WARM_UP_MS = 3000
 /** It leads all partitions. */
 const VICTIM = 0
 
-const failedOver: Metric = { name: 'until all partitions took a record', unit: 'ms', better: 'lower', target: 500 }
-const stall: Metric = { name: 'longest wait for an acknowledgement', unit: 'ms', better: 'lower', target: 100 }
+const failedOver: Metric = { name: 'until all partitions took a record', unit: 'ms', better: 'lower' }
+const stall: Metric = { name: 'longest wait for an acknowledgement', unit: 'ms', better: 'lower' }
 
 type Metrics = Outcome['metrics']
 
@@ -43,8 +43,7 @@ interface Replicated extends Measured {
 }
 
 export async function failover({ options, recorder, folder }: Bench): Promise<void> {
-  for (const name of options.contestants) {
-    if (name === 'kafka') continue
+  for (const name of options.contestants.filter(isOttla)) {
     const cluster = await Cluster.start(join(folder, `${name}-failover`), brokerConfig[name], false)
     const addresses = parseBootstrap(cluster.bootstrap)
     const client = new LeaderClient(addresses)

@@ -13,14 +13,14 @@ import { WireClient } from './wire-client.ts'
 
 const COMMITS_PER_SECOND = 10_000
 const PRODUCED_BYTES_PER_SECOND = 50e6
-/** What is offered is a little more than the target, so that the target can be reached. */
+/** What is offered is a little more than the nominal rate, so that this rate can be reached. */
 const OFFERED = 1.01
 const COMMITTING_GROUPS = 100
 const MEMBERS = 100
 /** Two for each member. */
 const REBALANCED_PARTITIONS = 200
 
-const rebalanceTime = { unit: 'ms', better: 'lower', target: 1000 } as const satisfies Partial<Metric>
+const rebalanceTime = { unit: 'ms', better: 'lower' } as const satisfies Partial<Metric>
 
 let groupNumber = 0
 
@@ -59,11 +59,11 @@ async function commitOnce(contestant: Contestant, seconds: number): Promise<Outc
       toolCpuSeconds: [...warm, committed, produced].reduce((sum, figures) => sum + figures.cpuSeconds, 0),
       metrics: [
         {
-          ...{ name: 'commits', unit: '1/s', better: 'higher', target: COMMITS_PER_SECOND },
+          ...{ name: 'commits', unit: '1/s', better: 'higher' },
           value: committed.requests / committed.seconds,
         },
         {
-          ...{ name: 'produced', unit: 'MB/s', better: 'higher', target: PRODUCED_BYTES_PER_SECOND / 1e6 },
+          ...{ name: 'produced', unit: 'MB/s', better: 'higher' },
           value: produced.bytes / produced.seconds / 1e6,
         },
         { name: 'commit p50', unit: 'ms', better: 'lower', value: committed.p50Us / 1000 },
@@ -172,7 +172,6 @@ export async function offsetsStart(bench: Bench): Promise<void> {
             name: 'until offsets are fetched',
             unit: 's',
             better: 'lower',
-            target: 2,
             value: (fetchedMs - startedMs) / 1000,
           },
           { name: 'resident memory', unit: 'MB', better: 'lower', value: residentBytes(contestant.broker.pid) / 1e6 },

@@ -9,7 +9,7 @@ import { fetchRequest, fetchResponse } from '../../broker/protocol/messages/01-f
 import type { BrokerProcess } from '../lib/broker.ts'
 import { createBroker } from '../lib/create-broker.ts'
 import { sleep } from '../../common/testing/wait.ts'
-import { brokerConfig } from './contestants.ts'
+import { brokerConfig, isOttla } from './contestants.ts'
 import { deploymentOf } from './deployment.ts'
 import { createBatches } from './generator/batches.ts'
 import { consume } from './generator/consumer.ts'
@@ -25,8 +25,9 @@ import { WireClient } from './wire-client.ts'
 interface Trial {
   readonly broker: BrokerProcess
   readonly size: number
-  /** Records the broker's CPU for `work`. */
-  readonly step: (name: string, work: () => Promise<unknown>) => Promise<void>
+  readonly isSmaller: boolean
+  /** Records the broker's CPU for `work`, divided by `repeats`. It replaces an earlier step of the same name. */
+  readonly step: (name: string, work: () => Promise<unknown>, repeats?: number) => Promise<void>
   /** Records the CPU of starting after `kill -9`. */
   readonly restart: (topics: readonly Topic[]) => Promise<void>
 }
@@ -45,24 +46,32 @@ const REQUESTS_PER_CONNECTION = 20
 const IDLE_SECONDS = 3
 const SMALL_BATCH = { recordBytes: RECORD_BYTES, batchBytes: RECORD_BYTES, codec: 'none' } as const
 
-const dimensions: readonly Dimension[] = [
-  { unit: 'partitions', size: 1000, run: growPartitions },
-  { unit: 'connections', size: 500, run: growConnections },
-  { unit: 'MB of log', size: 400, run: growLog },
-]
+const PARTITIONS: Dimension = { unit: 'partitions', size: 1000, run: growPartitions }
 
-export async function growth(context: BenchContext): Promise<void> {
+export function growth(context: BenchContext): Promise<void> {
+  return measureGrowth(context, [
+    PARTITIONS,
+    { unit: 'connections', size: 500, run: growConnections },
+    { unit: 'MB of log', size: 400, run: growLog },
+  ])
+}
+
+export function partitionGrowth(context: BenchContext): Promise<void> {
+  return measureGrowth(context, [PARTITIONS])
+}
+
+async function measureGrowth(context: BenchContext, dimensions: readonly Dimension[]): Promise<void> {
   const { options, recorder } = context
-  const contestants = options.contestants.filter((name) => name !== 'kafka').map((name) => ({ name, pids: [] }))
+  const contestants = options.contestants.filter(isOttla).map((name) => ({ name, pids: [] }))
   for (const { unit, size: fullSize, run } of dimensions) {
     const size = options.quick ? fullSize / 5 : fullSize
     await recorder.inTurn('growth', `${size} to ${size * FACTOR} ${unit}`, 1, contestants, async ({ name }) => {
       const ownBefore = cpuSecondsOf([process.pid])
-      const small = await runTrial(context, name, run, size)
-      const large = await runTrial(context, name, run, size * FACTOR)
+      const small = await runTrial(context, name, run, { size, isSmaller: true })
+      const large = await runTrial(context, name, run, { size: size * FACTOR, isSmaller: false })
       const metrics = large.metrics.flatMap((metric, index) => {
         const value = metric.value / (small.metrics[index]?.value ?? NaN)
-        return [metric, { ...metric, name: `${metric.name}, growth`, unit: 'times', target: FACTOR, value }]
+        return [metric, { ...metric, name: `${metric.name}, growth`, unit: 'times', value }]
       })
       return { metrics, toolCpuSeconds: small.cpuSeconds + large.cpuSeconds + cpuSecondsOf([process.pid]) - ownBefore }
     })
@@ -73,7 +82,7 @@ async function runTrial(
   context: BenchContext,
   contestant: ContestantName,
   run: Dimension['run'],
-  size: number,
+  scale: Pick<Trial, 'size' | 'isSmaller'>,
 ): Promise<Pick<Measurement, 'metrics'> & { cpuSeconds: number }> {
   await using cleanup = new AsyncDisposableStack()
   const folder = mkdtempSync(join(context.folder, 'growth-'))
@@ -88,16 +97,16 @@ async function runTrial(
   await produce(warmUpTopic, { batches: createBatches(SMALL_BATCH), seconds: 1.5 })
   await consume(warmUpTopic, RECORD_BYTES)
 
-  const metrics: Measurement['metrics'][number][] = []
+  const metrics = new Map<string, Measurement['metrics'][number]>()
   let peakBytes = 0
   let killedCpuSeconds = 0
   const recordCpu = (name: string, seconds: number): void => {
     // The kernel reports CPU time in ticks of 10 ms.
-    metrics.push({ name: `CPU to ${name}`, unit: 's', better: 'lower', value: Math.max(0.01, seconds) })
+    metrics.set(name, { name: `CPU to ${name}`, unit: 's', better: 'lower', value: Math.max(0.01, seconds) })
   }
-  const step: Trial['step'] = async (name, work) => {
+  const step: Trial['step'] = async (name, work, repeats = 1) => {
     const usage = await measureUsage(deploymentOf(contestant, broker), [], () => work().then(() => ({})))
-    recordCpu(name, usage.cpuSeconds)
+    recordCpu(name, usage.cpuSeconds / repeats)
     peakBytes = Math.max(peakBytes, usage.peakResidentBytes)
   }
   const restart: Trial['restart'] = async (topics) => {
@@ -107,12 +116,12 @@ async function runTrial(
     for (const { name } of topics) await openTopic(addressOf(broker), name)
     recordCpu('start after kill -9', cpuSecondsOf([broker.pid]))
   }
-  await run({ broker, size, step, restart })
-  metrics.push({ name: 'peak resident memory', unit: 'MB', better: 'lower', value: peakBytes / 1e6 })
-  return { metrics, cpuSeconds: killedCpuSeconds + cpuSecondsOf([broker.pid]) }
+  await run({ ...scale, broker, step, restart })
+  metrics.set('memory', { name: 'peak resident memory', unit: 'MB', better: 'lower', value: peakBytes / 1e6 })
+  return { metrics: [...metrics.values()], cpuSeconds: killedCpuSeconds + cpuSecondsOf([broker.pid]) }
 }
 
-async function growPartitions({ broker, size, step, restart }: Trial): Promise<void> {
+async function growPartitions({ broker, size, isSmaller, step, restart }: Trial): Promise<void> {
   const topics: Topic[] = []
   // The smaller trial has to outgrow the tail cache too, or it would skip the segment writes and reads that the larger one pays for.
   const batches = createBatches({ ...SMALL_BATCH, batchBytes: 16 * RECORD_BYTES })
@@ -124,14 +133,18 @@ async function growPartitions({ broker, size, step, restart }: Trial): Promise<v
       topics.push(topic)
     }
   })
-  await step('produce', async () => {
-    for (let pass = 0; pass < BATCHES_PER_PARTITION; pass++) for (const topic of topics) await produce(topic, load)
-  })
+  const producePasses = async (count: number): Promise<void> => {
+    for (let pass = 0; pass < count; pass++) for (const topic of topics) await produce(topic, load)
+  }
+  await step('produce', () => producePasses(BATCHES_PER_PARTITION))
   await step('consume', async () => {
     for (const topic of topics) await consume(topic, RECORD_BYTES)
   })
   await step(`idle for ${IDLE_SECONDS} s`, () => sleep(IDLE_SECONDS * 1000))
   await restart(topics)
+  // So far the smaller trial has filled no journal file, and so has skipped the segment fsyncs that follow. A fair tenth
+  // of the larger trial's work is a tenth of the same bytes.
+  if (isSmaller) await step('produce', () => producePasses(FACTOR * BATCHES_PER_PARTITION), FACTOR)
 }
 
 async function growConnections({ broker, size, step }: Trial): Promise<void> {

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path'
 import { KafkaTools } from '../kafka/tools.ts'
 import { kafkaVersion } from '../kafka/install.ts'
 import { e2eFolder, makeRunFolder, rootFolder } from '../lib/paths.ts'
-import { MissingRequirementError, requireProgram } from '../../scripts/launchers/requirements.ts'
+import { MissingRequirementError } from '../../scripts/launchers/requirements.ts'
 import { acls } from './acls.ts'
 import { baseline } from './baseline.ts'
 import { compaction } from './compaction.ts'
@@ -14,14 +14,14 @@ import { Contestant } from './contestants.ts'
 import { deploymentOf } from './deployment.ts'
 import { failover } from './failover.ts'
 import { commits, offsetsStart, rebalance } from './groups.ts'
-import { growth } from './growth.ts'
+import { growth, partitionGrowth } from './growth.ts'
 import { describeMachine } from './machine.ts'
 import type { Cell } from './matrix/cells.ts'
 import { Clients } from './matrix/clients.ts'
 import { runMatrix } from './matrix/run.ts'
 import { warmUp } from './matrix/warm-up.ts'
 import { Recorder } from './measure.ts'
-import { type BenchOptions, parseOptions, type Part, usage } from './options.ts'
+import { type BenchOptions, type ContestantName, parseOptions, type Part, usage } from './options.ts'
 import { publish, renderReport } from './output/publish.ts'
 import { type Bench, type BenchContext, manyPartitions, recovery, restingMemory, startup } from './parts.ts'
 import { readResults, ResultsFile } from './results.ts'
@@ -32,10 +32,12 @@ interface SidePart {
   readonly run: (bench: Bench) => Promise<void>
   /** The single brokers that it is given. A part that measures only new processes needs no warm-up. */
   readonly brokers: 'warm' | 'cold' | 'none'
+  /** Unless `--contestants` is given. Default: all but Kafka with fsync. */
+  readonly contestants?: readonly ContestantName[]
 }
 
 const sideParts: Readonly<Partial<Record<Part, SidePart>>> = {
-  startup: { run: startup, brokers: 'cold' },
+  startup: { run: startup, brokers: 'cold', contestants: ['kafka', 'ottla-fsync'] },
   recovery: { run: recovery, brokers: 'cold' },
   memory: { run: restingMemory, brokers: 'cold' },
   partitions: { run: manyPartitions, brokers: 'warm' },
@@ -48,7 +50,8 @@ const sideParts: Readonly<Partial<Record<Part, SidePart>>> = {
   // Memory left over from a warm-up would hide the growth that this part measures.
   'transactional-ids': { run: transactionalIds, brokers: 'cold' },
   baseline: { run: baseline, brokers: 'none' },
-  growth: { run: growth, brokers: 'none' },
+  growth: { run: growth, brokers: 'none', contestants: ['ottla-fsync'] },
+  'growth-partitions': { run: partitionGrowth, brokers: 'none', contestants: ['ottla-fsync'] },
   acls: { run: acls, brokers: 'none' },
   console: { run: webConsole, brokers: 'none' },
   'slow-disk': { run: slowDisk, brokers: 'none' },
@@ -56,22 +59,15 @@ const sideParts: Readonly<Partial<Record<Part, SidePart>>> = {
 
 /** Returns the path of the results. */
 async function runBench(options: BenchOptions): Promise<string> {
-  if (options.cells.length > 0 || options.parts.some((part) => sideParts[part]?.brokers === 'warm')) {
-    requireProgram('kcat', 'it drives librdkafka', ['-V'])
-  }
   const tools = await KafkaTools.open()
   const stamp = new Date().toISOString().slice(0, 19).replaceAll(':', '')
   const path = join(e2eFolder, '.cache', 'bench', stamp, 'results.json')
   mkdirSync(dirname(path), { recursive: true })
   console.error(`saving results to ${path}`)
-  const { quick, rounds, contestants } = options
   const file = new ResultsFile(path, {
     machine: await describeMachine(),
     kafkaVersion: kafkaVersion(),
-    quick,
-    rounds,
-    contestants,
-    diskBytesPerSecond: [],
+    quick: options.quick,
     warmUps: [],
     cells: [],
     measurements: [],
@@ -94,8 +90,10 @@ async function runBench(options: BenchOptions): Promise<string> {
   return path
 }
 
-async function runSidePart({ run, brokers }: SidePart, context: BenchContext): Promise<void> {
-  const { options, tools, folder, clients, file } = context
+async function runSidePart(part: SidePart, context: BenchContext): Promise<void> {
+  const { run, brokers, contestants = ['kafka', 'ottla', 'ottla-fsync'] } = part
+  const { tools, folder, clients, file } = context
+  const options = context.options.hasChosenContestants ? context.options : { ...context.options, contestants }
   await using cleanup = new AsyncDisposableStack()
   mkdirSync(folder)
   cleanup.defer(() => rmSync(folder, { recursive: true, force: true }))
@@ -108,7 +106,7 @@ async function runSidePart({ run, brokers }: SidePart, context: BenchContext): P
       file.results.warmUps.push(await warmUp(deploymentOf(name, contestant.broker), clients, options.quick))
     }
   }
-  await run({ ...context, running })
+  await run({ ...context, options, running })
 }
 
 async function main(): Promise<number> {
@@ -120,12 +118,13 @@ async function main(): Promise<number> {
     return 2
   }
   try {
-    const path = options.report ?? (await runBench(options))
-    const results = readResults(path)
-    const report = renderReport(results, dirname(path))
-    writeFileSync(join(dirname(path), 'report.md'), report)
+    const paths = options.report ?? [await runBench(options)]
+    const results = readResults(paths)
+    const directory = dirname(paths.at(-1) ?? '')
+    const report = renderReport(results, directory)
+    writeFileSync(join(directory, 'report.md'), report)
     console.log(report)
-    if (options.docs) await publish(results, join(rootFolder, 'docs/reference/performance.md'))
+    if (options.docs) await publish(results, rootFolder)
     return results.failures.length === 0 ? 0 : 1
   } catch (error) {
     console.error(error instanceof MissingRequirementError ? error.message : error)

@@ -15,10 +15,6 @@ export interface Metric {
   readonly name: string
   readonly unit: string
   readonly better: 'higher' | 'lower'
-  /** What is wanted of Ottla, at least or at most. */
-  readonly target?: number
-  /** A target for the ratio to Kafka's figure in the same run. */
-  readonly targetRatio?: number
 }
 
 export interface Measurement {
@@ -93,7 +89,7 @@ export class Recorder {
       const isDisturbed = foreignShare > disturbedShare
       const { metrics } = outcome
       const measurement = { part, what, contestant: contestant.name, round, metrics, foreignShare, isDisturbed }
-      const figures = metrics.map(figureText).join(', ')
+      const figures = metrics.map(({ name, value, unit }) => `${name} ${format(value)} ${unit}`).join(', ')
       const note = isDisturbed ? ` (other work took ${(foreignShare * 100).toFixed(0)} % of the cores)` : ''
       console.error(`${part}, ${what}, ${contestant.name}, round ${round}: ${figures}${note}`)
       if (isDisturbed && attempt < maxRepeats && this.#idleLimitMs > 30_000) continue
@@ -115,19 +111,6 @@ function runningPids(contestants: readonly Measured[]): number[] {
 
 function ownSeconds(contestants: readonly Measured[]): number {
   return runningPids(contestants).reduce((sum, pid) => sum + processCpuSeconds(pid), 0)
-}
-
-/** A figure, and whether its target is met. */
-function figureText(metric: Metric & { readonly value: number }): string {
-  const { name, value, unit, target, better } = metric
-  const text = `${name} ${format(value)} ${unit}`
-  if (target === undefined) return text
-  const limit = `${better === 'higher' ? 'at least' : 'at most'} ${target}`
-  return `${text} (target: ${limit}, ${isMet(metric, value) ? 'met' : 'missed'})`
-}
-
-export function isMet({ better, target = NaN }: Metric, value: number): boolean {
-  return better === 'higher' ? value >= target : value <= target
 }
 
 /** Three significant digits. */

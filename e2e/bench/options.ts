@@ -20,6 +20,7 @@ export const allParts = [
   'transactional-ids',
   'baseline',
   'growth',
+  'growth-partitions',
   'tls',
   'acls',
   'console',
@@ -31,7 +32,8 @@ export type Part = (typeof allParts)[number]
 const matrixParts: readonly Part[] = ['produce', 'consume', 'e2e', 'replication']
 const defaultParts: readonly Part[] = [...matrixParts, 'startup']
 
-export const allContestants = ['kafka', 'ottla', 'ottla-fsync'] as const
+/** In the order of the first round, in which Kafka and Ottla alternate. */
+export const allContestants = ['kafka', 'ottla-fsync', 'kafka-fsync', 'ottla'] as const
 
 export type ContestantName = (typeof allContestants)[number]
 
@@ -39,7 +41,11 @@ export interface BenchOptions {
   readonly parts: readonly Part[]
   readonly cells: readonly Cell[]
   readonly contestants: readonly ContestantName[]
+  /** Otherwise each part outside the matrix chooses its own. */
+  readonly hasChosenContestants: boolean
   readonly rounds: number
+  /** The matrix takes fewer rounds where its schedule requires it. */
+  readonly isScheduled: boolean
   /** Smaller amounts and almost no warm-up, for development. */
   readonly quick: boolean
   /** How long to wait for idle cores before each measurement. */
@@ -47,7 +53,7 @@ export interface BenchOptions {
   /** The checkout that the part `baseline` compares with. Default: the released version. */
   readonly baseline: string | undefined
   /** Saved results to report, instead of measuring. */
-  readonly report: string | undefined
+  readonly report: readonly string[] | undefined
   /** Write the report into the documentation. */
   readonly docs: boolean
 }
@@ -56,12 +62,12 @@ export const usage = `usage: node e2e/bench/main.ts [OPTION...]
   --quick          for development: small amounts, one round and almost no warm-up
   --only PART,...  some of ${allParts.join(',')} (default: ${defaultParts.join(',')})
   --cells TEXT,... only the cells whose id contains one of these, such as rf3, java or 1000p
-  --contestants    some of ${allContestants.join(',')} (default: all; ottla has flushing relaxed as in Kafka, ottla-fsync is the default)
-  --rounds N       measurements of each kind, taken in turn (default 5)
+  --contestants    some of ${allContestants.join(',')} (kafka and ottla-fsync are the brokers' defaults)
+  --rounds N       measurements of each kind, taken in turn (default: up to 5, as the schedule allows)
   --idle-limit S   how long to wait for idle cores before measuring (default 1; 120 with --only and without --quick)
   --baseline DIR   an earlier checkout, with its dependencies, for the part baseline (default: the released version)
-  --report FILE    report the results.json of an earlier run instead of measuring
-  --docs           also write the report and its plots into docs/reference/performance.md`
+  --report FILE    report the results.json of an earlier run instead of measuring; repeat it to combine runs
+  --docs           also write the figures and plots into docs/reference/performance.md and README.md`
 
 /** Throws an Error with one sentence when an argument is wrong. */
 export function parseOptions(args: readonly string[]): BenchOptions {
@@ -71,9 +77,9 @@ export function parseOptions(args: readonly string[]): BenchOptions {
       quick: { type: 'boolean', default: false },
       only: { type: 'string' },
       cells: { type: 'string' },
-      report: { type: 'string' },
+      report: { type: 'string', multiple: true },
       docs: { type: 'boolean', default: false },
-      contestants: { type: 'string', default: allContestants.join(',') },
+      contestants: { type: 'string' },
       baseline: { type: 'string' },
       rounds: { type: 'string' },
       'idle-limit': { type: 'string' },
@@ -90,7 +96,9 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     cells: selectCells(parts, values.cells?.split(',')),
     report: values.report,
     docs: values.docs,
-    contestants: oneOf('--contestants', values.contestants, allContestants),
+    contestants: oneOf('--contestants', values.contestants ?? allContestants.join(','), allContestants),
+    hasChosenContestants: values.contestants !== undefined,
+    isScheduled: values.rounds === undefined && !values.quick,
     rounds: positive('--rounds', values.rounds ?? (values.quick ? '1' : '5')),
     quick: values.quick,
     baseline: values.baseline,

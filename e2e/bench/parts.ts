@@ -39,7 +39,7 @@ export async function startup(bench: Bench): Promise<void> {
   await bench.recorder.inTurn(
     'startup',
     'start to ready',
-    Math.max(3, bench.options.rounds),
+    bench.options.isScheduled ? 3 : bench.options.rounds,
     bench.running,
     async (contestant) => {
       await contestant.broker.stop()

@@ -11,6 +11,8 @@ export interface CellResult {
   /** One for each round that succeeded. */
   readonly samples: Partial<Record<ContestantName, Sample[]>>
   offeredBytesPerSecond?: number
+  /** The disk's synced rate, measured between the samples of a sustained workload. */
+  diskBytesPerSecond?: number[]
 }
 
 export interface WarmUp extends Setup {
@@ -26,9 +28,6 @@ export interface Results {
   readonly machine: string
   readonly kafkaVersion: string
   readonly quick: boolean
-  readonly rounds: number
-  readonly contestants: readonly ContestantName[]
-  readonly diskBytesPerSecond: number[]
   readonly warmUps: WarmUp[]
   readonly cells: CellResult[]
   /** Of the parts outside the matrix. */
@@ -65,7 +64,24 @@ export class ResultsFile {
   }
 }
 
-export function readResults(path: string): Results {
+/** Combines runs. A workload or measurement of a later file replaces the same one of an earlier file, and its failures. */
+export function readResults(paths: readonly string[]): Results {
+  return paths.map(readFile).reduce((earlier, later) => {
+    const cells = new Map([...earlier.cells, ...later.cells].map((result) => [result.cell.id, result]))
+    const isKept = (failure: string): boolean => !later.cells.some(({ cell }) => failure.startsWith(`${cell.id},`))
+    const measured = new Set(later.measurements.map(({ what }) => what))
+    return {
+      ...later,
+      quick: earlier.quick || later.quick,
+      warmUps: [...earlier.warmUps, ...later.warmUps],
+      cells: [...cells.values()],
+      measurements: [...earlier.measurements.filter(({ what }) => !measured.has(what)), ...later.measurements],
+      failures: [...earlier.failures.filter(isKept), ...later.failures],
+    }
+  })
+}
+
+function readFile(path: string): Results {
   const results = JSON.parse(readFileSync(path, 'utf8')) as Partial<Results> | null
   if (!Array.isArray(results?.cells)) throw new Error(`${path}: expected the results.json of a benchmark run`)
   return results as Results

@@ -5,6 +5,7 @@ import { initProducerIdRequest, initProducerIdResponse } from '../../broker/prot
 import { JAVA_CLIENTS, openJavaClients, type JavaClients } from '../kafka/java-clients.ts'
 import { runProgramOk } from '../../common/testing/process.ts'
 import { waitFor } from '../../common/testing/wait.ts'
+import { isOttla } from './contestants.ts'
 import { deploy } from './deployment.ts'
 import { createTopic } from './generator/topic.ts'
 import { residentBytes } from './machine.ts'
@@ -28,7 +29,7 @@ export async function transactions(bench: Bench): Promise<void> {
     const cluster = cleanup.adopt(await deploy(name, { brokers: 3 }, bench), ({ end }) => end())
     const topic = await createTopic(cluster.address, 'transactions', PARTITIONS, cluster.brokers)
     const target = [cluster.bootstrap, topic.name]
-    const seconds = (name === 'kafka' ? 60 : 10) * (options.quick ? 1 : 3)
+    const seconds = (isOttla(name) ? 10 : 60) * (options.quick ? 1 : 3)
     await Promise.all(JAVA_CLIENTS.map((version) => runLoop(javaClients, version, target, WARM_UP_PRODUCERS, seconds)))
     contestants.push({ ...cluster, target })
   }
@@ -56,9 +57,9 @@ async function runLoop(
   return {
     toolCpuSeconds: result.cpuSeconds,
     metrics: [
-      { name: 'rate', unit: '1/s', better: 'higher', targetRatio: 1.2, value: result.perSecond },
+      { name: 'rate', unit: '1/s', better: 'higher', value: result.perSecond },
       { name: 'commit to visible p50', unit: 'ms', better: 'lower', value: result.p50Ms },
-      { name: 'commit to visible p99', unit: 'ms', better: 'lower', targetRatio: 1, value: result.p99Ms },
+      { name: 'commit to visible p99', unit: 'ms', better: 'lower', value: result.p99Ms },
     ],
   }
 }
@@ -79,7 +80,7 @@ export async function transactionalIds({ recorder, running }: Bench): Promise<vo
       const { user, system } = process.cpuUsage(cpuBefore)
       return {
         toolCpuSeconds: (user + system) / 1e6,
-        metrics: [{ name: 'growth of resident memory', unit: 'MB', better: 'lower', target: 150, value }],
+        metrics: [{ name: 'growth of resident memory', unit: 'MB', better: 'lower', value }],
       }
     },
   )

@@ -3,7 +3,7 @@
  * `node e2e/kubernetes/speed.ts`.
  */
 import type { LeaderClient } from '../bench/leader-client.ts'
-import { median } from '../bench/report.ts'
+import { median } from '../bench/matrix/statistics.ts'
 import { untilRolled } from './lib/changes.ts'
 import { untilWhole } from './lib/drill.ts'
 import { runMeasurement, seconds, topic } from './lib/measurement.ts'

@@ -5,9 +5,9 @@
 import { createHistogram } from 'node:perf_hooks'
 
 import { fetchRequest, fetchResponse } from '../../../broker/protocol/messages/01-fetch.ts'
-import { baseOffset, batchPositions, nextOffset } from '../../../broker/protocol/records/record-batch.ts'
+import { baseOffset, batchPositions, nextOffset, producerId } from '../../../broker/protocol/records/record-batch.ts'
 import { WireClient } from '../wire-client.ts'
-import { produce, type ProduceOptions, type Transfer } from './producer.ts'
+import type { ProduceOptions, Transfer } from './producer.ts'
 import { checkError, endOffsets, type Offsets, type Topic, withConnection } from './topic.ts'
 
 export interface Latency {
@@ -19,7 +19,7 @@ interface Reader {
   /** The next offset to fetch, by partition. */
   readonly positions: Map<number, number>
   readonly isDone: () => boolean
-  readonly onBatch?: (partition: number) => void
+  readonly onBatch?: (partition: number, producerId: number) => void
 }
 
 const MIB = 1024 * 1024
@@ -44,21 +44,35 @@ export function sumOffsets(offsets: Offsets): number {
   return [...offsets.values()].reduce((sum, offset) => sum + offset, 0)
 }
 
-/** Produces while a consumer follows the log end. Latency runs from when a batch was due until it is fetched. */
-export async function tail(topic: Topic, options: ProduceOptions): Promise<Transfer & Latency> {
+/**
+ * Runs `produce` while consumers follow the log end, each on its share of the partitions. Latency runs from when a batch
+ * was due until it is fetched.
+ */
+export async function tail(
+  topic: Topic,
+  produce: (onSend: NonNullable<ProduceOptions['onSend']>) => Promise<Transfer>,
+  consumers = 1,
+): Promise<Transfer & Latency> {
   const positions = new Map(await endOffsets(topic))
-  const dueTimes = new Map([...positions.keys()].map((partition) => [partition, new Array<number>()]))
+  // Only one producer's batches for one partition arrive in the order sent.
+  const dueTimes = new Map<number, number[]>()
+  const dueTimesOf = (partition: number, producer: number): number[] => {
+    const key = producer * positions.size + partition
+    const times = dueTimes.get(key) ?? []
+    dueTimes.set(key, times)
+    return times
+  }
   const latenciesUs = createHistogram()
   const caughtUp = Promise.withResolvers<undefined>()
   let unread = 0
   let isProduced = false
   const isDone = (): boolean => isProduced && unread === 0
-  const onSend = (partition: number, dueMs: number): void => {
-    dueTimes.get(partition)?.push(dueMs)
+  const onSend = (partition: number, dueMs: number, producer: number): void => {
+    dueTimesOf(partition, producer).push(dueMs)
     unread++
   }
-  const onBatch = (partition: number): void => {
-    const dueMs = dueTimes.get(partition)?.shift()
+  const onBatch = (partition: number, producer: number): void => {
+    const dueMs = dueTimesOf(partition, producer).shift()
     if (dueMs === undefined) throw new Error(`${topic.name}-${partition} returned a batch that was not sent`)
     latenciesUs.record(Math.max(1, Math.round((performance.now() - dueMs) * 1000)))
     unread--
@@ -67,11 +81,13 @@ export async function tail(topic: Topic, options: ProduceOptions): Promise<Trans
   const connections: WireClient[] = []
   const produceAll = async (): Promise<number> => {
     for (const { address, partitions } of topic.leaders) {
-      const connection = await WireClient.connect(address)
-      connections.push(connection)
-      fetchLoop(connection, topic.name, partitions, { positions, isDone, onBatch }).catch(caughtUp.reject)
+      for (const assigned of Map.groupBy(partitions, (_, index) => index % consumers).values()) {
+        const connection = await WireClient.connect(address)
+        connections.push(connection)
+        fetchLoop(connection, topic.name, assigned, { positions, isDone, onBatch }).catch(caughtUp.reject)
+      }
     }
-    const { bytes } = await produce(topic, { ...options, onSend })
+    const { bytes } = await produce(onSend)
     isProduced = true
     if (isDone()) caughtUp.resolve(undefined)
     return bytes
@@ -115,7 +131,7 @@ async function fetchLoop(
             throw new Error(`${topic}-${partitionIndex} returned offset ${baseOffset(records, position)} out of order`)
           }
           positions.set(partitionIndex, nextOffset(records, position))
-          onBatch?.(partitionIndex)
+          onBatch?.(partitionIndex, producerId(records, position))
         }
       }
     })

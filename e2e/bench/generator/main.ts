@@ -7,7 +7,8 @@ import { evictTopic } from '../disk.ts'
 import { processCpuSeconds, residentBytes } from '../machine.ts'
 import { createBatches } from './batches.ts'
 import { consume, type Latency, tail } from './consumer.ts'
-import { produce, type Transfer } from './producer.ts'
+import { Fleet } from './fleet.ts'
+import { produce, type ProduceOptions, type Transfer } from './producer.ts'
 import { createTopic, deleteTopic } from './topic.ts'
 
 const usage = `usage: node e2e/bench/generator/main.ts [OPTION...] [STEP...]
@@ -20,6 +21,8 @@ Options, with their defaults:
   --bootstrap 127.0.0.1:9092  --partitions 6  --replication-factor 1  --seconds 3
   --record-bytes 1024  --batch-bytes 65536 (before compression)  --codec none
   --connections 1  producer connections per leader
+  --fleet N        N idempotent producers with one request in flight each, and one record per batch
+  --batches-per-request 1  for --fleet
   --rate MB/S      offered load (default: as fast as possible)
   --pids PID,...   report the CPU and memory of these processes and their descendants
   --data-dir DIR   a directory that contains the brokers' logs
@@ -35,6 +38,8 @@ const flags = {
   'batch-bytes': { type: 'string', default: '65536' },
   codec: { type: 'string', default: 'none' },
   connections: { type: 'string', default: '1' },
+  fleet: { type: 'string' },
+  'batches-per-request': { type: 'string', default: '1' },
   rate: { type: 'string' },
   pids: { type: 'string' },
   'data-dir': { type: 'string' },
@@ -81,21 +86,31 @@ async function main(): Promise<void> {
     number('partitions'),
     number('replication-factor'),
   )
+  const producers = values.fleet === undefined ? 0 : number('fleet')
+  const fleet = new Fleet(topic, { producers, batchesPerRequest: number('batches-per-request'), recordBytes })
+  const send = (options: ProduceOptions): Promise<Transfer> =>
+    producers > 0 ? fleet.produce(options) : produce(topic, options)
+  const measure = (step: string, run: Parameters<typeof report>[3]): Promise<void> =>
+    report(step, pids, producers > 0 ? recordBytes : undefined, run)
   try {
+    await fleet.connect()
     for (const step of positionals.length > 0 ? positionals : ['produce']) {
       if (step === 'cold') await evictTopic(dataDir, topic.name)
-      if (step === 'produce') await report(step, pids, () => produce(topic, load))
-      else if (step === 'tail') await report(step, pids, () => tail(topic, load))
-      else await report(step, pids, () => consume(topic, recordBytes))
+      if (step === 'produce') await measure(step, () => send(load))
+      else if (step === 'tail') await measure(step, () => tail(topic, (onSend) => send({ ...load, onSend })))
+      else await measure(step, () => consume(topic, recordBytes))
     }
   } finally {
+    await fleet.close()
     if (!values.keep) await deleteTopic(bootstrap, topic.name)
   }
 }
 
+/** With `batchBytes`, the rate and the CPU are given per batch. */
 async function report(
   step: string,
   pids: readonly number[],
+  batchBytes: number | undefined,
   run: () => Promise<Transfer | (Transfer & Latency)>,
 ): Promise<void> {
   const total = (read: (pid: number) => number): number => pids.reduce((sum, pid) => sum + read(pid), 0)
@@ -105,12 +120,17 @@ async function report(
   const { user, system } = process.cpuUsage(ownBefore)
   const gigabytes = result.bytes / 1e9
   const figures = [`${(result.bytes / 1e6 / result.seconds).toFixed(1)} MB/s`, `${gigabytes.toFixed(2)} GB`]
+  const cost = (seconds: number): string =>
+    batchBytes === undefined
+      ? `${(seconds / gigabytes).toFixed(2)} CPU s/GB`
+      : `${((seconds * 1e6 * batchBytes) / result.bytes).toFixed(1)} CPU µs/batch`
+  if (batchBytes !== undefined) figures.push(`${(result.bytes / batchBytes / result.seconds).toFixed(0)} batches/s`)
   if ('p99Ms' in result) figures.push(`p50 ${result.p50Ms.toFixed(1)} ms`, `p99 ${result.p99Ms.toFixed(1)} ms`)
   if (pids.length > 0) {
-    figures.push(`broker ${((total(processCpuSeconds) - cpuBefore) / gigabytes).toFixed(2)} CPU s/GB`)
+    figures.push(`broker ${cost(total(processCpuSeconds) - cpuBefore)}`)
     figures.push(`RSS ${(total(residentBytes) / 1e6).toFixed(0)} MB`)
   }
-  console.log(`${step}: ${figures.join(', ')}, generator ${((user + system) / 1e6 / gigabytes).toFixed(2)} CPU s/GB`)
+  console.log(`${step}: ${figures.join(', ')}, generator ${cost((user + system) / 1e6)}`)
 }
 
 try {

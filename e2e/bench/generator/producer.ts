@@ -3,6 +3,7 @@
  * connection, each of up to 1 MiB with at most one batch per partition. Nothing is retried: any error fails the run.
  */
 import { produceRequest, produceResponse } from '../../../broker/protocol/messages/00-produce.ts'
+import { NO_PRODUCER_ID } from '../../../broker/protocol/records/record-batch.ts'
 import { sleep } from '../../../common/testing/wait.ts'
 import type { WireClient } from '../wire-client.ts'
 import type { Batches } from './batches.ts'
@@ -19,7 +20,7 @@ export interface ProduceOptions {
   readonly connections?: number
   /** Gives each partition to one connection, so that batches are appended in the order sent, as exact latencies need. */
   readonly isOrdered?: boolean
-  readonly onSend?: (partition: number, dueMs: number) => void
+  readonly onSend?: (partition: number, dueMs: number, producerId: number) => void
 }
 
 export interface Transfer {
@@ -55,7 +56,7 @@ export async function produce(topic: Topic, options: ProduceOptions): Promise<Tr
       const partitionData = []
       while (partitionData.length < Math.min(maxBatches, partitions.length) && startMs + sent * intervalMs <= nowMs) {
         const index = partitions[sent % partitions.length] ?? 0
-        onSend?.(index, intervalMs > 0 ? startMs + sent * intervalMs : nowMs)
+        onSend?.(index, intervalMs > 0 ? startMs + sent * intervalMs : nowMs, NO_PRODUCER_ID)
         partitionData.push({ index, records: pool[sent++ % pool.length] ?? null })
         bytes += valueBytes
       }

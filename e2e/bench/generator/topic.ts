@@ -44,8 +44,10 @@ export async function createTopic(
   name: string,
   numPartitions: number,
   replicationFactor: number,
+  config: Readonly<Record<string, string>> = {},
 ): Promise<Topic> {
-  const configs = [{ name: 'min.insync.replicas', value: String(Math.min(2, replicationFactor)) }]
+  const all = { 'min.insync.replicas': String(Math.min(2, replicationFactor)), ...config }
+  const configs = Object.entries(all).map(([key, value]) => ({ name: key, value }))
   const { topics } = await withConnection(bootstrap, (connection) =>
     connection.call([createTopicsRequest, createTopicsResponse], 5, {
       topics: [{ name, numPartitions, replicationFactor, assignments: [], configs }],

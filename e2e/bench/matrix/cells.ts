@@ -1,5 +1,6 @@
-/** The workloads of the comparison with Kafka. Every value of every dimension occurs, but not every combination. */
+/** The workloads of the comparison with Kafka. Each is here for a cost that no other one shows. */
 import type { BatchShape } from '../generator/batches.ts'
+import type { ContestantName } from '../options.ts'
 
 /** TLS is available for a single broker only. */
 export interface Setup {
@@ -12,26 +13,44 @@ export interface Cell extends Setup, BatchShape {
   readonly id: string
   /** For `--only`. */
   readonly part: 'produce' | 'consume' | 'e2e' | 'replication' | 'tls'
-  readonly kind: 'produce' | 'tail' | 'cached' | 'cold' | 'latency'
-  readonly client: 'generator' | 'java' | 'librdkafka'
+  readonly kind: keyof typeof KINDS
+  readonly client: 'generator' | 'fleet' | 'java'
   readonly partitions: number
+  /** Of a fleet. The other clients fill their requests. */
+  readonly batchesPerRequest: number
+  /** Its part of the run's schedule, with topic changes and rehearsals. */
+  readonly plannedSeconds: number
 }
 
+const KINDS = {
+  produce: { part: 'produce', action: 'produce' },
+  /** Produces more than the page cache accepts, and is timed until the data is on disk. */
+  sustained: { part: 'produce', action: 'sustained produce' },
+  tail: { part: 'consume', action: 'tailing read' },
+  cached: { part: 'consume', action: 'cached read' },
+  cold: { part: 'consume', action: 'cold read' },
+  latency: { part: 'e2e', action: 'half load' },
+  light: { part: 'e2e', action: 'light load' },
+} as const
+
+export const FLEET_PRODUCERS = 200
+export const LIGHT_REQUESTS_PER_SECOND = 1500
+export const SMALL_FLEET = { recordBytes: 200, partitions: 100 }
+export const WIDE_FLEET = { recordBytes: 1000, partitions: 100, batchesPerRequest: 10 }
 const KIB = 1024
-const PARTS = { produce: 'produce', tail: 'consume', cached: 'consume', cold: 'consume', latency: 'e2e' } as const
-/** The real clients keep their defaults. */
-const BATCH_BYTES = { generator: 64 * KIB, java: 16 * KIB, librdkafka: 1_000_000 }
 
 export function defineCell(
   brokers: Cell['brokers'],
   kind: Cell['kind'],
   client: Cell['client'],
-  shape: Partial<BatchShape & Pick<Cell, 'partitions'>> = {},
+  shape: Partial<BatchShape & Pick<Cell, 'partitions' | 'batchesPerRequest' | 'plannedSeconds'>> = {},
 ): Cell {
-  const { recordBytes = KIB, partitions = 6, codec = 'none', batchBytes = BATCH_BYTES[client] } = shape
-  const id = `rf${brokers}-${kind}-${client}-${recordBytes}b-${partitions}p-${codec}`
-  const part = brokers === 3 ? 'replication' : PARTS[kind]
-  return { id, part, brokers, kind, client, recordBytes, partitions, codec, batchBytes }
+  // The Java producer keeps its default, and a fleet's size only prepares the topic: its own batches hold one record.
+  const batchBytes = { generator: 64 * KIB, java: 16 * KIB, fleet: 8 * KIB }[client]
+  const defaults = { recordBytes: KIB, partitions: 6, codec: 'none', batchesPerRequest: 1, plannedSeconds: 30 } as const
+  const cell = { ...defaults, brokers, kind, client, batchBytes, ...shape }
+  const id = `rf${brokers}-${kind}-${client}-${cell.recordBytes}b-${cell.partitions}p-${cell.codec}`
+  return { ...cell, id, part: brokers === 3 ? 'replication' : KINDS[kind].part }
 }
 
 function withTls(cell: Cell): Cell {
@@ -39,24 +58,22 @@ function withTls(cell: Cell): Cell {
 }
 
 export const allCells: readonly Cell[] = [
-  defineCell(1, 'produce', 'generator'),
+  defineCell(1, 'produce', 'fleet', { ...SMALL_FLEET, plannedSeconds: 50 }),
+  defineCell(1, 'produce', 'fleet', { ...WIDE_FLEET, plannedSeconds: 50 }),
+  defineCell(1, 'light', 'fleet', SMALL_FLEET),
+  defineCell(1, 'latency', 'generator', { batchBytes: 16 * KIB, plannedSeconds: 35 }),
   defineCell(1, 'produce', 'generator', { codec: 'zstd' }),
   defineCell(1, 'produce', 'generator', { recordBytes: 100, partitions: 100, codec: 'lz4', batchBytes: 16 * KIB }),
-  defineCell(1, 'produce', 'generator', { partitions: 1000, batchBytes: 16 * KIB }),
-  defineCell(1, 'produce', 'java', { recordBytes: 100 }),
+  defineCell(1, 'produce', 'generator', { partitions: 1000, batchBytes: 16 * KIB, plannedSeconds: 45 }),
   defineCell(1, 'produce', 'java', { partitions: 100 }),
-  defineCell(1, 'produce', 'librdkafka'),
-  defineCell(1, 'tail', 'generator'),
-  defineCell(1, 'cached', 'java'),
-  defineCell(1, 'cold', 'generator'),
-  defineCell(1, 'latency', 'generator', { batchBytes: 16 * KIB }),
-  defineCell(3, 'produce', 'generator'),
-  defineCell(3, 'produce', 'generator', { recordBytes: 100, codec: 'zstd' }),
-  defineCell(3, 'produce', 'java', { partitions: 100 }),
-  defineCell(3, 'produce', 'librdkafka', { codec: 'lz4' }),
-  defineCell(3, 'tail', 'generator'),
-  defineCell(3, 'latency', 'generator', { batchBytes: 16 * KIB }),
-  withTls(defineCell(1, 'produce', 'generator')),
+  defineCell(1, 'cached', 'java', { plannedSeconds: 15 }),
+  defineCell(1, 'cold', 'generator', { plannedSeconds: 15 }),
+  defineCell(1, 'sustained', 'generator', { plannedSeconds: 150 }),
+  defineCell(3, 'produce', 'fleet', { ...SMALL_FLEET, plannedSeconds: 60 }),
+  defineCell(3, 'produce', 'fleet', { ...WIDE_FLEET, plannedSeconds: 60 }),
+  defineCell(3, 'light', 'fleet', { ...SMALL_FLEET, plannedSeconds: 45 }),
+  defineCell(3, 'produce', 'java', { partitions: 100, plannedSeconds: 40 }),
+  withTls(defineCell(1, 'produce', 'generator', { plannedSeconds: 60 })),
   withTls(defineCell(1, 'cached', 'generator')),
 ]
 
@@ -64,20 +81,25 @@ export function isReadOnly({ kind }: Cell): boolean {
   return kind === 'cached' || kind === 'cold'
 }
 
+/** At a fixed rate, where latency is the result. */
+export function isPaced({ kind }: Cell): boolean {
+  return kind === 'latency' || kind === 'light'
+}
+
+/** Flushing does not affect reads. At half load, Kafka with fsync would set a rate that loads nobody else. */
+export function takesPart(name: ContestantName, cell: Cell): boolean {
+  if (isReadOnly(cell)) return name === 'kafka' || name === 'ottla-fsync'
+  return cell.kind !== 'latency' || name !== 'kafka-fsync'
+}
+
 export function describeSetup({ brokers, tls }: Setup): string {
   return (brokers === 1 ? '1 broker' : `${brokers} brokers`) + (tls === true ? ', TLS' : '')
 }
 
-export function describeCell({ kind, client, recordBytes, partitions, codec, ...setup }: Cell): string {
-  const action = {
-    produce: 'produce',
-    tail: 'tailing read',
-    cached: 'cached read',
-    cold: 'cold read',
-    latency: 'half load',
-  }
+export function describeCell({ kind, client, recordBytes, partitions, codec, ...cell }: Cell): string {
+  const size = { [KIB]: '1 KiB', 1000: '1 KB' }[recordBytes] ?? `${recordBytes} B`
   return [
-    `${describeSetup(setup)}: ${action[kind]} ${recordBytes === KIB ? '1 KiB' : `${recordBytes} B`}`,
+    `${describeSetup(cell)}: ${KINDS[kind].action} ${client === 'fleet' ? `${cell.batchesPerRequest} × ` : ''}${size}`,
     ...(codec === 'none' ? [] : [codec]),
     `${partitions.toLocaleString('en-US')} partitions`,
     client === 'java' ? 'Java' : client,

@@ -1,9 +1,6 @@
-/** The real clients: Kafka's Java client in one long-lived JVM, and librdkafka through kcat. */
-import { spawn } from 'node:child_process'
-import { once } from 'node:events'
-import { existsSync, readFileSync, writeFileSync } from 'node:fs'
+/** Kafka's Java client, in one long-lived JVM. */
+import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { pipeline } from 'node:stream/promises'
 
 import type { KafkaTools } from '../../kafka/tools.ts'
 import { LongProcess } from '../../../common/testing/process.ts'
@@ -19,7 +16,6 @@ export interface ClientLoad extends BatchShape {
 
 /** At least one batch of any client, so that no codec finds a repeated record. */
 const PAYLOAD_BYTES = 1024 * 1024
-const KCAT_TIMEOUT_MS = 30_000
 /** The throughput collector leaves the most CPU to the brokers. */
 const JVM_FLAGS = ['-Xms512M', '-Xmx512M', '-XX:+UseParallelGC']
 
@@ -57,28 +53,6 @@ export class Clients {
 
   consumeWithJava(bootstrap: string, topic: string): Promise<Transfer> {
     return this.#callJava(['consume', bootstrap, topic])
-  }
-
-  async produceWithLibrdkafka(load: ClientLoad): Promise<Transfer> {
-    const { bootstrap, topic, recordBytes, codec, batchBytes, seconds, maxBytes } = load
-    const lines = readFileSync(this.#payloadFile(recordBytes))
-    const args = ['-P', '-b', bootstrap, '-t', topic, '-z', codec, '-X', 'acks=all', '-X', `batch.size=${batchBytes}`]
-    const kcat = spawn('kcat', args, {
-      stdio: ['pipe', 'ignore', 'inherit'],
-      timeout: KCAT_TIMEOUT_MS,
-      killSignal: 'SIGKILL',
-    })
-    const startMs = performance.now()
-    let bytes = 0
-    function* input(): Generator<Buffer> {
-      while (performance.now() - startMs < seconds * 1000 && bytes < maxBytes) {
-        bytes += (lines.length / (recordBytes + 1)) * recordBytes
-        yield lines
-      }
-    }
-    await Promise.all([once(kcat, 'close'), pipeline(input(), kcat.stdin)])
-    if (kcat.exitCode !== 0) throw new Error(`kcat ended with ${String(kcat.exitCode ?? kcat.signalCode)}`)
-    return { bytes, seconds: (performance.now() - startMs) / 1000 }
   }
 
   /** Ends the JVM. The next call starts another. */

@@ -1,5 +1,9 @@
-/** A contestant in the matrix. Records its failures, and is redeployed after a crash or a hang so that the run goes on. */
+/**
+ * Kafka or Ottla in the matrix. One deployment serves both flush policies, which are topic configs, so it warms up once.
+ * Records its failures, and is redeployed after a crash or a hang so that the run goes on.
+ */
 import { deploy, type Deployment } from '../deployment.ts'
+import type { BrokerKind } from '../../lib/broker.ts'
 import { residentBytesOf } from '../machine.ts'
 import type { ContestantName } from '../options.ts'
 import type { BenchContext } from '../parts.ts'
@@ -7,17 +11,17 @@ import type { Cell } from './cells.ts'
 import { warmUp } from './warm-up.ts'
 import { type Sample, type SampleOptions, SampleTimeoutError, Workload } from './workload.ts'
 
-const MAX_FAILURES_PER_CELL = 2
+const MAX_FAILURES_PER_CELL = 3
 
 export class Entrant {
-  readonly name: ContestantName
+  readonly kind: BrokerKind
   readonly #context: BenchContext
+  readonly #workloads = new Map<ContestantName, Workload>()
   #deployment: Deployment | undefined
-  #workload: Workload | undefined
   #failures = 0
 
-  constructor(name: ContestantName, context: BenchContext) {
-    this.name = name
+  constructor(kind: BrokerKind, context: BenchContext) {
+    this.kind = kind
     this.#context = context
   }
 
@@ -25,39 +29,43 @@ export class Entrant {
     return this.#deployment?.pids ?? []
   }
 
-  /** Deploys and warms up first, if it is not running. */
+  /** Deploys and warms up, if it is not running. */
   async beginCell(cell: Cell): Promise<void> {
     const { clients, options, file } = this.#context
-    if (this.#deployment === undefined) {
-      await this.#attempt(`warm-up for ${cell.id}`, async () => {
-        this.#deployment = await deploy(this.name, cell, this.#context)
-        file.results.warmUps.push(await warmUp(this.#deployment, clients, options.quick))
-      })
-    }
-    this.#workload = this.#deployment && new Workload(cell, this.#deployment, clients)
     this.#failures = 0
+    if (this.#deployment !== undefined) return
+    await this.#attempt(`${cell.id}, warm-up of ${this.kind}`, async () => {
+      this.#deployment = await deploy(this.kind === 'kafka' ? 'kafka' : 'ottla-fsync', cell, this.#context)
+      file.results.warmUps.push(await warmUp(this.#deployment, clients, options.quick))
+    })
   }
 
-  /** Undefined if the sample failed, or if the contestant has dropped out of this cell. */
-  async sample(what: string, options: SampleOptions): Promise<Sample | undefined> {
-    if (this.#failures >= MAX_FAILURES_PER_CELL) return undefined
-    const sample = await this.#attempt(what, async () => await this.#workload?.sample(options))
-    if (sample === undefined) await this.deleteTopic()
+  /** Undefined if the sample failed, or if this broker has dropped out of the cell. */
+  async sample(cell: Cell, name: ContestantName, options: SampleOptions): Promise<Sample | undefined> {
+    if (this.#deployment === undefined || this.#failures >= MAX_FAILURES_PER_CELL) return undefined
+    const workload = this.#workloads.get(name) ?? new Workload(cell, this.#deployment, this.#context.clients, name)
+    this.#workloads.set(name, workload)
+    const sample = await this.#attempt(`${cell.id}, ${name}`, () => workload.sample(options))
+    if (sample === undefined || cell.kind === 'sustained') await this.deleteTopics(cell)
     return sample
   }
 
-  async deleteTopic(): Promise<void> {
-    await this.#attempt('topic deletion', async () => await this.#workload?.clear())
+  async deleteTopics(cell: Cell): Promise<void> {
+    for (const [name, workload] of this.#workloads) {
+      await this.#attempt(`${cell.id}, topic deletion, ${name}`, () => workload.clear())
+    }
+    this.#workloads.clear()
   }
 
   async end(): Promise<void> {
     const deployment = this.#deployment
-    this.#deployment = this.#workload = undefined
-    await this.#context.file.attempt(`shutdown, ${this.name}`, async () => await deployment?.end())
+    this.#deployment = undefined
+    this.#workloads.clear()
+    await this.#context.file.attempt(`shutdown, ${this.kind}`, async () => await deployment?.end())
   }
 
   #attempt<T>(what: string, step: () => Promise<T>): Promise<T | undefined> {
-    return this.#context.file.attempt(`${what}, ${this.name}`, async () => {
+    return this.#context.file.attempt(what, async () => {
       try {
         return await step()
       } catch (error) {

@@ -1,101 +1,118 @@
-/** Runs the matrix cell by cell: an unrecorded rehearsal, then rounds in rotating order. */
+/**
+ * Runs the matrix cell by cell: an unrecorded rehearsal, then rounds in rotating order. The run has a schedule: each cell
+ * gets its share of the time that is left, and takes as many rounds as fit.
+ */
+import { kindOf } from '../contestants.ts'
 import { syncedBandwidth } from '../disk.ts'
 import { waitForIdleCores } from '../machine.ts'
 import { format, rotated } from '../measure.ts'
+import type { ContestantName } from '../options.ts'
 import type { BenchContext } from '../parts.ts'
 import type { CellResult } from '../results.ts'
-import { type Cell, describeSetup } from './cells.ts'
+import { type Cell, describeSetup, isReadOnly, LIGHT_REQUESTS_PER_SECOND, takesPart } from './cells.ts'
 import { Entrant } from './entrant.ts'
-import { cpu, memory, p50, p99, throughput } from './statistics.ts'
-import { compilerShare, isCompiling } from './warm-up.ts'
+import { figuresOf, memory, throughput } from './statistics.ts'
+import { compilerShare, isCompiling, MAX_WARM_UP_SECONDS } from './warm-up.ts'
 import type { Sample, SampleOptions } from './workload.ts'
 
-interface Pace {
-  /** Of one sample. */
-  readonly seconds: number
-  readonly maxRehearsals: number
-}
-
-const QUICK: Pace = { seconds: 0.75, maxRehearsals: 0 }
-/** The schedule, per recorded sample. It covers rehearsals, write-back and topic changes too. */
-const SCHEDULED_MS_PER_SAMPLE = 4000
+const SAMPLE_SECONDS = 1.5
+const QUICK_SAMPLE_SECONDS = 0.5
+const MAX_REHEARSALS = 4
+/** Taken even behind schedule, except of the long sustained samples. */
+const MIN_ROUNDS = 2
+/** For starting and ending the deployments of a setup, by its number of brokers. */
+const DEPLOY_SECONDS = { 1: 20, 3: 30 }
 
 export async function runMatrix(context: BenchContext): Promise<void> {
-  const { options, file, folder } = context
-  let slackMs = 0
+  const { options } = context
+  const kinds = [...new Set(options.contestants.map(kindOf))]
+  const setUpSeconds = (cells: readonly Cell[]): number =>
+    sum(
+      [...new Map(cells.map((cell) => [describeSetup(cell), cell.brokers])).values()],
+      (brokers) => DEPLOY_SECONDS[brokers] + sum(kinds, (kind) => MAX_WARM_UP_SECONDS[kind][brokers]),
+    )
+  const plannedSeconds = (cells: readonly Cell[]): number => sum(cells, (cell) => cell.plannedSeconds)
+  const totalSeconds = setUpSeconds(options.cells) + plannedSeconds(options.cells)
+  const endSeconds = process.uptime() + totalSeconds
   // Only deployments of one setup run at a time.
-  for (const cells of Map.groupBy(options.cells, describeSetup).values()) {
+  for (const [setup, cells] of Map.groupBy(options.cells, describeSetup)) {
     await using cleanup = new AsyncDisposableStack()
-    const entrants = options.contestants.map((name) => cleanup.adopt(new Entrant(name, context), (each) => each.end()))
+    const entrants = kinds.map((kind) => cleanup.adopt(new Entrant(kind, context), (each) => each.end()))
     await waitForIdleCores([], options.idleLimitMs)
-    for (const [index, cell] of cells.entries()) {
+    for (const cell of cells) {
       for (const entrant of entrants) await entrant.beginCell(cell)
-      const startMs = performance.now()
-      if (options.quick ? index === 0 : index % 2 === 0) {
-        await file.attempt('disk bandwidth', async () =>
-          file.results.diskBytesPerSecond.push(await syncedBandwidth(folder)),
-        )
-      }
-      await runCell(context, cell, rotated(entrants, index), options.quick ? QUICK : paceFor(slackMs))
-      await Promise.all(entrants.map((entrant) => entrant.deleteTopic()))
-      const elapsedMs = performance.now() - startMs
-      slackMs += SCHEDULED_MS_PER_SAMPLE * options.rounds * entrants.length - elapsedMs
-      console.error(`${cell.id} took ${format(elapsedMs / 1000)} s`)
+      const index = options.cells.indexOf(cell)
+      const left = options.cells.slice(index)
+      const leftSeconds =
+        endSeconds - process.uptime() - setUpSeconds(left.filter((each) => describeSetup(each) !== setup))
+      const seconds = options.isScheduled ? (leftSeconds * cell.plannedSeconds) / plannedSeconds(left) : Infinity
+      const of = options.isScheduled ? ` of about ${endSeconds.toFixed(0)}` : ''
+      console.error(`[${process.uptime().toFixed(0)}${of} s] ${index + 1}/${options.cells.length}: ${cell.id}`)
+      await runCell(context, cell, entrants, seconds)
+      for (const entrant of entrants) await entrant.deleteTopics(cell)
     }
   }
-}
-
-/** A run that is behind schedule shortens its samples before it gives up rehearsals. */
-function paceFor(slackMs: number): Pace {
-  if (slackMs < -60_000) return { seconds: 1, maxRehearsals: 4 }
-  return { seconds: slackMs < 0 ? 1.25 : 2, maxRehearsals: 8 }
 }
 
 async function runCell(
-  { options, file }: BenchContext,
+  { options, file, folder }: BenchContext,
   cell: Cell,
   entrants: readonly Entrant[],
-  { seconds, maxRehearsals }: Pace,
+  allowedSeconds: number,
 ): Promise<void> {
+  const startSeconds = process.uptime()
+  const spentSeconds = (): number => process.uptime() - startSeconds
+  const names = options.contestants.filter((name) => takesPart(name, cell))
+  const isSustained = cell.kind === 'sustained'
   const result: CellResult = { cell, samples: {} }
   file.results.cells.push(result)
-  if (cell.kind === 'latency') {
-    const saturated = await rehearse(cell, entrants, { seconds }, Math.max(1, maxRehearsals / 2))
-    // Everyone is offered the same load: half of what the slowest contestant sustains.
-    result.offeredBytesPerSecond = (1e6 * Math.min(...saturated.map(throughput.of))) / 2
+  const sample = async (name: ContestantName, load: SampleOptions): Promise<Sample | undefined> => {
+    const idlePids = entrants.filter(({ kind }) => kind !== kindOf(name)).flatMap(({ pids }) => pids)
+    return await entrants.find(({ kind }) => kind === kindOf(name))?.sample(cell, name, { ...load, idlePids })
   }
-  const load = { seconds, bytesPerSecond: result.offeredBytesPerSecond }
-  await rehearse(cell, entrants, load, maxRehearsals)
-  for (let round = 1; round <= options.rounds; round++) {
-    for (const entrant of rotated(entrants, round - 1)) {
-      const what = `${cell.id}, round ${round}`
-      const idlePids = entrants.filter((other) => other !== entrant).flatMap(({ pids }) => pids)
-      const sample = await entrant.sample(what, { ...load, idlePids })
-      if (sample === undefined) continue
-      result.samples[entrant.name] = [...(result.samples[entrant.name] ?? []), sample]
-      file.save()
-      const figures = [throughput, cpu, memory, ...(cell.kind === 'latency' ? [p50, p99] : [])]
-      const text = figures.map(({ of, unit }) => `${format(of(sample))} ${unit}`).join(', ')
-      console.error(`${what}, ${entrant.name}: ${text}, JIT ${format(100 * compilerShare([sample]))} %`)
+  /** Repeats while the JVM compiles the cell's code paths, in the first third of the cell's time. */
+  const rehearse = async (load: SampleOptions): Promise<Sample[]> => {
+    const last: Sample[] = []
+    for (const name of names) {
+      let taken = await sample(name, load)
+      for (let run = 1; run < MAX_REHEARSALS && !options.quick && spentSeconds() < allowedSeconds / 3; run++) {
+        if (taken !== undefined && isCompiling([taken])) taken = await sample(name, load)
+      }
+      if (taken !== undefined) last.push(taken)
     }
+    return last
+  }
+
+  const seconds = options.quick ? QUICK_SAMPLE_SECONDS : SAMPLE_SECONDS
+  if (cell.kind === 'light') result.offeredBytesPerSecond = LIGHT_REQUESTS_PER_SECOND * cell.recordBytes
+  if (cell.kind === 'latency') {
+    // Everyone is offered the same load: half of what the slowest sustains.
+    result.offeredBytesPerSecond = (1e6 * Math.min(...(await rehearse({ seconds })).map(throughput.of))) / 2
+  }
+  const load = { seconds, bytesPerSecond: result.offeredBytesPerSecond, isQuick: options.quick }
+  // The first sample writes the data of a read, and makes each producer of a fleet known to its partitions.
+  const rehearsalSeconds = isReadOnly(cell) || cell.client === 'fleet' ? seconds : seconds / 2
+  if (!isSustained && !options.quick) await rehearse({ ...load, seconds: rehearsalSeconds })
+  for (let round = 1; round <= options.rounds; round++) {
+    const roundStartSeconds = spentSeconds()
+    for (const [index, name] of rotated(names, (round - 1) * (isSustained ? 2 : 1)).entries()) {
+      if (isSustained && index % 2 === 0) {
+        const rate = await file.attempt(`${cell.id}, disk bandwidth`, () => syncedBandwidth(folder))
+        if (rate !== undefined) (result.diskBytesPerSecond ??= []).push(rate)
+      }
+      const taken = await sample(name, load)
+      if (taken === undefined) continue
+      ;(result.samples[name] ??= []).push(taken)
+      file.save()
+      const figures = [...figuresOf(cell), memory].map(({ of, unit }) => `${format(of(taken))} ${unit}`)
+      console.error(`  round ${round}, ${name}: ${figures.join(', ')}, JIT ${format(100 * compilerShare([taken]))} %`)
+    }
+    // Another round follows if at least half of it fits. Later cells make up for the difference.
+    const isTimeUp = spentSeconds() + (spentSeconds() - roundStartSeconds) / 2 > allowedSeconds
+    if (isTimeUp && (isSustained || round >= MIN_ROUNDS)) return
   }
 }
 
-/** Runs the cell unrecorded, and again while the JVM compiles its new code paths. Returns each entrant's last sample. */
-async function rehearse(
-  cell: Cell,
-  entrants: readonly Entrant[],
-  load: SampleOptions,
-  maxRuns: number,
-): Promise<Sample[]> {
-  const last = new Map<Entrant, Sample>()
-  for (const entrant of entrants) {
-    for (let run = 0; run < maxRuns; run++) {
-      const sample = await entrant.sample(`${cell.id}, rehearsal`, load)
-      if (sample === undefined) continue
-      last.set(entrant, sample)
-      if (!isCompiling([sample])) break
-    }
-  }
-  return [...last.values()]
+function sum<T>(items: readonly T[], valueOf: (item: T) => number): number {
+  return items.reduce((total, item) => total + valueOf(item), 0)
 }

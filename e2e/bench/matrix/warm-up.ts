@@ -1,16 +1,18 @@
 /** Loads a deployment until its CPU per GB has stopped falling, so that nobody is measured while still compiling. */
 import type { WarmUp } from '../results.ts'
 import type { Deployment } from '../deployment.ts'
+import { kindOf } from '../contestants.ts'
 import { createTopic } from '../generator/topic.ts'
 import { format } from '../measure.ts'
-import { defineCell } from './cells.ts'
+import { defineCell, LIGHT_REQUESTS_PER_SECOND, SMALL_FLEET, WIDE_FLEET } from './cells.ts'
 import type { Clients } from './clients.ts'
 import { geometricMean } from './statistics.ts'
 import { type Sample, Workload } from './workload.ts'
 
 const TOLERANCE = 0.1
 const MAX_COMPILER_SHARE = 0.08
-const MAX_SECONDS = { kafka: { 1: 240, 3: 480 }, ottla: { 1: 70, 3: 90 } }
+/** By the number of brokers. */
+export const MAX_WARM_UP_SECONDS = { kafka: { 1: 100, 3: 220 }, ottla: { 1: 25, 3: 30 } }
 
 /** True if neither of the last two rounds was much cheaper than the best round before them. */
 export function hasStoppedFalling(costs: readonly number[]): boolean {
@@ -29,35 +31,45 @@ export function isCompiling(samples: readonly Sample[]): boolean {
 /** With `quick`, runs a single round. */
 export async function warmUp(deployment: Deployment, clients: Clients, quick: boolean): Promise<WarmUp> {
   const { name, brokers } = deployment
-  // The JVM discards compiled code at the first use of another codec, client or topic deletion, so every round has them all.
-  const workloads = [
-    // Compilers count calls, not bytes, so small requests warm the request path soonest.
-    defineCell(brokers, 'tail', 'generator', { recordBytes: 100, batchBytes: 1024, codec: 'lz4' }),
-    defineCell(brokers, 'produce', 'generator', { recordBytes: 100, codec: 'zstd' }),
-    defineCell(brokers, 'produce', 'java', { partitions: 24 }),
-    defineCell(brokers, 'produce', 'librdkafka', { codec: 'lz4' }),
-    defineCell(brokers, 'tail', 'generator'),
-  ].map((cell) => new Workload(cell, deployment, clients))
+  const kind = kindOf(name)
+  const startSeconds = process.uptime()
+  const narrow = { partitions: 12 * brokers }
+  // Compilers count calls, not bytes, so small requests get most of the time. The JVM discards compiled code at the
+  // first use of another flush policy, codec or client, so every round has them all.
+  const loads = [
+    { cell: defineCell(brokers, 'produce', 'fleet', { ...SMALL_FLEET, ...narrow }), weight: 3 },
+    { cell: defineCell(brokers, 'produce', 'fleet', { ...WIDE_FLEET, ...narrow }), weight: 1 },
+    { cell: defineCell(brokers, 'light', 'fleet', { ...SMALL_FLEET, ...narrow }), weight: 2 },
+    { cell: defineCell(brokers, 'produce', 'fleet', { ...WIDE_FLEET, ...narrow }), weight: 1, hasFsync: true },
+    { cell: defineCell(brokers, 'produce', 'java', narrow), weight: 0.5 },
+    ...(brokers === 1 ? (['lz4', 'zstd'] as const) : []).map((codec) => ({
+      cell: defineCell(brokers, 'tail', 'generator', { ...narrow, recordBytes: 100, batchBytes: 4096, codec }),
+      weight: 0.5,
+      hasFsync: codec === 'zstd',
+    })),
+  ].map(({ cell, weight, hasFsync = false }) => ({
+    workload: new Workload(cell, deployment, clients, hasFsync ? `${kind}-fsync` : kind),
+    seconds: weight * (kind === 'kafka' && !quick ? (1 + brokers) / 2 : 0.3),
+    bytesPerSecond: cell.kind === 'light' ? LIGHT_REQUESTS_PER_SECOND * cell.recordBytes : undefined,
+  }))
+  const deleteTopics = (): Promise<unknown> => Promise.all(loads.map(({ workload }) => workload.clear()))
   // Without a topic that stays, Kafka would replace its replica fetcher threads between cells.
   await createTopic(deployment.address, 'resident', brokers, brokers)
-  const sampleSeconds = name === 'kafka' && !quick ? (1 + brokers) / 2 : 0.5
-  const maxSeconds = quick ? 0 : MAX_SECONDS[name === 'kafka' ? 'kafka' : 'ottla'][brokers]
-  const startMs = performance.now()
   const cpuSecondsPerGb: number[] = []
   for (;;) {
     const samples: Sample[] = []
-    for (const [index, workload] of workloads.entries()) {
-      samples.push(await workload.sample({ seconds: (index === 0 ? 3 : 1) * sampleSeconds }))
-    }
-    await Promise.all(workloads.map((workload) => workload.clear()))
+    for (const { workload, ...load } of loads) samples.push(await workload.sample(load))
     const cost = geometricMean(samples.map(({ cpuSeconds, bytes }) => cpuSeconds / (bytes / 1e9)))
-    cpuSecondsPerGb.push(cost)
-    const seconds = (performance.now() - startMs) / 1000
+    const rounds = cpuSecondsPerGb.push(cost)
+    const seconds = process.uptime() - startSeconds
     console.error(
-      `warm-up, ${name}, ${format(seconds)} s: ${format(cost)} CPU s/GB, JIT ${format(100 * compilerShare(samples))} %`,
+      `warm-up, ${kind}, ${format(seconds)} s: ${format(cost)} CPU s/GB, JIT ${format(100 * compilerShare(samples))} %`,
     )
     const isSteady = hasStoppedFalling(cpuSecondsPerGb) && !isCompiling(samples)
-    if (isSteady || seconds > maxSeconds) {
+    const isLast = isSteady || quick || seconds + seconds / rounds / 2 > MAX_WARM_UP_SECONDS[kind][brokers]
+    // The first deletion of a topic discards compiled code too.
+    if (isLast || (rounds === 1 && kind === 'kafka')) await deleteTopics()
+    if (isLast) {
       return { contestant: name, brokers, tls: deployment.address.ca !== undefined, cpuSecondsPerGb, seconds, isSteady }
     }
   }

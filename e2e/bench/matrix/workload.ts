@@ -1,16 +1,20 @@
 /** One cell on one deployment: owns the cell's topic, and takes samples. */
 import { sleep, waitFor } from '../../../common/testing/wait.ts'
+import { hasFsync, topicConfig } from '../contestants.ts'
 import type { Deployment } from '../deployment.ts'
-import { evictTopic, partitionDirectories, segmentBytes } from '../disk.ts'
+import { dirtyAllowanceBytes, evictTopic, partitionDirectories, segmentBytes, syncFileSystem } from '../disk.ts'
 import { type Batches, createBatches } from '../generator/batches.ts'
 import { consume, type Latency, sumOffsets, tail } from '../generator/consumer.ts'
-import { produce, type Transfer } from '../generator/producer.ts'
+import { Fleet } from '../generator/fleet.ts'
+import { produce, type ProduceOptions, type Transfer } from '../generator/producer.ts'
 import { createTopic, deleteTopic, describeTopic, endOffsets, type Topic } from '../generator/topic.ts'
+import type { ContestantName } from '../options.ts'
 import { measureUsage, settle, type Usage } from '../usage.ts'
-import { type Cell, isReadOnly } from './cells.ts'
+import { type Cell, FLEET_PRODUCERS, isPaced, isReadOnly } from './cells.ts'
 import type { Clients } from './clients.ts'
 
 export interface Sample extends Transfer, Usage, Partial<Latency> {
+  readonly records: number
   /** Growth of the segments, over all replicas. */
   readonly storedBytes: number
 }
@@ -19,6 +23,8 @@ export interface SampleOptions {
   readonly seconds: number
   readonly bytesPerSecond?: number | undefined
   readonly idlePids?: readonly number[]
+  /** A sustained sample lasts `seconds`, like the others. */
+  readonly isQuick?: boolean
 }
 
 export class SampleTimeoutError extends Error {}
@@ -28,9 +34,15 @@ const MAX_STORED_BYTES_PER_SECOND = 600e6
 /** A topic that has grown beyond this is replaced before the next sample. */
 const MAX_TOPIC_BYTES = 3e9
 const CONNECTIONS_PER_LEADER = 4
+const FLEET_CONSUMERS = 3
+/** The size of a sustained sample, relative to what the page cache accepts before it makes writers wait. */
+const SUSTAINED_ALLOWANCES = 1.2
+/** With fsync the page cache is no help, so a slow broker need not store all of that. */
+const MAX_SUSTAINED_SECONDS_WITH_FSYNC = 15
+const MIN_SUSTAINED_BYTES_PER_MS = 50e3
 /** Eviction runs one process per segment, which is too slow for wide topics. */
 const MAX_RECYCLED_PARTITIONS = 6
-const TIMEOUT_MS = 45_000
+const TIMEOUT_MS = 60_000
 /** Ottla may hold the last few MB in memory for two seconds before it writes them to segments. */
 const SEGMENT_WRITE_DELAY_MS = 2200
 
@@ -41,19 +53,24 @@ export class Workload {
   readonly #deployment: Deployment
   readonly #clients: Clients
   readonly #batches: Batches
+  readonly #contestant: ContestantName
   #topic: Topic | undefined
+  #fleet: Fleet | undefined
 
-  constructor(cell: Cell, deployment: Deployment, clients: Clients) {
+  /** `contestant` sets the topic's flush policy. */
+  constructor(cell: Cell, deployment: Deployment, clients: Clients, contestant = deployment.name) {
+    this.#contestant = contestant
     this.#cell = cell
     this.#deployment = deployment
     this.#clients = clients
-    // With a real client, these batches only prepare the topic.
-    this.#batches = createBatches({ ...cell, batchBytes: Math.min(cell.batchBytes, 64 * 1024) })
+    // With another client than the generator, these batches only prepare the topic.
+    this.#batches = createBatches(cell)
   }
 
   /** After a {@link SampleTimeoutError} the load may still be running: end the deployment. */
   sample(options: SampleOptions): Promise<Sample> {
-    return withTimeout(this.#sample(options))
+    const extraMs = this.#cell.kind === 'sustained' ? dirtyAllowanceBytes() / MIN_SUSTAINED_BYTES_PER_MS : 0
+    return withTimeout(this.#sample(options), TIMEOUT_MS + extraMs)
   }
 
   /** Deletes the topic and waits until its files are gone. */
@@ -62,6 +79,7 @@ export class Workload {
     const { name } = this.#topic
     const { address, logDirs } = this.#deployment
     this.#topic = undefined
+    await this.#fleet?.close()
     await withTimeout(deleteTopic(address, name))
     await waitFor(
       `the deletion of ${name}`,
@@ -88,29 +106,37 @@ export class Workload {
     const records = sumOffsets(await endOffsets(await describeTopic(address, topic.name))) - recordsBefore
     const counted = result.bytes / this.#cell.recordBytes
     if (records !== counted) throw new Error(`the client counted ${counted} records, but the log has ${records}`)
-    return { ...result, storedBytes: segmentBytes(logDirs, topic.name) - storedBefore }
+    return { ...result, records, storedBytes: segmentBytes(logDirs, topic.name) - storedBefore }
   }
 
-  /** Writes to every partition, so that files are open and followers are fetching before the clock starts. */
+  /**
+   * Writes to every partition, so that files are open and followers are fetching before the clock starts. It takes two
+   * batches, because Kafka's first write to a mapped index file costs it milliseconds.
+   */
   async #prepareTopic(seconds: number): Promise<Topic> {
     const { address, brokers } = this.#deployment
     const batches = this.#batches
-    const topic = await createTopic(address, `matrix-${topicCount++}`, this.#cell.partitions, brokers)
+    const config = topicConfig(this.#contestant)
+    const topic = await createTopic(address, `matrix-${topicCount++}`, this.#cell.partitions, brokers, config)
     this.#topic = topic
     await Promise.all(
       topic.leaders.map((leader) => {
         const maxBytes = isReadOnly(this.#cell)
           ? this.#maxBytes(seconds) / brokers
-          : leader.partitions.length * batches.valueBytes
+          : 2 * leader.partitions.length * batches.valueBytes
         return produce({ ...topic, leaders: [leader] }, { batches, seconds: Infinity, maxBytes })
       }),
     )
+    if (this.#cell.client === 'fleet') {
+      this.#fleet = new Fleet(topic, { ...this.#cell, producers: FLEET_PRODUCERS })
+      await this.#fleet.connect()
+    }
     if (this.#cell.kind === 'cold') await sleep(SEGMENT_WRITE_DELAY_MS)
     await settle(this.#deployment)
     return topic
   }
 
-  #run(topic: Topic, { seconds, bytesPerSecond }: SampleOptions): Promise<Transfer & Partial<Latency>> {
+  #run(topic: Topic, { seconds, bytesPerSecond, isQuick }: SampleOptions): Promise<Transfer & Partial<Latency>> {
     const cell = this.#cell
     const { bootstrap } = this.#deployment
     if (isReadOnly(cell)) {
@@ -119,17 +145,26 @@ export class Workload {
         : consume(topic, cell.recordBytes)
     }
     const limits = { seconds, maxBytes: this.#maxBytes(seconds) }
-    if (cell.client === 'generator') {
-      return (cell.kind === 'produce' ? produce : tail)(topic, {
-        ...limits,
-        batches: this.#batches,
-        bytesPerSecond,
-        connections: CONNECTIONS_PER_LEADER,
-        isOrdered: cell.kind === 'latency',
-      })
+    if (cell.client === 'java')
+      return this.#clients.produceWithJava({ ...cell, ...limits, bootstrap, topic: topic.name })
+    const isOrdered = cell.kind === 'latency'
+    const load = { ...limits, batches: this.#batches, bytesPerSecond, connections: CONNECTIONS_PER_LEADER, isOrdered }
+    if (cell.kind === 'sustained') {
+      const maxBytes = (SUSTAINED_ALLOWANCES * dirtyAllowanceBytes()) / cell.brokers
+      const maxSeconds = hasFsync(this.#contestant) ? MAX_SUSTAINED_SECONDS_WITH_FSYNC : Infinity
+      return this.#produceToDisk(topic, isQuick === true ? load : { ...load, seconds: maxSeconds, maxBytes })
     }
-    const load = { ...cell, ...limits, bootstrap, topic: topic.name }
-    return cell.client === 'java' ? this.#clients.produceWithJava(load) : this.#clients.produceWithLibrdkafka(load)
+    const send = (options: ProduceOptions): Promise<Transfer> =>
+      this.#fleet?.produce(options) ?? produce(topic, options)
+    if (cell.kind !== 'tail' && !isPaced(cell)) return send(load)
+    return tail(topic, (onSend) => send({ ...load, onSend }), cell.client === 'fleet' ? FLEET_CONSUMERS : 1)
+  }
+
+  async #produceToDisk(topic: Topic, load: ProduceOptions): Promise<Transfer> {
+    const startMs = performance.now()
+    const { bytes } = await produce(topic, load)
+    await Promise.all(this.#deployment.logDirs.map(syncFileSystem))
+    return { bytes, seconds: (performance.now() - startMs) / 1000 }
   }
 
   #maxBytes(seconds: number): number {
@@ -139,8 +174,11 @@ export class Workload {
   }
 }
 
-function withTimeout<T>(work: Promise<T>): Promise<T> {
+function withTimeout<T>(work: Promise<T>, timeoutMs = TIMEOUT_MS): Promise<T> {
   const { promise, reject } = Promise.withResolvers<never>()
-  const timer = setTimeout(() => reject(new SampleTimeoutError(`no result within ${TIMEOUT_MS} ms`)), TIMEOUT_MS)
+  const timer = setTimeout(
+    () => reject(new SampleTimeoutError(`no result within ${timeoutMs.toFixed(0)} ms`)),
+    timeoutMs,
+  )
   return Promise.race([work, promise]).finally(() => clearTimeout(timer))
 }

@@ -1,129 +1,124 @@
-/** The results of a run: as a full report with its targets and conditions, and as a section of the manual. */
-import { describeCell, describeSetup } from '../matrix/cells.ts'
+/** The results of a run: as a full report with its conditions, and as a section of the manual. */
+import { describeCell, describeSetup, FLEET_PRODUCERS, LIGHT_REQUESTS_PER_SECOND } from '../matrix/cells.ts'
 import {
-  baselineRate,
-  cpu,
+  comparisons,
   type Figure,
+  figuresOf,
   memory,
-  p50,
-  p99,
   peakMemory,
   type Spread,
   spreadOf,
   summarize,
-  throughput,
 } from '../matrix/statistics.ts'
 import { compilerShare } from '../matrix/warm-up.ts'
 import { format } from '../measure.ts'
 import type { ContestantName } from '../options.ts'
-import { targetList, titles } from '../report.ts'
-import type { CellResult, Results } from '../results.ts'
+import type { CellResult, Results, WarmUp } from '../results.ts'
 import type { Plot } from './plots.ts'
-import { judge } from './targets.ts'
-
-type WarmUp = Results['warmUps'][number]
+import { groupRatio, groups, shareOfDisk } from './summary.ts'
 
 interface Row {
   readonly label: string
   readonly figure: Pick<Figure, 'unit' | 'better'>
   readonly spread: (name: ContestantName) => Spread
-  /** Set where the disk is the baseline. */
-  readonly diskRate?: number | undefined
 }
+
+const COLUMNS = [
+  ['kafka', 'Kafka'],
+  ['kafka-fsync', 'Kafka fsync'],
+  ['ottla-fsync', 'Default'],
+  ['ottla', 'Relaxed'],
+] as const
+const RATIO_TITLES = comparisons.map(({ title }) => title)
+
+const TERMS = [
+  ['Kafka', 'Apache Kafka, which by default acknowledges records without an fsync'],
+  ['Kafka fsync', 'Kafka with `flush.messages=1`, which is as durable as Ottla by default'],
+  ['Default', 'Ottla, which fsyncs each record before it acknowledges `acks=all` or serves it'],
+  ['Relaxed', 'Ottla with `flush.messages=9223372036854775807`, which skips that fsync, as Kafka does'],
+  [
+    'Fleet',
+    `${FLEET_PRODUCERS} idempotent producers with one request in flight each. 10 × 1 KB is ten batches a request`,
+  ],
+  ['Light load', `The fleet at ${LIGHT_REQUESTS_PER_SECOND} requests a second, with tailing consumers`],
+  ['Generator', "The benchmark's own bulk client, which sends ready-made batches"],
+]
 
 export function markdownReport(results: Results, plots: readonly Plot[]): string {
   return paragraphs([
     results.quick ? '**Quick run: Kafka is still compiling, so these ratios flatter Ottla.**' : '',
-    ...comparison(results, targetTable(results), plots),
-    targetList(results.measurements, results.contestants).join('\n'),
-    machineConditions(results),
+    ...comparison(results, plots),
     bullets([...results.warmUps.map(describeWarmUp), ...disturbances(results)]),
   ])
 }
 
-/** The figures without the project's targets, and of the run's log only what casts doubt on them. */
+/** Of the run's log, only what casts doubt on the figures. */
 export function manualSection(results: Results, plots: readonly Plot[]): string {
   return paragraphs([
-    ...comparison(results, summaryTable(results), plots),
-    machineConditions(results),
+    table(['Term', 'Meaning'], TERMS),
+    ...comparison(results, plots),
     bullets(results.warmUps.filter(({ isSteady }) => !isSteady).map(describeWarmUp)),
   ])
 }
 
-function comparison(results: Results, summary: string, plots: readonly Plot[]): string[] {
-  const { kafkaVersion, machine, rounds, failures } = results
+function comparison(results: Results, plots: readonly Plot[]): string[] {
+  const { kafkaVersion, machine, failures } = results
   return [
-    `Apache Kafka ${kafkaVersion} and Ottla on ${machine}. Rounds: ${rounds}.`,
+    `Apache Kafka ${kafkaVersion} and Ottla on ${machine}.`,
     bullets(failures.map((failure) => `**Failed:** ${failure}`)),
     '**Bold** ratios are losses to Kafka. A row that covers several workloads is their geometric mean.',
-    summary,
+    summaryTable(results),
+    describeDisk(results),
     ...plots.map(({ title, path }) => `![${title}](${path})`),
     'Each figure is the median of the rounds, with their range.',
     resultTable(results),
+    machineConditions(results),
   ]
 }
 
 function summaryTable(results: Results): string {
-  return table(
-    ['Measure', 'Default / Kafka', 'Relaxed / Kafka', 'Default / capped Kafka'],
-    judge(results).map(({ title, figure, toBaseline, toKafka, relaxedToKafka }) => [
-      title,
-      ...[toKafka, relaxedToKafka, figure === throughput ? toBaseline : NaN].map((ratio) => ratioText(ratio, figure)),
-    ]),
-    1,
-  )
+  const rows = groups
+    .filter(({ includes }) => results.cells.some(({ cell }) => includes(cell)))
+    .map((group) => [
+      group.title,
+      ...comparisons.map((each) => ratioText(groupRatio(results, group, each), group.figure)),
+    ])
+  return table(['Measure', ...RATIO_TITLES], rows, 1)
 }
 
-function targetTable(results: Results): string {
-  if (!results.contestants.includes('kafka') || !results.contestants.includes('ottla-fsync')) return ''
-  return table(
-    ['Target', 'Outcome', 'Required', 'Aim', 'Default / baseline', 'Default / Kafka', 'Relaxed / Kafka'],
-    judge(results).map(({ title, outcome, figure, must, aim, toBaseline, toKafka, relaxedToKafka }) => [
-      title,
-      outcome.endsWith('met') ? outcome : `**${outcome}**`,
-      ...[must, aim].map((limit) => `${figure.better === 'higher' ? '≥' : '≤'} ${limit.toFixed(1)}`),
-      ...[toBaseline, toKafka, relaxedToKafka].map((ratio) => ratioText(ratio, figure)),
-    ]),
-  )
+function describeDisk(results: Results): string {
+  const rates = results.cells.flatMap(({ diskBytesPerSecond = [] }) => diskBytesPerSecond.map((rate) => rate / 1e6))
+  if (rates.length === 0) return ''
+  const shares = COLUMNS.map(([name, title]) => ({ title, share: shareOfDisk(results, name) }))
+    .filter(({ share }) => Number.isFinite(share))
+    .map(({ title, share }) => `${title} ${share.toFixed(2)}`)
+  return `The disk syncs ${spreadText(spreadOf(rates))} MB/s. Sustained bulk throughput as a ratio to that: ${shares.join(', ')}.`
 }
 
 function resultTable(results: Results): string {
   const rows: Row[] = []
   for (const [setup, cells] of Map.groupBy(results.cells, ({ cell }) => describeSetup(cell))) {
-    rows.push(...cells.flatMap((cell) => cellRows(cell, results)))
-    rows.push({
-      label: `${setup}: peak under load`,
-      figure: memory,
-      spread: (name) => peakMemory(cells, name),
-    })
+    rows.push(...cells.flatMap(cellRows))
+    rows.push({ label: `${setup}: peak under load`, figure: memory, spread: (name) => peakMemory(cells, name) })
   }
   rows.push(...measurementRows(results))
   return table(
-    ['Workload', 'Unit', 'Kafka', 'Default', 'Relaxed', 'Default / Kafka', 'Relaxed / Kafka', 'Default / disk'],
-    rows.map(({ label, figure, spread, diskRate = NaN }, index) => {
-      const [kafka, durable, relaxed] = [spread('kafka'), spread('ottla-fsync'), spread('ottla')]
-      const ratios = [durable.median / kafka.median, relaxed.median / kafka.median, durable.median / diskRate]
-      return [
-        label === rows[index - 1]?.label ? '' : label,
-        figure.unit,
-        ...[kafka, durable, relaxed].map((each) => spreadText(each)),
-        ...ratios.map((ratio) => ratioText(ratio, figure)),
-      ]
-    }),
+    ['Workload', 'Unit', ...COLUMNS.map(([, title]) => title), ...RATIO_TITLES],
+    rows.map(({ label, figure, spread }, index) => [
+      label === rows[index - 1]?.label ? '' : label,
+      figure.unit,
+      ...COLUMNS.map(([name]) => spreadText(spread(name))),
+      ...comparisons.map(({ ottla, kafka }) => ratioText(spread(ottla).median / spread(kafka).median, figure)),
+    ]),
   )
 }
 
-function cellRows(result: CellResult, results: Results): Row[] {
-  const { cell, offeredBytesPerSecond: offered } = result
-  const label = describeCell(cell) + (offered === undefined ? '' : `, ${format(offered / 1e6)} MB/s`)
-  const baseline = baselineRate(result, results)
-  const isDiskBound = baseline < summarize(result, 'kafka', throughput).median
-  return (cell.kind === 'latency' ? [p50, p99] : [throughput, cpu]).map((figure) => ({
-    label,
-    figure,
-    spread: (name) => summarize(result, name, figure),
-    diskRate: figure === throughput && isDiskBound ? baseline : undefined,
-  }))
+function cellRows(result: CellResult): Row[] {
+  const { cell, samples, offeredBytesPerSecond: offered } = result
+  const rounds = Math.max(0, ...Object.values(samples).map(({ length }) => length))
+  const rate = cell.kind === 'latency' && offered ? `, ${format(offered / 1e6)} MB/s` : ''
+  const label = `${describeCell(cell)}${rate} (${rounds} ${rounds === 1 ? 'round' : 'rounds'})`
+  return figuresOf(cell).map((figure) => ({ label, figure, spread: (name) => summarize(result, name, figure) }))
 }
 
 function measurementRows({ measurements }: Results): Row[] {
@@ -140,11 +135,11 @@ function measurementRows({ measurements }: Results): Row[] {
 
 function describeWarmUp({ contestant, cpuSecondsPerGb: costs, seconds, isSteady, ...setup }: WarmUp): string {
   const change = `from ${format(costs[0] ?? NaN)} to ${format(costs.at(-1) ?? NaN)} CPU s/GB in ${seconds.toFixed(0)} s`
-  return `Warm-up of ${titles[contestant]}, ${describeSetup(setup)}: ${change}, ${isSteady ? 'steady' : '**not yet steady**'}.`
+  const broker = contestant.startsWith('kafka') ? 'Kafka' : 'Ottla'
+  return `Warm-up of ${broker}, ${describeSetup(setup)}: ${change}, ${isSteady ? 'steady' : '**not yet steady**'}.`
 }
 
-function machineConditions({ diskBytesPerSecond, cells }: Results): string {
-  const diskRates = diskBytesPerSecond.map((rate) => rate / 1e6)
+function machineConditions({ cells }: Results): string {
   const compilerShares = cells.flatMap(({ samples }) => (samples.kafka ? 100 * compilerShare(samples.kafka) : []))
   const idleShares = cells
     .flatMap(({ samples }) => Object.values(samples).flat())
@@ -152,7 +147,6 @@ function machineConditions({ diskBytesPerSecond, cells }: Results): string {
   const sentence = (what: string, values: readonly number[], unit: string): string[] =>
     values.length === 0 ? [] : [`${what} ${spreadText(spreadOf(values))} ${unit}.`]
   return [
-    ...sentence('The disk synced', diskRates, 'MB/s'),
     ...sentence('JIT compilation took', compilerShares, "% of Kafka's CPU"),
     ...sentence('The brokers that waited for their turn used', idleShares, '% of the cores'),
   ].join(' ')
@@ -168,7 +162,7 @@ const bullets = (lines: readonly string[]): string => lines.map((line) => `- ${l
 const paragraphs = (blocks: readonly string[]): string => `${blocks.filter((block) => block !== '').join('\n\n')}\n`
 
 function spreadText({ median, min, max }: Spread): string {
-  if (Number.isNaN(median)) return 'n/a'
+  if (Number.isNaN(median)) return ''
   return min === max ? format(median) : `${format(median)} (${format(min)}–${format(max)})`
 }
 

@@ -1,6 +1,6 @@
-/** SVG plots of each cell's ratio to Kafka. The axis is logarithmic, so a loss is as long as the matching win. */
-import { describeCell } from '../matrix/cells.ts'
-import { cpu, type Figure, p99, summarize, throughput } from '../matrix/statistics.ts'
+/** SVG plots of each cell's three ratios to Kafka. The axis is logarithmic, so a loss is as long as the matching win. */
+import { describeCell, isPaced } from '../matrix/cells.ts'
+import { comparisons, cpu, cpuPerBatch, type Figure, p99, summarize, throughput } from '../matrix/statistics.ts'
 import type { CellResult, Results } from '../results.ts'
 
 export interface Plot {
@@ -10,25 +10,31 @@ export interface Plot {
   readonly svg: string
 }
 
-const SERIES = [
-  { name: 'ottla-fsync', title: 'Ottla default (fsync)', color: '#0b5cad' },
-  { name: 'ottla', title: 'Ottla relaxed', color: '#b86e00' },
-  { name: 'kafka', title: 'Kafka (no fsync)', color: '#777777' },
-] as const
-const WIDTH = 920
-const CENTER = 600
+const COLORS = ['#00805a', '#b86e00', '#0b5cad']
+const SERIES = comparisons.map((comparison, index) => ({ ...comparison, color: COLORS[index] ?? '' }))
+const WIDTH = 1000
+const CENTER = 620
 const HALF_AXIS = 210
 const TOP = 84
 const ROW_HEIGHT = 34
 
 export function createPlots({ cells, quick }: Results): Plot[] {
   const compared = cells.filter(({ samples }) => samples.kafka !== undefined)
-  const saturated = compared.filter(({ cell }) => cell.kind !== 'latency')
-  const halfLoad = compared.filter(({ cell }) => cell.kind === 'latency')
+  const withCpu = compared.filter(({ cell }) => cell.kind !== 'latency')
   return [
-    { name: 'throughput', subject: 'Throughput', figure: throughput, rows: saturated },
-    { name: 'cpu', subject: 'Broker CPU per GB', figure: cpu, rows: saturated },
-    { name: 'latency', subject: 'End-to-end p99 latency', figure: p99, rows: halfLoad },
+    {
+      name: 'throughput',
+      subject: 'Throughput',
+      figure: throughput,
+      rows: compared.filter(({ cell }) => !isPaced(cell)),
+    },
+    { name: 'cpu', subject: 'Broker CPU', figure: cpu, rows: withCpu },
+    {
+      name: 'latency',
+      subject: 'End-to-end p99 latency',
+      figure: p99,
+      rows: compared.filter(({ cell }) => isPaced(cell)),
+    },
   ]
     .filter(({ rows }) => rows.length > 0)
     .map(({ name, subject, figure, rows }) => {
@@ -40,10 +46,11 @@ export function createPlots({ cells, quick }: Results): Plot[] {
 function draw(title: string, figure: Figure, results: readonly CellResult[]): string {
   const rowY = (row: number): number => TOP + (row + 0.5) * ROW_HEIGHT
   const marks = results.flatMap((result, row) => {
-    const kafka = summarize(result, 'kafka', figure).median
-    return SERIES.map(({ name, color }, series) => {
-      const { median, min, max } = summarize(result, name, figure)
-      return { name, color, row, series, median: median / kafka, min: min / kafka, max: max / kafka }
+    const shown = figure === cpu && result.cell.client === 'fleet' ? cpuPerBatch : figure
+    return SERIES.map(({ color, ...names }, series) => {
+      const kafka = summarize(result, names.kafka, shown).median
+      const { median, min, max } = summarize(result, names.ottla, shown)
+      return { color, row, series, median: median / kafka, min: min / kafka, max: max / kafka }
     }).filter(({ median, min }) => Number.isFinite(median) && min > 0)
   })
   const octaves = Math.ceil(Math.max(1, ...marks.flatMap(({ min, max }) => [-Math.log2(min), Math.log2(max)])))
@@ -56,8 +63,8 @@ function draw(title: string, figure: Figure, results: readonly CellResult[]): st
     `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${WIDTH} ${bottom + 30}" font-family="Helvetica, Arial, sans-serif" font-size="13">`,
     '<rect width="100%" height="100%" fill="#fff"/>',
     `<text x="12" y="24" font-size="16" font-weight="bold">${title}</text>`,
-    text(12, 48, 'Median and range of the rounds', 'start'),
-    ...SERIES.map((each, index) => text(CENTER + (index - 1) * 150, 48, `● ${each.title}`, 'middle', each.color)),
+    text(12, 48, 'Median and range of Ottla’s rounds', 'start'),
+    ...SERIES.map((each, index) => text(CENTER + (index - 1) * 160, 48, `● ${each.title}`, 'middle', each.color)),
     `<rect x="${worseLeft}" y="${TOP}" width="${HALF_AXIS}" height="${bottom - TOP}" fill="#fdeeee"/>`,
     text(worseCenter, TOP - 8, 'worse than Kafka'),
     text(2 * CENTER - worseCenter, TOP - 8, 'better than Kafka'),
@@ -69,12 +76,12 @@ function draw(title: string, figure: Figure, results: readonly CellResult[]): st
       `<path d="M12 ${rowY(row + 0.5)}H${WIDTH - 12}" stroke="#ddd"/>`,
       text(12, rowY(row) + 4, describeCell(cell), 'start'),
     ]),
-    ...marks.flatMap(({ name, color, row, series, median, min, max }) => {
+    ...marks.flatMap(({ color, row, series, median, min, max }) => {
       const y = rowY(row) + (series - 1) * 9
       return [
         `<path d="M${x(min)} ${y}H${x(max)}" stroke="${color}" stroke-width="2"/>`,
         `<circle cx="${x(median)}" cy="${y}" r="4" fill="${color}"/>`,
-        ...(name === 'kafka' ? [] : [text(WIDTH - 60 + 48 * series, rowY(row) + 4, median.toFixed(2), 'end', color)]),
+        text(WIDTH - 108 + 48 * series, rowY(row) + 4, median.toFixed(2), 'end', color),
       ]
     }),
     '</svg>\n',

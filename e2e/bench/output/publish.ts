@@ -7,8 +7,7 @@ import { format, resolveConfig } from 'prettier'
 import type { Results } from '../results.ts'
 import { manualSection, markdownReport } from './markdown.ts'
 import { createPlots, type Plot } from './plots.ts'
-
-const GENERATED = /(?<=<!-- bench:start -->).*(?=<!-- bench:end -->)/s
+import { headline } from './summary.ts'
 
 /** Writes the plots to `images` under `base`, which is relative to the Markdown file's `directory`. Returns them with paths from there. */
 function writePlots(results: Results, directory: string, base: string): Plot[] {
@@ -23,14 +22,21 @@ export function renderReport(results: Results, directory: string): string {
   return markdownReport(results, writePlots(results, directory, '.'))
 }
 
-/** Replaces the generated section of `page`, which is in a section's directory of the manual. */
-export async function publish(results: Results, page: string): Promise<void> {
+/** Replaces the generated blocks of the performance page and of the README in the checkout at `root`. */
+export async function publish(results: Results, root: string): Promise<void> {
   if (results.quick) throw new Error('--docs refuses the results of --quick: Kafka was not warmed up')
-  const before = readFileSync(page, 'utf8')
-  if (!GENERATED.test(before)) throw new Error(`${page} lacks the bench:start and bench:end comments`)
-  const after = before.replace(
-    GENERATED,
-    () => `\n\n${manualSection(results, writePlots(results, dirname(page), '..'))}\n`,
-  )
-  writeFileSync(page, await format(after, { ...(await resolveConfig(page)), filepath: page }))
+  const page = join(root, 'docs/reference/performance.md')
+  // First, because it refuses an incomplete run.
+  const summary = headline(results)
+  await replaceBlock(join(root, 'README.md'), 'headline', summary)
+  await replaceBlock(page, 'headline', summary)
+  await replaceBlock(page, 'bench', manualSection(results, writePlots(results, dirname(page), '..')))
+}
+
+async function replaceBlock(path: string, name: string, content: string): Promise<void> {
+  const block = new RegExp(`(?<=<!-- ${name}:start -->).*(?=<!-- ${name}:end -->)`, 's')
+  const before = readFileSync(path, 'utf8')
+  if (!block.test(before)) throw new Error(`${path} lacks the ${name}:start and ${name}:end comments`)
+  const after = before.replace(block, () => `\n\n${content}\n\n`)
+  writeFileSync(path, await format(after, { ...(await resolveConfig(path)), filepath: path }))
 }

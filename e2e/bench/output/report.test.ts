@@ -1,115 +1,150 @@
 import assert from 'node:assert/strict'
-import { copyFileSync, globSync, mkdirSync, mkdtempDisposableSync, readFileSync } from 'node:fs'
+import { copyFileSync, globSync, mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import { type Cell, defineCell } from '../matrix/cells.ts'
+import { allCells, type Cell, defineCell, takesPart } from '../matrix/cells.ts'
 import { hasStoppedFalling } from '../matrix/warm-up.ts'
 import type { Sample } from '../matrix/workload.ts'
 import { rotated } from '../measure.ts'
-import { parseOptions } from '../options.ts'
-import type { CellResult, Results } from '../results.ts'
+import { allContestants, type ContestantName, parseOptions } from '../options.ts'
+import { type CellResult, readResults, type Results } from '../results.ts'
 import { markdownReport } from './markdown.ts'
 import { createPlots } from './plots.ts'
 import { publish } from './publish.ts'
-import { judge } from './targets.ts'
 
+const PAGE = 'docs/reference/performance.md'
 const single = defineCell(1, 'produce', 'generator')
 
-/** One GB at each of the given rates in MB/s. */
-function measured(cell: Cell, kafka: number[], ottla: number[], storedBytes = 1e9): CellResult {
-  const sample = (rate: number, compilerCpuSeconds: number): Sample => ({
+type Rates = Partial<Record<ContestantName, number[]>>
+
+/** One GB in a million records at each of the given rates in MB/s, on a disk of 600 MB/s. */
+function measured(cell: Cell, rates: Rates): CellResult {
+  const sample = (name: ContestantName, rate: number): Sample => ({
     bytes: 1e9,
+    records: 1e6,
     seconds: 1000 / rate,
-    storedBytes,
+    storedBytes: 1e9,
     cpuSeconds: 2,
-    compilerCpuSeconds,
+    compilerCpuSeconds: name.startsWith('kafka') ? 1 : 0,
     writeBackCpuSeconds: 1,
-    peakResidentBytes: 1e8,
+    peakResidentBytes: name.startsWith('kafka') ? 4e8 : 1e8,
     idleContestantsShare: 0,
+    p50Ms: 1,
+    p99Ms: 2,
   })
-  return {
-    cell,
-    samples: { kafka: kafka.map((rate) => sample(rate, 1)), 'ottla-fsync': ottla.map((rate) => sample(rate, 0)) },
-  }
+  const names = allContestants.filter((name) => takesPart(name, cell))
+  const samples = Object.fromEntries(names.map((name) => [name, (rates[name] ?? []).map((rate) => sample(name, rate))]))
+  return { cell, samples, diskBytesPerSecond: cell.kind === 'sustained' ? [600e6] : [] }
 }
 
-/** On a disk of 600 MB/s. */
 function resultsOf(...cells: CellResult[]): Results {
-  return {
-    machine: 'a machine',
-    kafkaVersion: '4',
-    quick: false,
-    rounds: 3,
-    contestants: ['kafka', 'ottla-fsync'],
-    diskBytesPerSecond: [600e6],
-    warmUps: [],
-    cells,
-    measurements: [],
-    failures: [],
-  }
+  return { machine: 'a machine', kafkaVersion: '4', quick: false, warmUps: [], cells, measurements: [], failures: [] }
 }
 
-function verdict(results: Results, title: string): unknown[] {
-  const found = judge(results).find((each) => each.title.includes(title))
-  return [found?.toBaseline.toFixed(2), found?.toKafka.toFixed(2), found?.outcome]
+function fullRun(): Results {
+  const rates = { kafka: [500], 'kafka-fsync': [100], 'ottla-fsync': [300], ottla: [550] }
+  return resultsOf(...allCells.map((cell) => measured(cell, rates)))
+}
+
+function assertIncludes(text: string, ...parts: string[]): void {
+  for (const part of parts) assert.ok(text.replaceAll(/ +/g, ' ').includes(part), `${part} is missing from\n${text}`)
+}
+
+/** A copy of the two files that hold figures. */
+function checkoutCopy(): ReturnType<typeof mkdtempDisposableSync> {
+  const root = mkdtempDisposableSync(join(tmpdir(), 'ottla-bench-docs-'))
+  mkdirSync(join(root.path, 'docs/reference'), { recursive: true })
+  for (const path of ['README.md', PAGE])
+    copyFileSync(join(import.meta.dirname, '../../..', path), join(root.path, path))
+  return root
 }
 
 describe('benchmark report', () => {
-  it('takes the geometric mean of median ratios, and shows the worst cell as a loss', () => {
-    const results = resultsOf(measured(single, [100], [450]), measured(single, [500, 100, 200], [100]))
-    assert.deepEqual(verdict(results, 'throughput, 1 broker').slice(0, 2), ['1.50', '1.50'])
-    assert.deepEqual(verdict(results, 'worst workload'), ['0.50', '0.50', 'missed'])
-    assert.ok(markdownReport(results, []).includes('| 200 (100–500) | 100 | n/a | **0.50** |'))
+  it('takes the geometric mean of median ratios, and shows the worst workload as a loss', () => {
+    const results = resultsOf(
+      measured(single, { kafka: [100], 'ottla-fsync': [450] }),
+      measured(single, { kafka: [500, 100, 200], 'ottla-fsync': [100] }),
+    )
+    assertIncludes(
+      markdownReport(results, []),
+      '| Produce throughput, all workloads, 1 broker | | | 1.50 |',
+      '| Produce throughput, worst workload | | | **0.50** |',
+      '| 200 (100–500) | | 100 | | | | **0.50** |',
+    )
   })
 
-  it('uses the disk as the baseline only where it cannot sync what Kafka stored', () => {
-    const replicated = defineCell(3, 'produce', 'generator')
-    assert.deepEqual(verdict(resultsOf(measured(replicated, [400], [180], 3e9)), 'worst'), ['0.90', '0.45', 'met'])
-    assert.deepEqual(verdict(resultsOf(measured(single, [1000], [700], 0.2e9)), 'worst'), ['0.70', '0.70', 'missed'])
-    const read = measured(defineCell(1, 'cold', 'generator'), [1000], [700], 0)
-    assert.deepEqual(verdict(resultsOf(read), 'throughput, cold'), ['0.70', '0.70', 'missed'])
+  it('compares each flush policy with its like, and sustained bulk with the disk', () => {
+    assertIncludes(
+      markdownReport(fullRun(), []),
+      '| Fleet throughput, 3 brokers | 3.00 | 1.10 | **0.60** |',
+      '| Memory under load, 1 broker | 0.25 | 0.25 | 0.25 |',
+      'Kafka 0.83, Kafka fsync 0.17, Default 0.50, Relaxed 0.92.',
+    )
   })
 
-  it("counts write-back but not the JVM's compiler as CPU", () => {
-    const results = resultsOf(measured(single, [100], [100]))
-    assert.deepEqual(verdict(results, 'Produce CPU'), ['1.50', '1.50', 'missed'])
-    assert.deepEqual(verdict(results, 'without kernel'), ['2.00', '2.00', 'missed'])
+  it("counts write-back as CPU per GB but not per batch, and the JVM's compiler as neither", () => {
+    assertIncludes(
+      markdownReport(fullRun(), []),
+      '| Produce CPU per GB | **1.50** |',
+      '| CPU µs/batch | 1.00 | 1.00 | 2.00 | 2.00 | **2.00** |',
+    )
   })
 
-  it('reports a failed cell, and meets no target that depends on it', () => {
-    const results = resultsOf(measured(single, [100], [200]), measured(single, [100], []))
+  it('reports a failed workload, and no mean that depends on it', () => {
+    const results = resultsOf(measured(single, { kafka: [100], ottla: [200] }), measured(single, { kafka: [100] }))
     results.failures.push('a cell: timeout')
-    assert.deepEqual(new Set(judge(results).map(({ outcome }) => outcome)), new Set(['incomplete']))
     const plots = createPlots(results)
     const report = markdownReport(results, plots)
-    assert.match(report, /Failed:.* a cell: timeout/)
+    assertIncludes(report, '**Failed:** a cell: timeout', '| Produce throughput, all workloads, 1 broker | | | |')
     assert.doesNotMatch(report + plots.map(({ svg }) => svg).join(''), /NaN|Infinity/)
   })
 
-  it("writes the manual's section without targets or the run's log, and its plots into the manual's images", async () => {
-    using docs = mkdtempDisposableSync(join(tmpdir(), 'ottla-bench-docs-'))
-    const page = join(docs.path, 'reference/performance.md')
-    mkdirSync(join(docs.path, 'reference'))
-    copyFileSync(join(import.meta.dirname, '../../../docs/reference/performance.md'), page)
-    const results = resultsOf(measured(single, [1000], [300]))
+  it('replaces a failed workload with that of a later run', () => {
+    using directory = mkdtempDisposableSync(join(tmpdir(), 'ottla-bench-results-'))
+    const kept = measured(defineCell(3, 'produce', 'java'), { kafka: [1] })
+    const repeated = measured(single, { kafka: [2] })
+    const first = resultsOf(measured(single, {}), kept)
+    first.failures.push(`${single.id}, kafka: timeout`, 'startup: timeout')
+    const paths = [first, resultsOf(repeated)].map((results, index) => {
+      const path = join(directory.path, `${index}.json`)
+      writeFileSync(path, JSON.stringify(results))
+      return path
+    })
+    const { cells, failures } = readResults(paths)
+    assert.deepEqual({ cells, failures }, { cells: [repeated, kept], failures: ['startup: timeout'] })
+  })
+
+  it("writes the headline, the manual's section without the run's log, and the plots", async () => {
+    using root = checkoutCopy()
+    const results = fullRun()
     const warmUp = { contestant: 'kafka', brokers: 1, cpuSecondsPerGb: [9, 3], seconds: 60 } as const
     results.warmUps.push({ ...warmUp, isSteady: true }, { ...warmUp, brokers: 3, isSteady: false })
-    await publish(results, page)
-    const text = readFileSync(page, 'utf8').replaceAll(/ +/g, ' ')
-    assert.ok(text.includes('| Produce throughput, 1 broker | **0.30** | | **0.50** |'))
-    assert.ok(text.includes('](../images/bench-cpu.svg)'))
-    assert.deepEqual(globSync('**/*.svg', { cwd: docs.path }).sort(), [
-      'images/bench-cpu.svg',
-      'images/bench-throughput.svg',
-    ])
-    assert.deepEqual(text.match(/Warm-up of [^:]*/g), ['Warm-up of Kafka, 3 brokers'])
-    assert.doesNotMatch(text, /\b(target|aim|missed|contestant|cell|baseline)s?\b/i)
+    await publish(results, root.path)
+    const [readme = '', page = ''] = ['README.md', PAGE].map((path) => readFileSync(join(root.path, path), 'utf8'))
+    for (const text of [readme, page])
+      assertIncludes(text, 'in both:** 3.00 and 3.00 times', 'fsyncs: 0.60 and 0.60 times')
+    assertIncludes(page, '](../images/bench-cpu.svg)')
+    assert.deepEqual(
+      globSync('**/*.svg', { cwd: root.path }).sort(),
+      ['cpu', 'latency', 'throughput'].map((name) => `docs/images/bench-${name}.svg`),
+    )
+    assert.deepEqual(page.match(/Warm-up of [^:]*/g), ['Warm-up of Kafka, 3 brokers'])
+    assert.doesNotMatch(page, /\b(target|aim|missed|contestant|cell|baseline|capped)s?\b/i)
+  })
+
+  it('changes nothing if the run lacks a figure of the headline', async () => {
+    using root = checkoutCopy()
+    const before = readFileSync(join(root.path, PAGE), 'utf8')
+    const results = resultsOf(...fullRun().cells.filter(({ cell }) => cell.brokers === 1))
+    await assert.rejects(publish(results, root.path), /lack a figure of the headline: .*3 brokers/)
+    assert.equal(readFileSync(join(root.path, PAGE), 'utf8'), before)
+    assert.deepEqual(globSync('**/*.svg', { cwd: root.path }), [])
   })
 
   it('keeps quick runs out of the documentation', async () => {
     assert.throws(() => parseOptions(['--quick', '--docs']), /cannot be combined/)
-    await assert.rejects(publish({ ...resultsOf(), quick: true }, 'absent.md'), /refuses/)
+    await assert.rejects(publish({ ...resultsOf(), quick: true }, 'absent'), /refuses/)
   })
 })
 

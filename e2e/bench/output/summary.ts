@@ -1,0 +1,103 @@
+/** The three ratios of Ottla to Kafka, over groups of workloads, and the headline that quotes them. */
+import { type Cell, describeSetup, isReadOnly } from '../matrix/cells.ts'
+import {
+  type Comparison,
+  cpu,
+  cpuPerBatch,
+  DEFAULTS,
+  type Figure,
+  geometricMean,
+  memory,
+  p99,
+  peakMemory,
+  ratio,
+  spreadOf,
+  summarize,
+  throughput,
+  WITH_FSYNC,
+  WITHOUT_FSYNC,
+} from '../matrix/statistics.ts'
+import type { ContestantName } from '../options.ts'
+import type { Results } from '../results.ts'
+
+export interface Group {
+  readonly title: string
+  readonly includes: (cell: Cell) => boolean
+  readonly figure: Figure
+  /** Default: the geometric mean. */
+  readonly combine?: (ratios: readonly number[]) => number
+}
+
+const produces = ({ kind, tls }: Cell): boolean => (kind === 'produce' || kind === 'sustained') && tls !== true
+const ofKind = (kind: Cell['kind']) => (cell: Cell) => cell.kind === kind && cell.tls !== true
+
+function group(title: string, figure: Figure, includes: Group['includes'], brokers?: 1 | 3): Group {
+  if (brokers === undefined) return { title, figure, includes }
+  return group(`${title}, ${describeSetup({ brokers })}`, figure, (cell) => cell.brokers === brokers && includes(cell))
+}
+
+const fleet = (brokers: 1 | 3): Group =>
+  group('Fleet throughput', throughput, (cell) => produces(cell) && cell.client === 'fleet', brokers)
+const allProduce = (brokers: 1 | 3): Group => group('Produce throughput, all workloads', throughput, produces, brokers)
+const resident = (brokers: 1 | 3): Group => group('Memory under load', memory, ({ tls }) => tls !== true, brokers)
+const worst = { ...group('Produce throughput, worst workload', throughput, produces), combine: minimum }
+const reads = group('Read throughput, cached and cold', throughput, (cell) => isReadOnly(cell) && cell.tls !== true)
+const onBoth = (define: (brokers: 1 | 3) => Group): Group[] => [define(1), define(3)]
+
+export const groups: readonly Group[] = [
+  ...onBoth(fleet),
+  group('Sustained bulk throughput', throughput, ofKind('sustained'), 1),
+  ...onBoth(allProduce),
+  worst,
+  group('Produce CPU per GB', cpu, produces),
+  ...onBoth((brokers) => group('CPU at light load', cpuPerBatch, ofKind('light'), brokers)),
+  ...onBoth((brokers) => group('End-to-end p99 at light load', p99, ofKind('light'), brokers)),
+  group('End-to-end p99 at half load', p99, ofKind('latency'), 1),
+  reads,
+  ...onBoth(resident),
+  group('Throughput with TLS', throughput, ({ tls }) => tls === true),
+  group('CPU per GB with TLS', cpu, ({ tls }) => tls === true),
+]
+
+/** NaN if none of the group's workloads ran, or if one of them lacks either broker. */
+export function groupRatio(results: Results, { includes, figure, combine }: Group, comparison: Comparison): number {
+  const cells = results.cells.filter(({ cell }) => includes(cell))
+  if (cells.length === 0) return NaN
+  if (figure === memory) return peakMemory(cells, comparison.ottla).median / peakMemory(cells, comparison.kafka).median
+  return (combine ?? geometricMean)(cells.map((cell) => ratio(cell, comparison, figure)))
+}
+
+/** What a broker stored per second in the sustained workload, over the rate at which the disk syncs. */
+export function shareOfDisk({ cells }: Results, name: ContestantName): number {
+  const result = cells.find(({ cell }) => cell.kind === 'sustained')
+  if (result === undefined) return NaN
+  const stored = summarize(result, name, { of: ({ storedBytes, seconds }) => storedBytes / seconds })
+  return stored.median / spreadOf(result.diskBytesPerSecond ?? []).median
+}
+
+/** Throws if the run lacks one of its figures. */
+export function headline(results: Results): string {
+  const of = (each: Group, comparison: Comparison): string => {
+    const value = groupRatio(results, each, comparison)
+    if (Number.isNaN(value)) throw new Error(`the results lack a figure of the headline: ${each.title}`)
+    return value.toFixed(2)
+  }
+  const both = (define: (brokers: 1 | 3) => Group, comparison: Comparison): string =>
+    `${of(define(1), comparison)} and ${of(define(3), comparison)}`
+  const produce = (comparison: Comparison): string =>
+    `${both(allProduce, comparison)} times Kafka's rate (a fleet of small producers: ${both(fleet, comparison)}; ` +
+    `the worst workload: ${of(worst, comparison)})`
+  return [
+    `Beside a warm Apache Kafka ${results.kafkaVersion}, on one broker and on three, Ottla produces at:`,
+    '',
+    `- **With fsync in both:** ${produce(WITH_FSYNC)}.`,
+    `- **With each one's defaults**, where only Ottla fsyncs: ${produce(DEFAULTS)}.`,
+    `- **With fsync in neither:** ${produce(WITHOUT_FSYNC)}.`,
+    '',
+    `It reads at ${of(reads, DEFAULTS)} times Kafka's rate, and uses ${both(resident, DEFAULTS)} times its memory.`,
+  ].join('\n')
+}
+
+function minimum(values: readonly number[]): number {
+  return Math.min(...values)
+}
