@@ -95,7 +95,19 @@ export function headline(results: Results): string {
     `- **With fsync in neither:** ${produce(WITHOUT_FSYNC)}.`,
     '',
     `It reads at ${of(reads, DEFAULTS)} times Kafka's rate, and uses ${both(resident, DEFAULTS)} times its memory.`,
+    ...describeStart(results),
   ].join('\n')
+}
+
+function describeStart({ measurements }: Results): string[] {
+  const metrics = measurements
+    .filter(({ part, contestant }) => part === 'startup' && contestant === 'ottla-fsync')
+    .flatMap((measurement) => measurement.metrics)
+  const medianIn = (unit: string): number =>
+    spreadOf(metrics.filter((metric) => metric.unit === unit).map(({ value }) => value)).median
+  return metrics.length === 0
+    ? []
+    : [`It starts in ${medianIn('s').toFixed(1)} s with ${medianIn('MB').toFixed(0)} MB.`]
 }
 
 function minimum(values: readonly number[]): number {
