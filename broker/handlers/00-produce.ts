@@ -13,89 +13,75 @@ import {
   type ProduceRequest,
   type ProduceResponseInput,
 } from '../protocol/messages/00-produce.ts'
-import { AppendTracker } from '../replication/produce/append-tracker.ts'
-import type { Partition } from '../replication/partition.ts'
-import { failedAppend, type PartitionAppendResult } from '../replication/produce/delayed-produce.ts'
-import type { PartitionRecords } from '../replication/produce/append-partitions.ts'
-import { defineApi, type ApiHandler, type RequestContext } from '../network/api-handler.ts'
+import { appendToPartition, type PartitionRecords } from '../replication/produce/append-partition.ts'
+import { FollowerStalls } from '../replication/produce/follower-stalls.ts'
+import { PendingProduce } from '../replication/produce/pending-produce.ts'
+import { ProduceResults, type Refusal } from '../replication/produce/produce-results.ts'
+import { defineApi, type ApiHandler, type Reply, type RequestContext } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
-import { currentLeader, nodeEndpoints } from './support/leader-hints.ts'
+import { ProduceReply, responseOf } from './support/produce-reply.ts'
 import { FIRST_VERSION_WITH_TOPIC_IDS } from './support/topic-ids.ts'
 import { isTransactionalBatch, produceInTransaction } from './support/transactional-produce.ts'
 import { validateThen } from './support/validated-produce.ts'
 
 const EMPTY = Buffer.alloc(0)
+/** Takes the place of a request's entries once they are appended, so that they do not outlive this turn of the event loop. */
+const APPENDED = { index: -1, records: null }
 
 export function produceHandler(broker: BrokerContext): ApiHandler {
-  const tracker = new AppendTracker(broker.timers)
+  const dependencies = { timers: broker.timers, stalls: new FollowerStalls() }
 
-  const handle = (request: ProduceRequest, context: RequestContext): Promise<ProduceResponseInput | null> => {
+  const handle = (
+    request: ProduceRequest,
+    context: RequestContext<ProduceResponseInput>,
+  ): Reply<ProduceResponseInput> => {
     const refusal = refusalOf(request, broker)
-    if (refusal !== undefined) return Promise.resolve(answer(request, context, refuseAll(request, ...refusal)))
-    const wanted: PartitionRecords[] = []
+    if (refusal !== undefined) return refuseAll(request, context, refusal)
+    const batches: PartitionRecords[] = []
     const hasIds = context.apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS.Produce
     for (const { name, topicId, partitionData } of request.topicData) {
       for (const { index, records } of partitionData)
-        wanted.push({
+        batches.push({
           topicName: name,
           topicId: hasIds ? topicId : undefined,
           partition: index,
           records: records ?? EMPTY,
         })
     }
-    const { transactionalId } = request
-    return validateThen(broker, wanted, context, () =>
-      transactionalId === null
-        ? handlePlain(request, wanted, context)
-        : handleTransactional(request, transactionalId, wanted, context),
-    )
+    validateThen(broker, batches, context, () => append(request, batches, context))
+    return context.pending
   }
 
-  const handlePlain = (
+  const append = (
     request: ProduceRequest,
-    wanted: readonly PartitionRecords[],
-    context: RequestContext,
-  ): Promise<ProduceResponseInput | null> => {
-    const { promise, resolve } = Promise.withResolvers<ProduceResponseInput | null>()
-    broker.replicas.append(wanted, request.acks, Math.max(0, request.timeoutMs), context.apiVersion, (results) => {
-      resolve(answer(request, context, results))
-    })
-    if (context.trackAppend(detachRecords(request))) tracker.track(ledPartitions(broker, wanted), promise, context)
-    return promise
-  }
-
-  const handleTransactional = (
-    request: ProduceRequest,
-    transactionalId: string,
     batches: readonly PartitionRecords[],
-    context: RequestContext,
-  ): Promise<ProduceResponseInput | null> => {
-    const produce = { transactionalId, batches, acks: request.acks, timeoutMs: Math.max(0, request.timeoutMs) }
-    const { appended, results } = produceInTransaction(broker, produce, context)
-    const partitions = ledPartitions(broker, batches)
-    if (context.trackAppend(detachRecords(request))) {
-      void appended.then(() => {
-        // A partition that was stopped meanwhile would never report its writes.
-        const led = partitions.filter(({ isLeader }) => isLeader)
-        tracker.track(led, Promise.allSettled([results]), context)
-      })
+    context: RequestContext<ProduceResponseInput>,
+  ): void => {
+    const { transactionalId, timeoutMs } = request
+    const produce = new PendingProduce(dependencies, batches.length, request.acks)
+    const reply = new ProduceReply(broker, request, context)
+    if (transactionalId !== null) {
+      const appended = produceInTransaction(broker, { transactionalId, batches, produce }, context)
+      context.trackAppend(detachRecords(request))
+      void appended.then(produce.wait.bind(produce, timeoutMs, reply))
+      return
     }
-    return results.then((all) => answer(request, context, all))
+    let slot = 0
+    for (const batch of batches) appendToPartition(broker.replicas, batch, context.apiVersion, produce, slot++)
+    context.trackAppend(detachRecords(request))
+    for (const { partitionData } of request.topicData) (partitionData as unknown[]).fill(APPENDED)
+    produce.wait(timeoutMs, reply)
   }
 
-  const answer = (
+  const refuseAll = (
     request: ProduceRequest,
     context: RequestContext,
-    results: readonly PartitionAppendResult[],
+    refusal: Refusal,
   ): ProduceResponseInput | null => {
-    if (request.acks === 0) {
-      // There is no response to carry an error, so the connection says it (as Kafka does).
-      const failed = results.find(({ errorCode }) => errorCode !== ErrorCode.NONE)
-      if (failed !== undefined)
-        context.closeConnection(`acks=0 produce to ${failed.topicName} failed with error ${failed.errorCode}`)
-      return null
-    }
-    return response(broker, context, request, results)
+    const entries = request.topicData.flatMap(({ partitionData }) => partitionData)
+    const results = new ProduceResults(entries.length)
+    for (const [slot, { index }] of entries.entries()) results.refused(slot, index, refusal)
+    return responseOf(broker, request, context, results)
   }
 
   return defineApi({
@@ -106,7 +92,7 @@ export function produceHandler(broker: BrokerContext): ApiHandler {
     response: produceResponse,
     isPipelined: true,
     handle,
-    errorResponse: (request, error, message, context) => answer(request, context, refuseAll(request, error, message)),
+    errorResponse: (request, errorCode, message, context) => refuseAll(request, context, { errorCode, message }),
   })
 }
 
@@ -126,27 +112,27 @@ function detachRecords({
   return bytes
 }
 
-function ledPartitions({ replicas }: BrokerContext, appended: readonly PartitionRecords[]): Partition[] {
-  return appended
-    .map(({ topicName, partition }) => replicas.findLeader(topicName, partition, -1))
-    .filter((found) => typeof found !== 'number')
-}
-
 /** Why the whole request is refused, if it is. */
-function refusalOf(request: ProduceRequest, broker: BrokerContext): [code: number, message: string] | undefined {
+function refusalOf(request: ProduceRequest, broker: BrokerContext): Refusal | undefined {
   if (request.acks < -1 || request.acks > 1) {
-    return [ErrorCode.INVALID_REQUIRED_ACKS, 'Required acks must be -1, 0 or 1']
+    return { errorCode: ErrorCode.INVALID_REQUIRED_ACKS, message: 'Required acks must be -1, 0 or 1' }
   }
   if (request.transactionalId === null && hasTransactionalRecords(request)) {
-    return [ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, 'Transactional records need a transactional id']
+    return {
+      errorCode: ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
+      message: 'Transactional records need a transactional id',
+    }
   }
   if (hasDuplicates(request)) {
     // No client sends such a request, and each mention would be one more batch to decompress at once.
-    return [ErrorCode.INVALID_REQUEST, 'A partition is named more than once']
+    return { errorCode: ErrorCode.INVALID_REQUEST, message: 'A partition is named more than once' }
   }
   if (!broker.hasSpaceForProducers()) {
     // Retriable: clients wait until there is room again.
-    return [ErrorCode.NOT_ENOUGH_REPLICAS, 'The free disk space of the broker is below its floor; no records are taken']
+    return {
+      errorCode: ErrorCode.NOT_ENOUGH_REPLICAS,
+      message: 'The free disk space of the broker is below its floor; no records are taken',
+    }
   }
   return undefined
 }
@@ -169,50 +155,4 @@ function hasDuplicates({ topicData }: ProduceRequest): boolean {
     }
   }
   return false
-}
-
-function refuseAll(request: ProduceRequest, errorCode: number, errorMessage: string | null): PartitionAppendResult[] {
-  return request.topicData.flatMap(({ name, partitionData }) =>
-    partitionData.map(({ index }) => failedAppend(name, index, errorCode, errorMessage)),
-  )
-}
-
-/** Results stand in the order of the request's partitions. */
-function response(
-  broker: BrokerContext,
-  context: RequestContext,
-  request: ProduceRequest,
-  results: readonly PartitionAppendResult[],
-): ProduceResponseInput {
-  let next = 0
-  const leaders = new Set<number>()
-  const topics = request.topicData.filter(({ partitionData }) => partitionData.length > 0)
-  const responses = topics.map(({ name, topicId, partitionData }) => ({
-    name,
-    topicId,
-    partitionResponses: partitionData.map(({ index }) => {
-      const result = results[next++]
-      if (result === undefined) return { index, errorCode: ErrorCode.UNKNOWN_SERVER_ERROR, baseOffset: -1 }
-      const leader = currentLeader(broker, result)
-      if (leader !== undefined) leaders.add(leader.leaderId)
-      return {
-        index,
-        errorCode: result.errorCode,
-        baseOffset: result.baseOffset,
-        logAppendTimeMs: result.logAppendTimeMs,
-        logStartOffset: result.logStartOffset,
-        recordErrors: result.recordErrors.map(({ batchIndex, message }) => ({
-          batchIndex,
-          batchIndexErrorMessage: message,
-        })),
-        errorMessage: result.errorMessage,
-        ...(leader !== undefined && context.apiVersion >= 10 && { currentLeader: leader }),
-      }
-    }),
-  }))
-  return {
-    responses,
-    ...(leaders.size > 0 &&
-      context.apiVersion >= 10 && { nodeEndpoints: nodeEndpoints(broker.metadata, context.listener, leaders) }),
-  }
 }

@@ -6,58 +6,63 @@ export interface OffsetWaiter {
   waitFailed(errorCode: number): void
 }
 
-interface Waiting {
-  readonly offset: number
-  readonly waiter: OffsetWaiter
-}
+const MAX_SERVED_ENTRIES = 256
 
 /**
- * A queue ordered by offset. Appends come in order, so inserting looks only at the end; a duplicate's older offset walks
- * back a little.
+ * A queue ordered by offset. Waiters come almost in order, so inserting walks back from the end.
  */
 export class OffsetWaiters {
-  #queue: Waiting[] = []
-  /** Entries before it were served; the array is compacted now and then. */
+  /** Two arrays, so that waiting allocates nothing. Entries before `#head` were served, and those from `#end` on are unused. */
+  readonly #offsets: number[] = []
+  readonly #waiters: (OffsetWaiter | undefined)[] = []
   #head = 0
+  #end = 0
 
   get size(): number {
-    return this.#queue.length - this.#head
+    return this.#end - this.#head
   }
 
   /** `offset` is exclusive: the waiter is served once the watched offset is at least `offset`. */
   add(offset: number, waiter: OffsetWaiter): void {
-    let at = this.#queue.length
-    while (at > this.#head && (this.#queue[at - 1]?.offset ?? 0) > offset) at--
-    if (at === this.#queue.length) this.#queue.push({ offset, waiter })
-    else this.#queue.splice(at, 0, { offset, waiter })
+    let at = this.#end++
+    for (; at > this.#head && (this.#offsets[at - 1] ?? 0) > offset; at--) this.#move(at - 1, at)
+    this.#offsets[at] = offset
+    this.#waiters[at] = waiter
   }
 
   /** Serves all that wait for `offset` or less. */
   advance(offset: number): void {
-    for (
-      let next = this.#queue[this.#head];
-      next !== undefined && next.offset <= offset;
-      next = this.#queue[this.#head]
-    ) {
-      this.#head++
-      next.waiter.offsetPassed()
-    }
-    if (this.#head > 1024 || (this.#head > 0 && this.size === 0)) {
-      this.#queue = this.#queue.slice(this.#head)
-      this.#head = 0
-    }
+    while (this.size > 0 && (this.#offsets[this.#head] ?? 0) <= offset) this.#shift()?.offsetPassed()
   }
 
   /** Forgets a waiter. */
   remove(waiter: OffsetWaiter): void {
-    const at = this.#queue.findIndex((waiting) => waiting.waiter === waiter)
-    if (at >= this.#head) this.#queue.splice(at, 1)
+    const at = this.#waiters.indexOf(waiter)
+    if (at < 0) return
+    this.#offsets.splice(at, 1)
+    this.#waiters.splice(at, 1)
+    this.#end--
   }
 
   failAll(errorCode: number): void {
-    const failed = this.#queue.slice(this.#head)
-    this.#queue = []
-    this.#head = 0
-    for (const { waiter } of failed) waiter.waitFailed(errorCode)
+    const failed = Array.from({ length: this.size }, () => this.#shift())
+    for (const waiter of failed) waiter?.waitFailed(errorCode)
+  }
+
+  #move(from: number, to: number): void {
+    this.#offsets[to] = this.#offsets[from] ?? 0
+    this.#waiters[to] = this.#waiters[from]
+  }
+
+  #shift(): OffsetWaiter | undefined {
+    const waiter = this.#waiters[this.#head]
+    this.#waiters[this.#head++] = undefined
+    if (this.#head >= MAX_SERVED_ENTRIES && this.#head >= this.size) {
+      this.#offsets.splice(0, this.#head)
+      this.#waiters.splice(0, this.#head)
+      this.#end -= this.#head
+      this.#head = 0
+    } else if (this.size === 0) this.#head = this.#end = 0
+    return waiter
   }
 }

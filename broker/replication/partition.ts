@@ -65,6 +65,12 @@ export interface FollowedLeader {
   readonly leaderEpoch: number
 }
 
+/** One unbroken time as leader. How far it came stays known, since the log may hold other records at those offsets later. */
+export interface Leadership {
+  readonly partition: Partition
+  end: { readonly writtenOffset: number; readonly highWatermark: number; readonly errorCode: number } | undefined
+}
+
 /** How long a leader waits with another change of the ISR after the store refused one. */
 const REFUSED_CHANGE_BACKOFF_MS = 1000
 /** For 1,000 partitions, this adds up to 200 kB to the Broker's status. */
@@ -96,6 +102,7 @@ export class Partition {
   #brokerEpoch = -1
   /** What this broker knows as leader; undefined while it does not lead. */
   #leader: LeaderState | undefined
+  #leadership: Leadership | undefined
   /** The epoch of a leader that lacks what this replica knows to be committed, or that this replica must not lead. */
   #refusedLeaderEpoch = -1
   /** The last epoch that this object has led. */
@@ -130,6 +137,10 @@ export class Partition {
 
   get isLeader(): boolean {
     return this.#leader !== undefined
+  }
+
+  get leadership(): Leadership | undefined {
+    return this.#leadership
   }
 
   /** Whom this replica is to fetch from; undefined while it leads, or nobody does, or it may not. */
@@ -209,20 +220,22 @@ export class Partition {
   stop(errorCode: number): void {
     this.#isStopped = true
     this.log.isFullyReplicated = false
-    this.#leader = undefined
-    for (const waiters of [this.#committed, this.#written, this.#flushed, this.#deleted]) waiters.failAll(errorCode)
+    this.#endLeadership(errorCode)
+    this.#flushed.failAll(errorCode)
     this.#wake(this.#readers)
     this.#wake(this.#followerReaders)
   }
 
   /** The log wrote or flushed more. */
   logProgressed(): void {
-    this.#written.advance(this.log.writtenOffset)
     this.#flushed.advance(this.log.flushedOffset)
-    if (this.#leader === undefined) return
-    this.#leader.endMoved(this.log.logEndOffset, this.#dependencies.clock.monotonicMs())
-    this.#wake(this.#followerReaders)
-    this.#advanceHighWatermark()
+    if (this.#leader !== undefined) {
+      this.#leader.endMoved(this.log.logEndOffset, this.#dependencies.clock.monotonicMs())
+      this.#wake(this.#followerReaders)
+      this.#advanceHighWatermark()
+    }
+    // Last, so that a request that is committed too need not wait a second time.
+    this.#written.advance(this.log.writtenOffset)
   }
 
   /**
@@ -328,7 +341,8 @@ export class Partition {
         `The size of the current ISR ${this.#entry.isr.length} is insufficient to satisfy the min.isr requirement of ${effectiveMinIsr(this.#entry)}`,
       )
     }
-    return this.log.appendAsLeader(records, { ...options, leaderEpoch: this.leaderEpoch })
+    const { origin = 'client', produceVersion, validation } = options
+    return this.log.appendAsLeader(records, { leaderEpoch: this.leaderEpoch, origin, produceVersion, validation })
   }
 
   /** Calls `waiter` once all before `offset` is committed: below the high watermark. */
@@ -369,11 +383,6 @@ export class Partition {
   /** Where the log begins on all live replicas, as their leader knows it; -1: not known. */
   get lowWatermark(): number {
     return this.#leader?.lowWatermark(this.log.logStartOffset) ?? -1
-  }
-
-  /** What an acks=all request answers once its records are committed: the ISR may have shrunk meanwhile. */
-  commitError(): number {
-    return this.isUnderMinIsr ? ErrorCode.NOT_ENOUGH_REPLICAS_AFTER_APPEND : ErrorCode.NONE
   }
 
   /** `isFollower`: the reader wants all that is written, not only what is committed. */
@@ -425,21 +434,27 @@ export class Partition {
     const nowMs = this.#dependencies.clock.monotonicMs()
     const before = this.#leader
     if (before !== undefined && (!isLeader || before.leaderEpoch !== entry.leaderEpoch)) {
-      this.#leader = undefined
-      this.#committed.failAll(ErrorCode.NOT_LEADER_OR_FOLLOWER)
-      this.#written.failAll(ErrorCode.NOT_LEADER_OR_FOLLOWER)
-      this.#deleted.failAll(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+      this.#endLeadership(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     }
     if (isLeader && this.#leader === undefined) {
       const epochStartOffset = this.log.nextOffset
       this.log.assignEpochStartOffset(entry.leaderEpoch, epochStartOffset)
       this.#ledEpoch = entry.leaderEpoch
       this.#leader = new LeaderState(this.#dependencies.brokerId, entry, epochStartOffset, nowMs)
+      this.#leadership = { partition: this, end: undefined }
     } else this.#leader?.update(entry, nowMs)
     this.logProgressed()
     this.#advanceLowWatermark()
     this.#wake(this.#readers)
     this.#wake(this.#followerReaders)
+  }
+
+  #endLeadership(errorCode: number): void {
+    const { writtenOffset, highWatermark } = this.log
+    if (this.#leadership !== undefined) this.#leadership.end = { writtenOffset, highWatermark, errorCode }
+    this.#leadership = undefined
+    this.#leader = undefined
+    for (const waiters of [this.#committed, this.#written, this.#deleted]) waiters.failAll(errorCode)
   }
 
   #advanceLowWatermark(): void {
@@ -476,6 +491,6 @@ export class Partition {
   }
 }
 
-function failure(errorCode: number, message = ''): AppendOutcome {
+function failure(errorCode: number, message: string | null = null): AppendOutcome {
   return { ok: false, errorCode, message, recordErrors: [] }
 }

@@ -1,5 +1,5 @@
 /**
- * All replicas of this broker: opens and closes them as the slices say, and serves appends and reads on them.
+ * All replicas of this broker: opens and closes them as the slices say, and serves reads on them.
  *
  * Place: between the request handlers and the logs; follows the metadata cache. Changes of one partition are applied one
  * at a time and level-based: each takes the newest entry, so nothing is missed and nothing is applied twice.
@@ -14,10 +14,8 @@ import type { MetadataDelta } from '../metadata/metadata-cache.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import type { LogConfig } from '../storage/log/log-config.ts'
 import type { UnifiedLog } from '../storage/log/unified-log.ts'
-import { appendToPartitions, type PartitionRecords } from './produce/append-partitions.ts'
 import type { ClientSignal } from './fetch/client-signal.ts'
 import { DelayedFetch } from './fetch/delayed-fetch.ts'
-import type { PartitionAppendResult } from './produce/delayed-produce.ts'
 import type { FetchSource } from './fetch/fetch-source.ts'
 import type { FetchParams, FetchPartition, FetchPartitionResult } from './fetch/fetch-types.ts'
 import type { IsrChange } from './isr-changes.ts'
@@ -207,17 +205,6 @@ export class ReplicaManager {
     if (typeof found === 'number') return found
     const error = found.checkLeader(currentLeaderEpoch)
     return error === ErrorCode.NONE ? found : error
-  }
-
-  /** See {@link appendToPartitions}. */
-  append(
-    wanted: readonly PartitionRecords[],
-    acks: number,
-    timeoutMs: number,
-    produceVersion: number,
-    done: (results: readonly PartitionAppendResult[]) => void,
-  ): void {
-    appendToPartitions(this, this.#dependencies.timers, wanted, acks, timeoutMs, produceVersion, done)
   }
 
   /**

@@ -19,7 +19,6 @@ import { Coalesced } from './coalesced.ts'
 import { JournalDirectory } from './write/journal/journal-directory.ts'
 import { recoverJournal } from './recovery/journal-replay.ts'
 import { Journal } from './write/journal/journal.ts'
-import { WriteBuffer } from './write/journal/write-buffer.ts'
 import { FilePool } from './segment/file-pool.ts'
 import { IndexCache } from './segment/index-cache.ts'
 import type { LogConfig } from './log/log-config.ts'
@@ -39,8 +38,8 @@ import { LogCleaner, type CleanerStats } from './log-cleaner/log-cleaner.ts'
 import { WorkerKernel } from './log-cleaner/worker-kernel.ts'
 import { LogTasks } from './log-tasks.ts'
 import { LostLogs, type Losses } from './recovery/lost-logs.ts'
-import { RecordArena } from './write/record-arena.ts'
-import { TailCache } from './read/tail-cache.ts'
+import { EarlyWrites } from './write/early-writes.ts'
+import { TailCache } from './write/tail-cache.ts'
 import type { UnifiedLog } from './log/unified-log.ts'
 
 const MAX_FREE_BLOCKS = 8
@@ -140,7 +139,7 @@ export class LogManager {
       timers,
     )
     const blocks = new BlockPool({ blockBytes: this.#settings.blockBytes, maxFreeBlocks: MAX_FREE_BLOCKS })
-    const writeBuffer = new WriteBuffer(this.#settings.tailCacheBytes)
+    const tailCache = new TailCache(blocks, this.#settings.tailCacheBytes)
     this.#journalDirectory = new JournalDirectory(
       disk,
       options.folder,
@@ -148,7 +147,7 @@ export class LogManager {
     )
     this.#journal = new Journal({
       directory: this.#journalDirectory,
-      writeBuffer,
+      tailCache,
       random,
       maxBytes: this.#settings.journalBytes,
       startAfterAppends: this.#settings.journalStartAfterAppends,
@@ -156,12 +155,11 @@ export class LogManager {
     })
     this.#logDependencies = {
       journal: this.#journal,
-      writeBuffer,
+      earlyWrites: new EarlyWrites(),
       pool: this.#pool,
-      tailCache: new TailCache(this.#settings.tailCacheBytes),
+      tailCache,
       blocks,
       readLogger: rateLimitedLogger(logger, timers),
-      arena: new RecordArena(blocks),
       indexCache: new IndexCache(this.#settings.indexCacheBytes),
       clock,
       random,
@@ -601,7 +599,7 @@ export class LogManager {
     tasks.every(logStartIntervalMs, () => this.#logStartOffsets.run())
     tasks.every(highWatermarkIntervalMs, () => this.#highWatermarks.run())
     tasks.every(flushCheckIntervalMs, () => tasks.flushByAge())
-    tasks.every(flushCheckIntervalMs, () => this.#logDependencies.writeBuffer.writeIdle())
+    tasks.every(flushCheckIntervalMs, () => this.#logDependencies.tailCache.writeIdle())
     tasks.every(JOURNAL_ROTATION_MS, () => {
       this.#journal.rotate()
       return Promise.resolve()

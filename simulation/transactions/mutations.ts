@@ -99,8 +99,8 @@ export const TRANSACTION_MUTATIONS = (
       replace: 'false',
       transaction: 'markerOfOldCoordinator',
       also: {
-        file: 'broker/storage/producer/producer-state.ts',
-        find: 'marker.coordinatorEpoch < updated.coordinatorEpoch',
+        file: 'broker/storage/producer/check-batch.ts',
+        find: 'marker.coordinatorEpoch < entry.coordinatorEpoch',
         replace: 'false',
       },
     },
@@ -111,9 +111,9 @@ export const TRANSACTION_MUTATIONS = (
       replace: 'needsBump && marker.producerEpoch === entry.producerEpoch',
       transaction: 'untaggedMarkers',
       also: {
-        file: 'broker/storage/producer/producer-state.ts',
-        find: 'this.#checkProducerEpoch(producerEpoch, offset)',
-        replace: '',
+        file: 'broker/storage/producer/check-batch.ts',
+        find: 'checkProducerEpoch(entry, producerEpoch, offset, topicPartition)\n    if (marker',
+        replace: 'if (marker',
       },
     },
     {

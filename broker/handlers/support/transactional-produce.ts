@@ -6,8 +6,9 @@ import type { TransactionalWrite, WritingProducer } from '../../coordinator/tran
 import type { RequestContext } from '../../network/api-handler.ts'
 import { ErrorCode, errorInfo, KafkaError } from '../../protocol/error-codes.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
-import type { PartitionRecords } from '../../replication/produce/append-partitions.ts'
-import { failedAppend, type PartitionAppendResult } from '../../replication/produce/delayed-produce.ts'
+import { appendToPartition, type PartitionRecords } from '../../replication/produce/append-partition.ts'
+import type { PendingProduce } from '../../replication/produce/pending-produce.ts'
+import type { Refusal } from '../../replication/produce/produce-results.ts'
 import type { BrokerContext } from './broker-context.ts'
 import { errorForVersion } from './transaction-errors.ts'
 
@@ -15,8 +16,7 @@ const FIRST_ADDING_VERSION = 12
 
 export interface TransactionalProduce {
   readonly transactionalId: string
-  readonly acks: number
-  readonly timeoutMs: number
+  readonly produce: PendingProduce
   readonly batches: readonly PartitionRecords[]
 }
 
@@ -30,29 +30,31 @@ export function isTransactionalBatch(records: Buffer | null): boolean {
 }
 
 /**
- * Keeps no view of the request's frame. `appended` resolves when no batch waits for the coordinator any more, `results` when all
- * are acknowledged or refused. Throws KafkaError for a malformed request, before anything is appended.
+ * Keeps no view of the request's frame. Resolves when each batch is appended or refused. Throws KafkaError for a malformed
+ * request, before anything is appended.
  */
 export function produceInTransaction(
   broker: BrokerContext,
   request: TransactionalProduce,
-  { apiVersion, signal }: RequestContext,
-): { appended: Promise<unknown>; results: Promise<PartitionAppendResult[]> } {
+  context: RequestContext,
+): Promise<void> {
+  const { apiVersion, signal } = context
   const producer = producerOf(request, apiVersion)
-  const { acks, timeoutMs } = request
-  // An unforeseen error rejects this request; thrown, it would end up in the verifier.
-  const append = (batch: PartitionRecords): Promise<readonly PartitionAppendResult[]> =>
-    new Promise((done) => broker.replicas.append([batch], acks, timeoutMs, apiVersion, done))
+  const { produce } = request
   const appended = Promise.withResolvers<undefined>()
   const waiting = new Map(request.batches.entries())
   const writes: TransactionalWrite[] = []
-  const results = request.batches.map(({ topicName, topicId, partition, records }, i) => {
-    const { promise, resolve } = Promise.withResolvers<readonly PartitionAppendResult[]>()
+  for (const [slot, { topicName, topicId, partition, records }] of request.batches.entries()) {
     const proceed = (errorCode: ErrorCode): void => {
-      const batch = waiting.get(i)
-      invariant(batch !== undefined && waiting.delete(i), 'a batch is admitted once')
-      if (errorCode === ErrorCode.NONE) resolve(append(batch))
-      else resolve([failedAppend(topicName, partition, ...refusalOf(errorCode, apiVersion))])
+      const batch = waiting.get(slot)
+      invariant(batch !== undefined && waiting.delete(slot), 'a batch is admitted once')
+      try {
+        if (errorCode === ErrorCode.NONE) appendToPartition(broker.replicas, batch, apiVersion, produce, slot)
+        else produce.results.refused(slot, partition, refusalOf(errorCode, apiVersion))
+      } catch (error) {
+        // Thrown on, it would end up in the verifier.
+        context.fail(error)
+      }
       if (waiting.size === 0) appended.resolve(undefined)
     }
     const leader = broker.replicas.findLeader(topicName, partition, -1)
@@ -65,12 +67,11 @@ export function produceInTransaction(
     )
       proceed(ErrorCode.NONE)
     else writes.push({ partition: leader, baseSequence: recordBatch.baseSequence(records, 0), proceed })
-    return promise
-  })
+  }
   if (producer !== undefined) broker.transactions.verifier.admit(producer, writes, signal)
   for (const [i, batch] of waiting) waiting.set(i, { ...batch, records: Buffer.from(batch.records) })
   if (waiting.size === 0) appended.resolve(undefined)
-  return { appended: appended.promise, results: Promise.all(results).then((all) => all.flat()) }
+  return appended.promise
 }
 
 /** Undefined if no batch is transactional. */
@@ -99,13 +100,14 @@ function producerOf(
   return producer
 }
 
-function refusalOf(errorCode: ErrorCode, apiVersion: number): [errorCode: number, message: string | null] {
+function refusalOf(errorCode: ErrorCode, apiVersion: number): Refusal {
   const isConcurrent = errorCode === ErrorCode.CONCURRENT_TRANSACTIONS && apiVersion < FIRST_ADDING_VERSION
   if (isConcurrent || errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE) {
     // Every producer retries this error; not all expect a coordinator's.
-    return [ErrorCode.NOT_ENOUGH_REPLICAS, `The transaction could not be verified: ${errorInfo(errorCode).name}`]
+    const message = `The transaction could not be verified: ${errorInfo(errorCode).name}`
+    return { errorCode: ErrorCode.NOT_ENOUGH_REPLICAS, message }
   }
   const message =
     errorCode === ErrorCode.TRANSACTION_ABORTABLE ? 'The partition is not in an ongoing transaction.' : null
-  return [errorForVersion(errorCode, apiVersion, { abortable: 11 }), message]
+  return { errorCode: errorForVersion(errorCode, apiVersion, { abortable: 11 }), message }
 }

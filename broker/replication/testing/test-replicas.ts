@@ -19,7 +19,7 @@ interface TestReplicas {
 }
 
 interface TestReplicasOptions extends Partial<
-  Pick<ReplicaManagerDependencies, 'maxReadBytes' | 'readEntry' | 'askEpochEnd'>
+  Pick<ReplicaManagerDependencies, 'maxReadBytes' | 'readEntry' | 'askEpochEnd' | 'silenceMs'>
 > {
   readonly tailCacheBytes?: number
 }

@@ -31,7 +31,7 @@ interface Written {
 class History {
   readonly records: Written[] = []
   flushedOffset = 0
-  logEndOffset = 0
+  writtenOffset = 0
   /** Of the idempotent producer: the last sequence up to each offset. */
   readonly sequences = new Map<number, number>()
   isCreated = false
@@ -40,13 +40,13 @@ class History {
   endsAt(logEndOffset: number): void {
     this.records.length = logEndOffset
     this.flushedOffset = logEndOffset
-    this.logEndOffset = logEndOffset
+    this.writtenOffset = logEndOffset
     for (const offset of this.sequences.keys()) if (offset > logEndOffset) this.sequences.delete(offset)
   }
 
   progress(log: UnifiedLog): void {
     this.flushedOffset = Math.max(this.flushedOffset, log.flushedOffset)
-    this.logEndOffset = Math.max(this.logEndOffset, log.logEndOffset)
+    this.writtenOffset = Math.max(this.writtenOffset, log.writtenOffset)
   }
 }
 
@@ -188,7 +188,7 @@ async function checkAfter(disk: MemoryDisk, history: History, endOffset: number,
   run.time.advance(run.log.config.segmentMs)
   await run.manager.compact()
   assert.equal(run.manager.cleanerStats.uncleanablePartitionsCount, 0)
-  await check(run.log, history, history.logEndOffset)
+  await check(run.log, history, history.writtenOffset)
   checkProducer(run.log, history)
   await run.manager.close({ brokerEpoch: 1 })
 }
@@ -217,7 +217,7 @@ describe('a crash of compaction at every disk operation', function () {
       for (let index = 0; index < count; index++) {
         const [disk, history] = await crashAt(index, fault, 11)
         await inContext(`operation ${index} of ${count}`, () =>
-          checkAfter(disk.kill(), history, history.logEndOffset, index),
+          checkAfter(disk.kill(), history, history.writtenOffset, index),
         )
       }
     })
@@ -252,7 +252,7 @@ describe('a crash of compaction at every disk operation', function () {
           recovering.crashed.then(() => true),
         ])
         const survivor = isPowerLoss ? recovering.powerLoss(new SeededRandom(second)) : recovering.kill()
-        const endOffset = isPowerLoss ? history.flushedOffset : history.logEndOffset
+        const endOffset = isPowerLoss ? history.flushedOffset : history.writtenOffset
         await inContext(`operation ${index}, then ${second} of the start`, () =>
           checkAfter(survivor, history, endOffset, second),
         )
@@ -271,7 +271,7 @@ describe('a crash of compaction at every disk operation', function () {
         for (let round = 0; round < 6; round++) {
           const run = new Run(history, random, time)
           await run.open(disk)
-          await check(run.log, history, history.logEndOffset)
+          await check(run.log, history, history.writtenOffset)
           checkProducer(run.log, history)
           await run.appendSome(randomInt(random, 1, 15))
           time.advance(randomInt(random, 0, 1500))
@@ -283,7 +283,7 @@ describe('a crash of compaction at every disk operation', function () {
           await compacting
           if (random.next() < 0.3) time.advance(run.log.config.segmentMs)
           await run.manager.compact()
-          await check(run.log, history, history.logEndOffset)
+          await check(run.log, history, history.writtenOffset)
           if (random.next() < 0.5) {
             await run.manager.close({ brokerEpoch: 1 })
           } else {

@@ -1,115 +1,112 @@
-/** The append path of a log: validation, producer state, leader epochs, segment rolls and the write queue. All of it is synchronous. */
+/** The append path of a log: validation, producer state, leader epochs, segment rolls and the tail. All of it is synchronous. */
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
-import { appendFailure, appendFailureOf, appendInfoOf } from './append-outcome.ts'
+import { RecordsError } from '../../protocol/records/records-error.ts'
 import { LogSegment, MAX_RELATIVE_OFFSET } from '../segment/log-segment.ts'
-import type { PreparedAppend } from '../producer/producer-state-manager.ts'
-import { completeTxn } from '../producer/replay-producers.ts'
+import { type BatchMetadata, ProducerStateError } from '../producer/producer-state.ts'
+import { applyBatch } from '../producer/replay-producers.ts'
 import type { LogCore } from './log-core.ts'
 import type { AppendFailure, AppendOptions, AppendOutcome } from './log-types.ts'
-import { validateAndAssignOffsets, validateFollowerRecords, type LogAppendInfo } from '../validation/log-validator.ts'
-
-const EMPTY = Buffer.alloc(0)
+import {
+  UnexpectedAppendOffsetError,
+  validateAndAssignOffsets,
+  validateFollowerRecords,
+} from '../validation/log-validator.ts'
 
 export function appendAsLeader(log: LogCore, records: Buffer, options: AppendOptions): AppendOutcome {
   const refusal = refusalOf(log)
   if (refusal !== undefined) return refusal
   const origin = options.origin ?? 'client'
-  let info: LogAppendInfo
-  let prepared: PreparedAppend
+  const nowMs = log.dependencies.clock.wallMs()
+  const baseOffset = log.nextOffset
+  let batch: Buffer
+  let duplicate: BatchMetadata | undefined
   try {
-    info = validateAndAssignOffsets(records, log.config, {
+    batch = validateAndAssignOffsets(records, log.config, {
       topicPartition: log.topicPartition,
-      baseOffset: log.nextOffset,
+      baseOffset,
       leaderEpoch: options.leaderEpoch,
-      nowMs: log.dependencies.clock.wallMs(),
+      nowMs,
       origin,
       produceVersion: options.produceVersion,
       validation: options.validation,
     })
-    prepared = log.parts.producers.prepareAppend(info.records, origin)
+    duplicate = log.parts.producers.check(batch, 0, origin)
   } catch (error) {
     return appendFailureOf(error)
   }
-  const { duplicate } = prepared
-  if (duplicate !== undefined) {
-    const append = { ...duplicate, maxTimestamp: duplicate.timestamp }
-    return { ok: true, isDuplicate: true, info: appendInfoOf(info, append, log.logStartOffset) }
+  if (duplicate === undefined) {
+    if (batch.length > log.config.segmentBytes) {
+      const message = `a batch of ${batch.length} bytes is larger than a segment (segment.bytes)`
+      return appendFailure(ErrorCode.RECORD_LIST_TOO_LARGE, message)
+    }
+    addBatch(log, batch, 0, nowMs)
+    log.writer.submit()
   }
-  if (info.sizeInBytes > log.config.segmentBytes) {
-    const message = `a batch of ${info.sizeInBytes} bytes is larger than a segment (segment.bytes)`
-    return appendFailure(ErrorCode.RECORD_LIST_TOO_LARGE, message)
+  const info = {
+    firstOffset: duplicate?.firstOffset ?? baseOffset,
+    lastOffset: duplicate?.lastOffset ?? log.nextOffset - 1,
+    logAppendTimeMs: recordBatch.isLogAppendTime(batch, 0) ? nowMs : recordBatch.NO_TIMESTAMP,
+    sizeBytes: batch.length,
   }
-  log.parts.epochs.assign(options.leaderEpoch, info.firstOffset)
-  enqueue(log, info.records, info.lastOffset, prepared)
-  return { ok: true, isDuplicate: false, info: appendInfoOf(info, info, log.logStartOffset) }
+  return { ok: true, isDuplicate: duplicate !== undefined, info }
 }
 
 export function appendAsFollower(log: LogCore, records: Buffer, leaderEpoch: number): AppendOutcome {
   const refusal = refusalOf(log)
   if (refusal !== undefined) return refusal
+  const nowMs = log.dependencies.clock.wallMs()
+  let position = 0
   try {
-    const info = validateFollowerRecords(records, {
+    const end = validateFollowerRecords(records, {
       topicPartition: log.topicPartition,
       logEndOffset: log.nextOffset,
       isEmpty: log.parts.segments.count === 1 && log.parts.segments.active.baseOffset === log.nextOffset,
       leaderEpoch,
     })
-    const { clock } = log.dependencies
-    for (let start = 0, end = 0; start < info.records.length; start = end) {
-      end = log.rolls.endOfGroup(log.parts.segments.active, info.records, start, clock.wallMs())
-      const group = info.records.subarray(start, end)
-      const prepared = log.parts.producers.prepareAppend(group, 'replication')
-      enqueue(log, group, noteEpochs(log, group), prepared)
-    }
-    return {
-      ok: true,
-      isDuplicate: false,
-      info: {
-        firstOffset: info.firstOffset,
-        lastOffset: info.lastOffset,
-        logAppendTimeMs: -1,
-        maxTimestamp: info.maxTimestamp,
-        recordCount: info.recordsCount,
-        sizeBytes: info.sizeInBytes,
-        logStartOffset: log.logStartOffset,
-      },
+    for (; position < end; position += recordBatch.sizeInBytes(records, position)) {
+      log.parts.producers.check(records, position, 'replication')
+      addBatch(log, records, position, nowMs)
     }
   } catch (error) {
-    return appendFailureOf(error)
+    const failure = appendFailureOf(error)
+    // A failure means that nothing was appended. Otherwise the next fetch begins with this batch, and fails.
+    if (position === 0) return failure
   }
+  if (position > 0) log.writer.submit()
+  const info = {
+    firstOffset: position === 0 ? -1 : recordBatch.baseOffset(records, 0),
+    lastOffset: position === 0 ? -1 : log.nextOffset - 1,
+    logAppendTimeMs: recordBatch.NO_TIMESTAMP,
+    sizeBytes: position,
+  }
+  return { ok: true, isDuplicate: false, info }
 }
 
-function refusalOf(log: LogCore): AppendFailure | undefined {
-  if (log.state === 'open' && log.writer.failure === undefined) return undefined
-  const error = log.writer.failure
-  if (error !== undefined) return appendFailure(ErrorCode.KAFKA_STORAGE_ERROR, `the log is offline: ${error.message}`)
-  return appendFailure(ErrorCode.NOT_LEADER_OR_FOLLOWER, `the log is ${log.state}`)
-}
-
-/** Takes an append into segment, producer state and write queue. It fits into a segment. */
-function enqueue(log: LogCore, records: Buffer, lastOffset: number, prepared: PreparedAppend): void {
-  const { clock, arena } = log.dependencies
-  const { producers, segments } = log.parts
-  const nowMs = clock.wallMs()
-  if (log.rolls.mustRollFor(segments.active, records.length, lastOffset, nowMs)) {
+/** Takes the checked batch at `position` into segment, epochs, producer state and tail. */
+function addBatch(log: LogCore, records: Buffer, position: number, nowMs: number): void {
+  const { producers, segments, epochs } = log.parts
+  const sizeBytes = recordBatch.sizeInBytes(records, position)
+  const baseOffset = recordBatch.baseOffset(records, position)
+  const lastOffset = baseOffset + recordBatch.lastOffsetDelta(records, position)
+  const leaderEpoch = recordBatch.partitionLeaderEpoch(records, position)
+  if (leaderEpoch >= 0) epochs.assign(leaderEpoch, baseOffset)
+  if (log.rolls.mustRollFor(segments.active, sizeBytes, lastOffset, nowMs)) {
     // What a leader has compacted may leave a gap that is wider than the reach of a segment.
-    const isFar = lastOffset - log.nextOffset > MAX_RELATIVE_OFFSET
-    roll(log, isFar ? recordBatch.baseOffset(records, 0) : log.nextOffset)
+    roll(log, lastOffset - log.nextOffset > MAX_RELATIVE_OFFSET ? baseOffset : log.nextOffset)
   }
-  const nextOffset = lastOffset + 1
-  producers.applyAppend(prepared, nextOffset)
   const segment = segments.active
-  for (const completedTxn of prepared.completedTxns) completeTxn(producers, segment, completedTxn)
+  applyBatch(producers, segment, records, position)
   if (segment.sizeBytes === 0) segment.createdMs = nowMs
   segment.lastModifiedMs = nowMs
-  segment.noteBatches(records, segment.sizeBytes, log.config.indexIntervalBytes)
-  segment.sizeBytes += records.length
-  log.sizeBytes += records.length
-  log.nextOffset = nextOffset
-  if (log.writer.durableOffset === log.writer.logEndOffset) log.unflushedSinceMs = clock.monotonicMs()
-  const stored = arena.store(records)
-  log.writer.enqueue({ records: stored.records, block: stored.block, segment, nextOffset })
+  segment.noteBatch(records, position, segment.sizeBytes, log.config.indexIntervalBytes)
+  segment.sizeBytes += sizeBytes
+  log.sizeBytes += sizeBytes
+  if (log.writer.durableOffset === log.nextOffset) log.unflushedSinceMs = log.dependencies.clock.monotonicMs()
+  log.nextOffset = lastOffset + 1
+  log.writer.add(records, position, segment)
+  log.checkpointer.noteWritten(sizeBytes)
+  if (log.checkpointer.tailBytes >= log.dependencies.checkpointBytes) log.requestCheckpoint()
 }
 
 /** Begins a new segment, behind a gap if `baseOffset` says so; all else that a roll needs happens later. */
@@ -123,17 +120,28 @@ export function roll(log: LogCore, baseOffset = log.nextOffset): void {
   const segment = LogSegment.begin(pool, folder, baseOffset, clock.wallMs())
   segments.push(segment)
   log.rolls.rolled()
-  log.writer.enqueue({ records: EMPTY, block: undefined, segment, nextOffset: log.nextOffset })
+  log.writer.roll(segment)
   log.requestCheckpoint()
 }
 
-/** Notes the leader epochs of whole batches; returns their last offset. */
-function noteEpochs(log: LogCore, records: Buffer): number {
-  let lastOffset = -1
-  for (const position of recordBatch.batchPositions(records)) {
-    const leaderEpoch = recordBatch.partitionLeaderEpoch(records, position)
-    if (leaderEpoch >= 0) log.parts.epochs.assign(leaderEpoch, recordBatch.baseOffset(records, position))
-    lastOffset = recordBatch.lastOffset(records, position)
+function refusalOf(log: LogCore): AppendFailure | undefined {
+  if (log.state === 'open' && log.writer.failure === undefined) return undefined
+  const error = log.writer.failure
+  if (error !== undefined) return appendFailure(ErrorCode.KAFKA_STORAGE_ERROR, `the log is offline: ${error.message}`)
+  return appendFailure(ErrorCode.NOT_LEADER_OR_FOLLOWER, `the log is ${log.state}`)
+}
+
+function appendFailure(errorCode: number, message: string): AppendFailure {
+  return { ok: false, errorCode, message, recordErrors: [] }
+}
+
+/** What the checks of an append throw, as its outcome. Anything else is a bug and is thrown on. */
+function appendFailureOf(error: unknown): AppendFailure {
+  if (error instanceof RecordsError) {
+    const { errorCode, message, recordErrors } = error
+    return { ok: false, errorCode, message, recordErrors }
   }
-  return lastOffset
+  if (error instanceof ProducerStateError) return appendFailure(error.errorCode, error.message)
+  if (error instanceof UnexpectedAppendOffsetError) return appendFailure(ErrorCode.OFFSET_OUT_OF_RANGE, error.message)
+  throw error
 }

@@ -4,11 +4,10 @@ import type { Clock } from '../../../common/clock.ts'
 import type { Logger } from '../../../common/logger.ts'
 import type { Random } from '../../../common/random.ts'
 import type { Journal } from '../write/journal/journal.ts'
-import type { WriteBuffer } from '../write/journal/write-buffer.ts'
+import type { EarlyWrites } from '../write/early-writes.ts'
 import type { FilePool } from '../segment/file-pool.ts'
 import type { IndexCache } from '../segment/index-cache.ts'
-import type { RecordArena } from '../write/record-arena.ts'
-import type { TailCache } from '../read/tail-cache.ts'
+import type { TailCache } from '../write/tail-cache.ts'
 import type { LeaderEpochFileCache } from './leader-epoch-cache.ts'
 import type { LogConfig } from './log-config.ts'
 import type { LogSegments } from '../segment/log-segments.ts'
@@ -34,10 +33,9 @@ export interface LogHost {
 export interface LogDependencies {
   readonly pool: FilePool
   readonly journal: Journal
-  readonly writeBuffer: WriteBuffer
+  readonly earlyWrites: EarlyWrites
   readonly tailCache: TailCache
   readonly blocks: BlockPool
-  readonly arena: RecordArena
   readonly indexCache: IndexCache
   readonly clock: Clock
   readonly random: Random

@@ -16,7 +16,7 @@ import type { LogSegments } from '../segment/log-segments.ts'
 import type { ReadOptions, ReadResult, TimestampAndOffset } from './log-types.ts'
 import type { LogWriter } from '../write/log-writer.ts'
 import { RegionReader } from '../read/region-reader.ts'
-import { LogTail } from '../read/tail-cache.ts'
+import type { LogTail } from '../write/log-tail.ts'
 import { findByTimestamp, findMaxTimestamp, type TimeSearchRange } from './time-search.ts'
 import type { Int64 } from '../../protocol/wire/int64.ts'
 
@@ -54,16 +54,9 @@ export class LogReadPath {
     this.#writer = writer
     this.#segments = segments
     this.#dependencies = dependencies
-    this.#tail = new LogTail(dependencies.tailCache)
+    this.#tail = writer.tail
     this.#reader = new LogReader(segments, dependencies.blocks, (segment) => this.noteIndexUse(segment))
     this.#whenSettled = whenSettled
-  }
-
-  /** Batches were written. The caller's reference to the block goes over to the cache. */
-  written(records: Buffer, nextOffset: number, block: Block): void {
-    // What was still being written when the log was closed: nobody reads it.
-    if (this.#state === 'closed') block.release()
-    else this.#tail.add(records, nextOffset, block)
   }
 
   truncationBegins(): void {
@@ -73,13 +66,13 @@ export class LogReadPath {
 
   /** What reaches `offset` is about to go; nothing is being written any more. */
   truncateTo(offset: number): void {
-    this.#tail.truncateTo(offset)
+    this.#tail.evictBefore(Infinity)
     this.#regions?.truncateTo(offset)
   }
 
   /** What lies below `offset` was compacted: memory holds records that the log no longer has. */
   compactedBefore(offset: number): void {
-    this.#tail.dropBefore(offset)
+    this.#tail.evictBefore(offset)
   }
 
   truncationEnds(): void {
@@ -90,7 +83,7 @@ export class LogReadPath {
 
   close(): void {
     this.#state = 'closed'
-    this.#tail.clear()
+    this.#tail.evictBefore(Infinity)
   }
 
   /** See `UnifiedLog.read`. */
@@ -123,16 +116,9 @@ export class LogReadPath {
       done({ ok: true, buffers, blocks, sizeBytes: totalBytes(buffers), nextOffset })
       return
     }
-    const { segmentEndOffset } = this.#writer
-    if (startOffset < segmentEndOffset) {
-      const endOffset = Math.min(upperBoundOffset, segmentEndOffset)
-      if (options.acceptsRegion === true) this.#readRegion(startOffset, options, endOffset, done)
-      else this.#readFromDisk(startOffset, options, endOffset, done)
-      return
-    }
-    // The batch has left the cache before it reached its segment. If the write fails, the retry reports that.
-    const retry = (): void => this.read(startOffset, options, done)
-    this.#writer.whenWritten().then(retry, retry)
+    const endOffset = Math.min(upperBoundOffset, this.#writer.segmentEndOffset)
+    if (options.acceptsRegion === true) this.#readRegion(startOffset, options, endOffset, done)
+    else this.#readFromDisk(startOffset, options, endOffset, done)
   }
 
   /** See `UnifiedLog.estimateBytesBetween`. */
@@ -142,7 +128,6 @@ export class LogReadPath {
     if (start >= end) return 0
     if (this.#tail.holds(start)) return this.#tail.bytesBetween(start, end)
     const { segmentEndOffset, unwrittenBytes } = this.#writer
-    if (start >= segmentEndOffset) return unwrittenBytes
     const bytes = estimateSegmentBytes(
       this.#segments.from(start),
       start,

@@ -10,7 +10,7 @@ import type { FilePool } from '../segment/file-pool.ts'
 import type { LogParts } from './log-parts.ts'
 import { LogSegment } from '../segment/log-segment.ts'
 import type { LogSegments } from '../segment/log-segments.ts'
-import { NO_UPDATES, replayProducers } from '../producer/replay-producers.ts'
+import { replayProducers } from '../producer/replay-producers.ts'
 import { scanSegment } from '../segment/segment-scan.ts'
 
 /** The end of the last batch that ends at or below `offset`, which is not below the first segment. */
@@ -82,7 +82,7 @@ export async function cutLogAt(
   // Deleted records tell of producers for as long as they are there.
   await producers.truncateAndReload(segments.first.baseOffset, logEndOffset)
   // What is left was written by none either: without a snapshot the replay would read the whole log to find that out.
-  if (isEmpty && producers.producerIdCount === 0) producers.applyAppend(NO_UPDATES, logEndOffset)
+  if (isEmpty && producers.producerIdCount === 0) producers.advanceTo(logEndOffset)
   await replayProducers(producers, segments, logEndOffset, indexIntervalBytes)
   return logEndOffset
 }

@@ -11,7 +11,7 @@ export interface AppendOptions {
   /** Default: `client`. */
   readonly origin?: AppendOrigin
   /** Version of the Produce request, where there is one. */
-  readonly produceVersion?: number
+  readonly produceVersion?: number | undefined
   readonly validation?: Validation | undefined
 }
 
@@ -21,10 +21,7 @@ export interface AppendInfo {
   readonly lastOffset: number
   /** The broker's time if the topic uses LogAppendTime, else -1. */
   readonly logAppendTimeMs: number
-  readonly maxTimestamp: number
-  readonly recordCount: number
   readonly sizeBytes: number
-  readonly logStartOffset: number
 }
 
 /** Why nothing was appended: a Kafka error code, and for single records who is to blame (KIP-467). */

@@ -1,6 +1,5 @@
 /** Decides when a log begins a new segment: at `segment.bytes`, at `segment.ms`, at a full index, at the reach of its offsets. */
 import type { Random } from '../../../common/random.ts'
-import * as recordBatch from '../../protocol/records/record-batch.ts'
 import type { LogConfig } from './log-config.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 
@@ -42,25 +41,6 @@ export class RollPolicy {
   /** Whether a segment is rolled though nothing is appended. */
   isOldEnough(active: LogSegment, nowMs: number): boolean {
     return active.sizeBytes > 0 && nowMs - active.createdMs >= this.#rollAfterMs
-  }
-
-  /**
-   * Where the largest group of batches from `start` ends that fits into one segment: into the active one, if the first
-   * batch does.
-   */
-  endOfGroup(active: LogSegment, records: Buffer, start: number, nowMs: number): number {
-    let end = start + recordBatch.sizeInBytes(records, start)
-    const firstOffset = recordBatch.baseOffset(records, start)
-    const isRolled = this.mustRollFor(active, end - start, recordBatch.lastOffset(records, start), nowMs)
-    const usedBytes = isRolled ? 0 : active.sizeBytes
-    const baseOffset = isRolled ? firstOffset : active.baseOffset
-    while (end < records.length) {
-      const next = end + recordBatch.sizeInBytes(records, end)
-      if (usedBytes + next - start > this.#config.segmentBytes) break
-      if (recordBatch.lastOffset(records, end) - baseOffset > 0x7fff_ffff) break
-      end = next
-    }
-    return end
   }
 
   #drawRollAge(): number {

@@ -162,7 +162,7 @@ describe('UnifiedLog: appends', () => {
   it('counts appends as flushed when written if flush.messages is relaxed, and syncs after so many records', async () => {
     const { log } = await fresh({ flushMessages: 10 })
     append(log, batchOf(4))
-    while (log.logEndOffset < 4) await Promise.resolve()
+    while (log.writtenOffset < 4) await Promise.resolve()
     assert.deepEqual([log.flushedOffset, log.durableOffset], [4, 0])
     append(log, batchOf(6))
     for (let i = 0; i < 100 && log.durableOffset < 10; i++) await Promise.resolve()
@@ -400,15 +400,15 @@ describe('UnifiedLog: byte estimates', () => {
     assert.equal(log.estimateBytesBetween(0, log.logEndOffset), log.sizeBytes)
   })
 
-  it('of a truncated tail count what is left and what came after', async () => {
+  it('of a truncated tail count nothing that was cut off', async () => {
     const { log, batches } = await skewed({})
     const target = batches[200]?.offset ?? 0
     await log.truncateTo(target)
     const next = batchOf(2, { valueBytes: 77 })
     append(log, next, 1)
     await log.flush()
-    const start = batches[190]?.offset ?? 0
-    assert.equal(log.estimateBytesBetween(start, log.logEndOffset), bytesFrom(batches, start, target) + next.length)
+    assert.equal(log.estimateBytesBetween(target, log.logEndOffset), next.length)
+    assert.equal(log.estimateBytesBetween(0, log.logEndOffset), bytesFrom(batches, 0, target) + next.length)
   })
 })
 

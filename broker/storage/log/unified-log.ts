@@ -48,7 +48,6 @@ import type {
   TimestampAndOffset,
 } from './log-types.ts'
 import { LogWriter } from '../write/log-writer.ts'
-import type { QueuedAppend } from '../write/segment-writer.ts'
 import { journalKey } from '../write/journal/journal-frame.ts'
 import type { ProducerStateEntry, LastRecord } from '../producer/producer-state.ts'
 import { RollPolicy } from './roll-policy.ts'
@@ -100,13 +99,13 @@ export class UnifiedLog {
       disk,
       folder,
       journal: dependencies.journal,
-      writeBuffer: dependencies.writeBuffer,
+      tailCache: dependencies.tailCache,
+      earlyWrites: dependencies.earlyWrites,
       key: journalKey(this.topicId, this.topicPartition),
       logEndOffset: state.logEndOffset,
       flushMessages: state.config.flushMessages,
       isFolderSynced: state.isFolderSynced,
       events: {
-        onPublished: (append) => this.#onPublished(append),
         onProgress: () => dependencies.listener.onProgress(this),
         onFailure: (error) => dependencies.listener.onFailure(this, error),
       },
@@ -447,9 +446,9 @@ export class UnifiedLog {
     this.#core.writer.setFlushMessages(config.flushMessages)
   }
 
-  /** Starts the segment write of all appends, so that `writtenOffset` passes them without waiting for the journal. */
-  writeBuffered(): void {
-    this.#core.writer.writeBuffered()
+  /** Has `writtenOffset` pass all appends, even while the journal is slow. */
+  writeSoon(): void {
+    this.#core.writer.writeSoon()
   }
 
   /** Makes everything appended so far durable. */
@@ -501,13 +500,6 @@ export class UnifiedLog {
   /** The data dir failed: this log takes no more appends either. */
   fail(error: Error): void {
     this.#core.writer.fail(error)
-  }
-
-  #onPublished({ records, nextOffset, block }: QueuedAppend): void {
-    if (block === undefined) return
-    this.#core.reads.written(records, nextOffset, block)
-    this.#core.checkpointer.noteWritten(records.length)
-    if (this.#core.checkpointer.tailBytes >= this.#core.dependencies.checkpointBytes) this.#requestCheckpoint()
   }
 
   /** Has a checkpoint made soon, unless one is due already. */

@@ -42,12 +42,13 @@ class TestLog {
   /** Appends; returns what it repeats, or the transactions that it ends. */
   append(batch: Buffer, origin: ProducerAppendOrigin = 'client'): [number, number] | CompletedTxn[] {
     recordBatch.setBaseOffset(batch, 0, this.nextOffset)
-    const prepared = this.manager.prepareAppend(batch, origin)
-    if (prepared.duplicate !== undefined) return [prepared.duplicate.firstOffset, prepared.duplicate.lastOffset]
+    const duplicate = this.manager.check(batch, 0, origin)
+    if (duplicate !== undefined) return [duplicate.firstOffset, duplicate.lastOffset]
     this.nextOffset = recordBatch.nextOffset(batch, 0)
-    this.manager.applyAppend(prepared, this.nextOffset)
-    for (const txn of prepared.completedTxns) this.manager.completeTxn(txn)
-    return [...prepared.completedTxns]
+    const txn = this.manager.apply(batch, 0)
+    if (txn === undefined) return []
+    this.manager.completeTxn(txn)
+    return [txn]
   }
 
   data(producerId: number, epoch: number, sequence: number, count = 1, isTransactional = false): Buffer {
@@ -120,7 +121,7 @@ describe('producer state: idempotence', () => {
     log.refuses('OUT_OF_ORDER_SEQUENCE_NUMBER', log.data(7, 0, 3, 2))
     log.refuses('OUT_OF_ORDER_SEQUENCE_NUMBER', log.data(7, 0, 12, 1))
     assert.equal(log.nextOffset, 14)
-    const duplicate = log.manager.prepareAppend(log.data(7, 0, 12, 2), 'client').duplicate
+    const duplicate = log.manager.check(log.data(7, 0, 12, 2), 0, 'client')
     assert.deepEqual(duplicate, {
       firstSequence: 12,
       lastSequence: 13,
@@ -181,7 +182,8 @@ describe('producer state: idempotence', () => {
       recordBatch.setBaseOffset(batch, 0, log.nextOffset)
       log.nextOffset = recordBatch.nextOffset(batch, 0)
     }
-    log.manager.applyAppend(log.manager.prepareAppend(Buffer.concat(batches), 'replication'), log.nextOffset)
+    const records = Buffer.concat(batches)
+    for (const position of recordBatch.batchPositions(records)) log.manager.apply(records, position)
     assert.deepEqual(
       log.manager
         .lastEntry(1)

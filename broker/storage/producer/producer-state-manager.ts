@@ -2,8 +2,8 @@
  * What a log knows of the producers that write to it: for idempotence the last five batches of each, for transactions the
  * open ones and those whose marker is not replicated yet. Kafka's ProducerStateManager, with its snapshot files.
  *
- * An append takes two steps. {@link ProducerStateManager.prepareAppend} checks batches whose offsets are assigned and
- * changes nothing; {@link ProducerStateManager.applyAppend} makes the result the state. Both are synchronous and belong in
+ * An append takes two steps. {@link ProducerStateManager.check} checks a batch whose offsets are assigned and changes
+ * nothing; {@link ProducerStateManager.apply} updates the state in place. Both are synchronous and belong in
  * one turn of the event loop, when the append is queued: the next batch of the same producer is checked against it, even
  * while the bytes are still on their way to the disk. (If they never get there, the log takes no more appends.)
  *
@@ -27,7 +27,9 @@ import {
   snapshotOffsetOf,
 } from './producer-snapshot.ts'
 import type { BatchMetadata, CompletedTxn, ProducerAppendOrigin } from './producer-state.ts'
-import { NO_TXN, ProducerAppendInfo, ProducerStateEntry } from './producer-state.ts'
+import { NO_TXN, ProducerStateEntry } from './producer-state.ts'
+import { checkBatch } from './check-batch.ts'
+import { readEndTransactionMarker } from '../../protocol/records/control-record.ts'
 
 /** A transaction counts as late when its timeout and this have passed since its last append. */
 const LATE_TRANSACTION_BUFFER_MS = 5 * 60 * 1000
@@ -49,18 +51,6 @@ export interface ProducerStateManagerOptions {
   /** `producer.id.expiration.ms` */
   readonly producerIdExpirationMs: number
 }
-
-/** What {@link ProducerStateManager.prepareAppend} found. */
-export interface PreparedAppend {
-  /** The batch is a repetition of this one: nothing is to be appended. */
-  readonly duplicate: BatchMetadata | undefined
-  readonly updates: readonly ProducerAppendInfo[]
-  /** To be written to the transaction index, then given to {@link ProducerStateManager.completeTxn}, in this order. */
-  readonly completedTxns: readonly CompletedTxn[]
-}
-
-/** The result for batches of no producer: the common case costs nothing. */
-const nothingToUpdate: PreparedAppend = { duplicate: undefined, updates: [], completedTxns: [] }
 
 interface TxnMetadata {
   readonly producerId: number
@@ -150,65 +140,46 @@ export class ProducerStateManager {
   }
 
   /**
-   * Checks an append of whole batches with assigned offsets against the state, and works out what it changes. A batch of a
-   * client that repeats one of the producer's is reported as `duplicate`.
+   * Checks the batch at `position`, whose offsets are assigned. If it is a client's and repeats one of the producer's, returns that
+   * one: nothing is to be appended.
    *
    * @throws {@link ProducerStateError} with the code for the answer; {@link RecordsError} for a malformed marker.
    */
-  prepareAppend(records: Buffer, origin: ProducerAppendOrigin): PreparedAppend {
-    let info: ProducerAppendInfo | undefined
-    // A map only for appends of several producers, which none of a client is.
-    let several: Map<number, ProducerAppendInfo> | undefined
-    let completedTxns: CompletedTxn[] | undefined
-    for (let position = 0, end = 0; position < records.length; position = end) {
-      end = recordBatch.batchEnd(records, position)
-      invariant(end > 0, 'an append is whole batches')
-      if (!recordBatch.hasProducerId(records, position)) continue
-      const producerId = recordBatch.producerId(records, position)
-      if (origin === 'client') {
-        const duplicate = this.#findDuplicate(records, position, producerId)
-        if (duplicate !== undefined) return { ...nothingToUpdate, duplicate }
-      }
-      if (info?.updated.producerId !== producerId) {
-        if (info !== undefined) several ??= new Map([[info.updated.producerId, info]])
-        info = several?.get(producerId) ?? this.#prepareUpdate(producerId, origin)
-        several?.set(producerId, info)
-      }
-      const completedTxn = info.append(records, position)
-      if (completedTxn !== undefined) (completedTxns ??= []).push(completedTxn)
-    }
-    if (info === undefined) return nothingToUpdate
-    return {
-      duplicate: undefined,
-      updates: several === undefined ? [info] : [...several.values()],
-      completedTxns: completedTxns ?? nothingToUpdate.completedTxns,
-    }
+  check(records: Buffer, position: number, origin: ProducerAppendOrigin): BatchMetadata | undefined {
+    const producerId = recordBatch.producerId(records, position)
+    if (producerId <= recordBatch.NO_PRODUCER_ID) return undefined
+    const entry = this.#producers.get(producerId) ?? new ProducerStateEntry(producerId)
+    return checkBatch(entry, records, position, origin, this.#options.topicPartition)
   }
 
-  /**
-   * Makes what {@link prepareAppend} found the state. `nextOffset` is the offset after the append; it counts for batches
-   * without a producer too, so that snapshots are of the log's end.
-   */
-  applyAppend(prepared: PreparedAppend, nextOffset: number): void {
-    const nowSeconds = this.#nowSeconds()
-    let started: TxnMetadata[] | undefined
-    for (const info of prepared.updates) {
-      const { updated } = info
-      if (updated.coordinatorEpoch >= 0) this.#hasMarkers = true
-      const current = this.#producers.get(updated.producerId)
-      if (current === undefined) this.#producers.set(updated.producerId, updated)
-      else current.update(updated)
-      ;(current ?? updated).lastAppendSeconds = nowSeconds
-      for (const firstOffset of info.startedTxns) {
-        ;(started ??= []).push({ producerId: updated.producerId, firstOffset, lastOffset: -1 })
-      }
+  /** Takes a checked batch into the state. Returns the transaction that it ends, for {@link completeTxn}. */
+  apply(records: Buffer, position: number): CompletedTxn | undefined {
+    const lastOffset = recordBatch.lastOffset(records, position)
+    this.#lastMapOffset = lastOffset + 1
+    const producerId = recordBatch.producerId(records, position)
+    if (producerId <= recordBatch.NO_PRODUCER_ID) return undefined
+    let entry = this.#producers.get(producerId)
+    if (entry === undefined) this.#producers.set(producerId, (entry = new ProducerStateEntry(producerId)))
+    entry.lastAppendSeconds = this.#nowSeconds()
+    if (recordBatch.isControlBatch(records, position)) return this.#applyMarker(entry, records, position)
+    const offsetDelta = recordBatch.lastOffsetDelta(records, position)
+    entry.addBatch(
+      recordBatch.producerEpoch(records, position),
+      recordBatch.lastSequence(records, position),
+      lastOffset,
+      offsetDelta,
+      recordBatch.maxTimestamp(records, position),
+    )
+    if (recordBatch.isTransactional(records, position) && entry.currentTxnFirstOffset === NO_TXN) {
+      const firstOffset = (entry.currentTxnFirstOffset = lastOffset - offsetDelta)
+      this.#ongoingTxns.set(firstOffset, { producerId, firstOffset, lastOffset: -1 })
     }
-    if (started !== undefined) {
-      // A follower's append may interleave the transactions of several producers.
-      started.sort((a, b) => a.firstOffset - b.firstOffset)
-      for (const txn of started) this.#ongoingTxns.set(txn.firstOffset, txn)
-    }
-    this.#lastMapOffset = nextOffset
+    return undefined
+  }
+
+  /** No further producer has written before `offset`. */
+  advanceTo(offset: number): void {
+    this.#lastMapOffset = offset
   }
 
   /** The last stable offset once this transaction is complete: what the transaction index records with it. */
@@ -351,22 +322,23 @@ export class ProducerStateManager {
     await this.#deleteSnapshots((snapshotOffset) => snapshotOffset === offset)
   }
 
-  #prepareUpdate(producerId: number, origin: ProducerAppendOrigin): ProducerAppendInfo {
-    const current = this.#producers.get(producerId) ?? new ProducerStateEntry(producerId)
-    return new ProducerAppendInfo(this.#options.topicPartition, origin, current)
-  }
-
-  #findDuplicate(records: Buffer, position: number, producerId: number): BatchMetadata | undefined {
-    return this.#producers
-      .get(producerId)
-      ?.findDuplicate(
-        recordBatch.producerEpoch(records, position),
-        recordBatch.baseSequence(records, position),
-        recordBatch.lastSequence(records, position),
-      )
+  #applyMarker(entry: ProducerStateEntry, records: Buffer, position: number): CompletedTxn | undefined {
+    const found = readEndTransactionMarker(records, position)
+    if (found === undefined) return undefined
+    const { producerId, currentTxnFirstOffset: firstOffset } = entry
+    entry.updateProducerEpoch(recordBatch.producerEpoch(records, position))
+    entry.coordinatorEpoch = found.marker.coordinatorEpoch
+    entry.lastTimestamp = found.timestamp
+    entry.currentTxnFirstOffset = NO_TXN
+    if (entry.coordinatorEpoch >= 0) this.#hasMarkers = true
+    // A marker without records before it leaves the last stable offset alone and is no completed transaction.
+    if (firstOffset === NO_TXN) return undefined
+    const lastOffset = recordBatch.baseOffset(records, position)
+    return { producerId, firstOffset, lastOffset, isAborted: found.marker.type === 'ABORT' }
   }
 
   #removeUnreplicatedTxns(offset: number): void {
+    if (this.#unreplicatedTxns.size === 0) return
     for (const txn of this.#unreplicatedTxns.values()) {
       if (txn.lastOffset < offset) this.#unreplicatedTxns.delete(txn.firstOffset)
     }

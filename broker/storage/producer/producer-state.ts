@@ -1,10 +1,8 @@
 /**
- * The state of one producer in one partition, and what an append would make of it. There may be a million producers in a
+ * The state of one producer in one partition. There may be a million producers in a
  * log, so an entry is small: its fields and one array of numbers for the last five batches.
  */
 import * as recordBatch from '../../protocol/records/record-batch.ts'
-import type { EndTransactionMarker } from '../../protocol/records/control-record.ts'
-import { readEndTransactionMarker } from '../../protocol/records/control-record.ts'
 
 /** Batches of a producer that are remembered, so that a repeated one is recognised: as many as it may have in flight. */
 export const BATCHES_TO_RETAIN = 5
@@ -75,16 +73,6 @@ export class ProducerStateEntry {
 
   constructor(producerId: number) {
     this.producerId = producerId
-  }
-
-  /** A copy without the batches: the start of what an append makes of this entry. */
-  withoutBatches(): ProducerStateEntry {
-    const copy = new ProducerStateEntry(this.producerId)
-    copy.producerEpoch = this.producerEpoch
-    copy.coordinatorEpoch = this.coordinatorEpoch
-    copy.lastTimestamp = this.lastTimestamp
-    copy.currentTxnFirstOffset = this.currentTxnFirstOffset
-    return copy
   }
 
   get batchCount(): number {
@@ -167,18 +155,6 @@ export class ProducerStateEntry {
     this.#batches = []
   }
 
-  /** Takes over what `next`, made by {@link withoutBatches} and appends, adds to this entry. */
-  update(next: ProducerStateEntry): void {
-    this.updateProducerEpoch(next.producerEpoch)
-    const added = next.#batches
-    for (let i = 0; i < added.length; i += BATCH_FIELDS) {
-      this.addBatch(next.producerEpoch, added[i] ?? -1, added[i + 1] ?? -1, added[i + 2] ?? 0, added[i + 3] ?? -1)
-    }
-    this.coordinatorEpoch = next.coordinatorEpoch
-    this.currentTxnFirstOffset = next.currentTxnFirstOffset
-    this.lastTimestamp = next.lastTimestamp
-  }
-
   #noteSequences(firstSequence: number, lastSequence: number): void {
     const isNext = this.batchCount > 0 && firstSequence === recordBatch.incrementSequence(this.lastSequence, 1)
     if (!isNext) this.#unbrokenFrom = firstSequence
@@ -198,138 +174,6 @@ export class ProducerStateEntry {
       lastOffset,
       timestamp: this.#batches[position + 3] ?? recordBatch.NO_TIMESTAMP,
     }
-  }
-}
-
-/**
- * What an append would do to one producer: batch by batch it checks and gathers, and leaves the entry itself alone until
- * {@link ProducerStateManager.applyAppend}. The rules are Kafka's (ProducerAppendInfo; KIP-98, KIP-360).
- */
-export class ProducerAppendInfo {
-  readonly #topicPartition: string
-  readonly #origin: ProducerAppendOrigin
-  readonly #current: ProducerStateEntry
-  /** The entry as it will be; its batches are only those of this append. */
-  readonly updated: ProducerStateEntry
-  /** First offsets of the transactions that begin in this append, ascending. */
-  readonly startedTxns: number[] = []
-
-  constructor(topicPartition: string, origin: ProducerAppendOrigin, current: ProducerStateEntry) {
-    this.#topicPartition = topicPartition
-    this.#origin = origin
-    this.#current = current
-    this.updated = current.withoutBatches()
-  }
-
-  /**
-   * Adds the batch at `position`, whose offsets are assigned.
-   *
-   * @returns the transaction that it ends, if it is a marker of one with records here.
-   * @throws {@link ProducerStateError}; {@link RecordsError} for a malformed marker.
-   */
-  append(records: Buffer, position: number): CompletedTxn | undefined {
-    const producerEpoch = recordBatch.producerEpoch(records, position)
-    if (!recordBatch.isControlBatch(records, position)) {
-      this.#appendData(records, position, producerEpoch)
-      return undefined
-    }
-    const found = readEndTransactionMarker(records, position)
-    if (found === undefined) return undefined
-    const offset = recordBatch.baseOffset(records, position)
-    return this.#appendMarker(found.marker, producerEpoch, offset, found.timestamp)
-  }
-
-  #appendData(records: Buffer, position: number, producerEpoch: number): void {
-    const firstOffset = recordBatch.baseOffset(records, position)
-    this.#checkProducerEpoch(producerEpoch, firstOffset)
-    if (this.#origin === 'client') {
-      this.#checkSequence(producerEpoch, recordBatch.baseSequence(records, position), firstOffset)
-    }
-    const isTransactional = recordBatch.isTransactional(records, position)
-    if (this.updated.currentTxnFirstOffset !== NO_TXN && !isTransactional) {
-      throw new ProducerStateError(
-        'INVALID_TXN_STATE',
-        `producer ${this.updated.producerId} wrote outside of its open transaction at offset ${firstOffset} of ` +
-          this.#topicPartition,
-      )
-    }
-    this.updated.addBatch(
-      producerEpoch,
-      recordBatch.lastSequence(records, position),
-      recordBatch.lastOffset(records, position),
-      recordBatch.lastOffsetDelta(records, position),
-      recordBatch.maxTimestamp(records, position),
-    )
-    if (isTransactional && this.updated.currentTxnFirstOffset === NO_TXN) {
-      this.updated.currentTxnFirstOffset = firstOffset
-      this.startedTxns.push(firstOffset)
-    }
-  }
-
-  #appendMarker(
-    marker: EndTransactionMarker,
-    producerEpoch: number,
-    offset: number,
-    timestamp: number,
-  ): CompletedTxn | undefined {
-    const updated = this.updated
-    this.#checkProducerEpoch(producerEpoch, offset)
-    if (marker.coordinatorEpoch < updated.coordinatorEpoch && this.#origin !== 'replication') {
-      throw new ProducerStateError(
-        'TRANSACTION_COORDINATOR_FENCED',
-        `a marker for producer ${updated.producerId} at offset ${offset} of ${this.#topicPartition} has the coordinator ` +
-          `epoch ${marker.coordinatorEpoch}, the last one had ${updated.coordinatorEpoch}`,
-      )
-    }
-    // A marker without records before it leaves the last stable offset alone and is no completed transaction.
-    const firstOffset = updated.currentTxnFirstOffset
-    updated.updateProducerEpoch(producerEpoch)
-    updated.coordinatorEpoch = marker.coordinatorEpoch
-    updated.lastTimestamp = timestamp
-    updated.currentTxnFirstOffset = NO_TXN
-    if (firstOffset === NO_TXN) return undefined
-    return {
-      producerId: updated.producerId,
-      firstOffset,
-      lastOffset: offset,
-      isAborted: marker.type === 'ABORT',
-    }
-  }
-
-  #checkProducerEpoch(producerEpoch: number, offset: number): void {
-    if (producerEpoch >= this.updated.producerEpoch || this.#origin === 'replication') return
-    throw new ProducerStateError(
-      'INVALID_PRODUCER_EPOCH',
-      `producer ${this.updated.producerId} has the epoch ${producerEpoch} at offset ${offset} of ` +
-        `${this.#topicPartition}, which is less than its last one, ${this.updated.producerEpoch}`,
-    )
-  }
-
-  #checkSequence(producerEpoch: number, firstSequence: number, offset: number): void {
-    const { updated } = this
-    if (producerEpoch !== updated.producerEpoch) {
-      // A new epoch starts at 0, but a producer of which nothing is known may start anywhere: its records were deleted.
-      if (firstSequence === 0 || updated.producerEpoch === recordBatch.NO_PRODUCER_EPOCH) return
-      throw new ProducerStateError(
-        'OUT_OF_ORDER_SEQUENCE_NUMBER',
-        `producer ${updated.producerId} starts its epoch ${producerEpoch} with the sequence ${firstSequence} at offset ` +
-          `${offset} of ${this.#topicPartition}, after epoch ${updated.producerEpoch}`,
-      )
-    }
-    const lastSequence = this.#lastSequence(producerEpoch)
-    if (this.#current.producerEpoch === recordBatch.NO_PRODUCER_EPOCH) return
-    if (firstSequence === recordBatch.incrementSequence(lastSequence, 1)) return
-    throw new ProducerStateError(
-      'OUT_OF_ORDER_SEQUENCE_NUMBER',
-      `producer ${updated.producerId} sent the sequence ${firstSequence} for offset ${offset} of ` +
-        `${this.#topicPartition}, after ${lastSequence}`,
-    )
-  }
-
-  #lastSequence(producerEpoch: number): number {
-    if (this.updated.batchCount > 0) return this.updated.lastSequence
-    if (producerEpoch === this.#current.producerEpoch) return this.#current.lastSequence
-    return recordBatch.NO_SEQUENCE
   }
 }
 

@@ -3,7 +3,6 @@ import * as recordBatch from '../../protocol/records/record-batch.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type { LogSegments } from '../segment/log-segments.ts'
 import type { ProducerStateManager } from './producer-state-manager.ts'
-import type { CompletedTxn } from './producer-state.ts'
 import { scanSegment } from '../segment/segment-scan.ts'
 
 export async function replayProducers(
@@ -23,37 +22,29 @@ export async function replayProducers(
         verifyCrc: false,
         visit: (buffer, position) => {
           if (recordBatch.baseOffset(buffer, position) >= endOffset) return false
-          replayBatch(producers, segment, buffer, position)
+          if (recordBatch.nextOffset(buffer, position) <= producers.mapEndOffset) return true
+          producers.check(buffer, position, 'replication')
+          applyBatch(producers, segment, buffer, position)
           return true
         },
       }),
     )
   }
-  producers.applyAppend(NO_UPDATES, endOffset)
+  producers.advanceTo(endOffset)
 }
 
-/** Notes one batch, unless the state covers it. */
-function replayBatch(producers: ProducerStateManager, segment: LogSegment, buffer: Buffer, position: number): void {
-  const nextOffset = recordBatch.nextOffset(buffer, position)
-  if (nextOffset <= producers.mapEndOffset) return
-  if (recordBatch.hasProducerId(buffer, position)) {
-    const batch = buffer.subarray(position, position + recordBatch.sizeInBytes(buffer, position))
-    const prepared = producers.prepareAppend(batch, 'replication')
-    producers.applyAppend(prepared, nextOffset)
-    for (const completedTxn of prepared.completedTxns) completeTxn(producers, segment, completedTxn)
-  } else {
-    producers.applyAppend(NO_UPDATES, nextOffset)
-  }
-}
-
-/** Ends a transaction whose marker is in `segment`, and indexes it there if it was aborted. */
-export function completeTxn(producers: ProducerStateManager, segment: LogSegment, txn: CompletedTxn): void {
+/** Takes a checked batch of `segment` into the producer state. If it aborts a transaction, that is indexed there. */
+export function applyBatch(
+  producers: ProducerStateManager,
+  segment: LogSegment,
+  buffer: Buffer,
+  position: number,
+): void {
+  const txn = producers.apply(buffer, position)
+  if (txn === undefined) return
   if (txn.isAborted) {
     const { producerId, firstOffset, lastOffset } = txn
     segment.addAbortedTxn({ producerId, firstOffset, lastOffset, lastStableOffset: producers.lastStableOffset(txn) })
   }
   producers.completeTxn(txn)
 }
-
-/** For batches without a producer. */
-export const NO_UPDATES = { duplicate: undefined, updates: [], completedTxns: [] }

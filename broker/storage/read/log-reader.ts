@@ -13,7 +13,6 @@ import { RecordsError } from '../../protocol/records/records-error.ts'
 import { DroppedFileError } from '../segment/file-pool.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type { LogSegments } from '../segment/log-segments.ts'
-import type { StoredRecords } from '../write/record-arena.ts'
 
 export interface DiskReadOptions {
   readonly startOffset: number
@@ -25,6 +24,12 @@ export interface DiskReadOptions {
 
 /** `found`: whole batches, undefined if there are none below the bound. */
 export type DiskReadDone = (error: Error | null, found: StoredRecords | undefined, nextOffset: number) => void
+
+/** The holder has one reference to the block. */
+interface StoredRecords {
+  readonly records: Buffer
+  readonly block: Block
+}
 
 /** Read beyond `maxBytes`, for the batches between an index entry and the wanted one. */
 const SLACK_BYTES = 16 * 1024

@@ -15,14 +15,14 @@ class Expectation {
   /** Everything below was durable, and was not cut off since. */
   flushedOffset = 0
   /** Everything below was written, and was not cut off since. */
-  logEndOffset = 0
+  writtenOffset = 0
   /** The log may start anywhere up to here. */
   maxLogStartOffset = 0
   isCreated = false
 
   progress(log: UnifiedLog): void {
     this.flushedOffset = Math.max(this.flushedOffset, log.flushedOffset)
-    this.logEndOffset = Math.max(this.logEndOffset, log.logEndOffset)
+    this.writtenOffset = Math.max(this.writtenOffset, log.writtenOffset)
   }
 
   appended(records: Buffer, firstOffset: number): void {
@@ -35,7 +35,7 @@ class Expectation {
     // A batch that reaches the target goes as a whole.
     const offset = Math.max(...[...this.versions.keys()].filter((baseOffset) => baseOffset <= target))
     this.flushedOffset = Math.min(this.flushedOffset, offset)
-    this.logEndOffset = Math.min(this.logEndOffset, offset)
+    this.writtenOffset = Math.min(this.writtenOffset, offset)
   }
 }
 
@@ -202,7 +202,7 @@ describe('a crash of a log at every disk operation', function () {
       for (let index = 0; index < count; index++) {
         const [disk, expectation] = await crashAt(index, fault, 1)
         await inContext(`operation ${index} of ${count}`, () =>
-          check(disk.kill(), expectation, expectation.logEndOffset, index),
+          check(disk.kill(), expectation, expectation.writtenOffset, index),
         )
       }
     })
@@ -235,7 +235,7 @@ describe('a crash of a log at every disk operation', function () {
         const manager = newManager(recovering, { config, ...recoveryOf(round >> 1) })
         const hasCrashed = await Promise.race([manager.open().then(() => false), recovering.crashed.then(() => true)])
         const survivor = isPowerLoss ? recovering.powerLoss(new SeededRandom(second)) : recovering.kill()
-        const endOffset = isPowerLoss ? expectation.flushedOffset : expectation.logEndOffset
+        const endOffset = isPowerLoss ? expectation.flushedOffset : expectation.writtenOffset
         await inContext(`operation ${index}, then ${second} of the recovery`, () =>
           check(survivor, expectation, endOffset, second),
         )

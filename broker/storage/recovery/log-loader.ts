@@ -352,7 +352,7 @@ async function openProducers(
   const hadSnapshot = producers.lacksSnapshot || producers.snapshotOffsets().some((offset) => offset >= logStartOffset)
   await producers.truncateAndReload(logStartOffset, trustedEnd)
   // No snapshot was ever due: until there, no producer had written.
-  if (!hadSnapshot) producers.applyAppend({ duplicate: undefined, updates: [], completedTxns: [] }, trustedEnd)
+  if (!hadSnapshot) producers.advanceTo(trustedEnd)
   await replayProducers(producers, segments, logEndOffset, input.config.indexIntervalBytes)
   return producers
 }

@@ -9,7 +9,7 @@ import { decodeRecords } from '../../protocol/records/record.ts'
 import type { RecordsErrorName } from '../../protocol/records/records-error.ts'
 import { RecordsError } from '../../protocol/records/records-error.ts'
 import { randomRecords } from '../../protocol/records/testing/random-records.ts'
-import type { LeaderAppend, LogAppendInfo, ValidatorConfig } from './log-validator.ts'
+import type { LeaderAppend, ValidatorConfig } from './log-validator.ts'
 import { UnexpectedAppendOffsetError, validateAndAssignOffsets, validateFollowerRecords } from './log-validator.ts'
 
 const NOW = 1_700_000_000_000
@@ -42,7 +42,7 @@ function batchOf(options: Partial<EncodeBatchOptions> = {}): Buffer {
   return encodeBatch({ records: threeRecords, ...options })
 }
 
-function validate(batch: Buffer, over: Partial<ValidatorConfig> = {}, how: Partial<LeaderAppend> = {}): LogAppendInfo {
+function validate(batch: Buffer, over: Partial<ValidatorConfig> = {}, how: Partial<LeaderAppend> = {}): Buffer {
   return validateAndAssignOffsets(batch, { ...config, ...over }, { ...append, ...how })
 }
 
@@ -74,49 +74,32 @@ function changed(batch: Buffer, change: (batch: Buffer) => void): Buffer {
 }
 
 describe('validateAndAssignOffsets', () => {
-  it('assigns offsets and leader epoch in place and tells what was appended', () => {
+  it('assigns offsets and leader epoch in place', () => {
     const batch = batchOf({ producerId: 5, producerEpoch: 2, baseSequence: 40, isTransactional: true })
-    const info = validate(batch)
-    assert.equal(info.records, batch)
+    const appended = validate(batch)
+    assert.equal(appended, batch)
     assert.equal(recordBatch.isValid(batch, 0), true)
     assert.equal(recordBatch.baseOffset(batch, 0), 1000)
     assert.equal(recordBatch.partitionLeaderEpoch(batch, 0), 7)
-    assert.deepEqual(info, {
-      records: batch,
-      sizeInBytes: batch.length,
-      firstOffset: 1000,
-      lastOffset: 1002,
-      maxTimestamp: NOW,
-      shallowOffsetOfMaxTimestamp: 1002,
-      logAppendTimeMs: -1,
-      recordsCount: 3,
-      producerId: 5,
-      producerEpoch: 2,
-      baseSequence: 40,
-      lastSequence: 42,
-      isTransactional: true,
-      isControl: false,
-    })
   })
 
   it('corrects a max timestamp that lies', () => {
     const batch = changed(batchOf(), (bytes) => recordBatch.writeInt64(bytes, NOW + 50_000, 35))
-    const info = validate(batch)
-    assert.equal(info.maxTimestamp, NOW)
-    assert.equal(recordBatch.maxTimestamp(info.records, 0), NOW)
-    assert.equal(recordBatch.isValid(info.records, 0), true)
+    const appended = validate(batch)
+    assert.equal(recordBatch.maxTimestamp(appended, 0), NOW)
+    assert.equal(recordBatch.isValid(appended, 0), true)
   })
 
   it('takes a batch of one record without timestamp', () => {
     const records = [{ timestamp: -1, key: null, value: null }]
-    assert.equal(validate(batchOf({ records }), { messageTimestampBeforeMaxMs: 1000 }).maxTimestamp, -1)
+    assert.equal(recordBatch.maxTimestamp(validate(batchOf({ records }), { messageTimestampBeforeMaxMs: 1000 }), 0), -1)
   })
 
   it('cuts off what is no whole batch, and refuses a second one', () => {
     const batch = batchOf()
     for (const length of [1, 11, 16, 60, batch.length - 1]) {
       const tail = Buffer.from(batch.subarray(0, length))
-      assert.equal(validate(Buffer.concat([batchOf(), tail])).sizeInBytes, batch.length)
+      assert.equal(recordBatch.sizeInBytes(validate(Buffer.concat([batchOf(), tail])), 0), batch.length)
     }
     refused('INVALID_RECORD', Buffer.concat([batch, batch]))
     refused('CORRUPT_MESSAGE', Buffer.concat([batch, Buffer.alloc(12)]))
@@ -161,7 +144,7 @@ describe('validateAndAssignOffsets', () => {
 
   it('refuses a base offset that is not 0 from clients only', () => {
     refused('INVALID_RECORD', batchOf({ baseOffset: 1 }))
-    assert.equal(validate(batchOf({ baseOffset: 1 }), {}, { origin: 'coordinator' }).firstOffset, 1000)
+    assert.equal(recordBatch.baseOffset(validate(batchOf({ baseOffset: 1 }), {}, { origin: 'coordinator' }), 0), 1000)
   })
 
   it('refuses counts that contradict each other or the records', () => {
@@ -187,7 +170,7 @@ describe('validateAndAssignOffsets', () => {
 
   it('refuses what is larger than max.message.bytes, as sent or as it would be stored', () => {
     const batch = batchOf()
-    assert.equal(validate(batchOf(), { maxMessageBytes: batch.length }).recordsCount, 3)
+    assert.equal(recordBatch.recordsCount(validate(batchOf(), { maxMessageBytes: batch.length }), 0), 3)
     refused('MESSAGE_TOO_LARGE', batch, { maxMessageBytes: batch.length - 1 })
     const compressed = batchOf({ compression: 'gzip' })
     const limit = { maxMessageBytes: compressed.length }
@@ -209,27 +192,30 @@ describe('validateAndAssignOffsets', () => {
       timestamp: NOW,
     })
     refused('INVALID_RECORD', Buffer.from(marker))
-    const info = validate(marker, { compression: { type: 'zstd' } }, { origin: 'coordinator' })
-    assert.equal(info.isControl, true)
-    assert.equal(info.records, marker, 'markers stay uncompressed')
+    const appended = validate(marker, { compression: { type: 'zstd' } }, { origin: 'coordinator' })
+    assert.equal(recordBatch.isControlBatch(appended, 0), true)
+    assert.equal(appended, marker, 'markers stay uncompressed')
   })
 
   it('refuses producers without a sequence or an epoch', () => {
     refused('INVALID_RECORD', batchOf({ producerId: 5, producerEpoch: 0 }))
     refused('INVALID_RECORD', batchOf({ producerId: 5, baseSequence: 0 }))
-    assert.equal(validate(batchOf({ producerId: 5, producerEpoch: 0 }), {}, { origin: 'coordinator' }).producerId, 5)
+    assert.equal(
+      recordBatch.producerId(validate(batchOf({ producerId: 5, producerEpoch: 0 }), {}, { origin: 'coordinator' }), 0),
+      5,
+    )
     const beyond = changed(batchOf({ producerId: 5, producerEpoch: 0, baseSequence: 0 }), (bytes) =>
       bytes.writeBigInt64BE(2n ** 60n + 1n, 43),
     )
     refused('INVALID_RECORD', beyond)
     const negative = changed(batchOf(), (bytes) => bytes.writeBigInt64BE(-(2n ** 63n), 43))
-    assert.equal(validate(negative, { compression: { type: 'gzip' } }).producerId, -1)
+    assert.equal(recordBatch.hasProducerId(validate(negative, { compression: { type: 'gzip' } }), 0), false)
   })
 
   it('needs Produce 7 for zstd', () => {
     const zstd = batchOf({ compression: 'zstd' })
     refused('UNSUPPORTED_COMPRESSION_TYPE', zstd, {}, { produceVersion: 6 })
-    assert.equal(validate(zstd, {}, { produceVersion: 7 }).records, zstd)
+    assert.equal(validate(zstd, {}, { produceVersion: 7 }), zstd)
     refused(
       'UNSUPPORTED_COMPRESSION_TYPE',
       changed(batchOf(), (bytes) => bytes.writeInt16BE(5, 21)),
@@ -255,7 +241,7 @@ describe('validateAndAssignOffsets', () => {
     const at = (timestamp: number): Buffer =>
       batchOf({ records: [...threeRecords, { timestamp, key: 'k', value: 'v' }] })
     for (const timestamp of [NOW - 1000, NOW + 2000, -1]) {
-      assert.equal(validate(at(timestamp), bounds).recordsCount, 4)
+      assert.equal(recordBatch.recordsCount(validate(at(timestamp), bounds), 0), 4)
     }
     for (const timestamp of [NOW - 1001, NOW + 2001, 0, 2 ** 50]) {
       const error = refused('INVALID_TIMESTAMP', at(timestamp), bounds)
@@ -263,8 +249,11 @@ describe('validateAndAssignOffsets', () => {
         error.recordErrors.map((each) => each.batchIndex),
         [3],
       )
-      assert.equal(validate(at(timestamp), bounds, { origin: 'coordinator' }).recordsCount, 4)
-      assert.equal(validate(at(timestamp), { ...bounds, messageTimestampType: 'LogAppendTime' }).recordsCount, 4)
+      assert.equal(recordBatch.recordsCount(validate(at(timestamp), bounds, { origin: 'coordinator' }), 0), 4)
+      assert.equal(
+        recordBatch.recordsCount(validate(at(timestamp), { ...bounds, messageTimestampType: 'LogAppendTime' }), 0),
+        4,
+      )
     }
   })
 
@@ -276,18 +265,18 @@ describe('validateAndAssignOffsets', () => {
       refused('INVALID_TIMESTAMP', base(value), { ...unbounded, messageTimestampType: 'LogAppendTime' })
     }
     const header = changed(batchOf(), (bytes) => bytes.writeBigInt64BE(2n ** 62n, 35))
-    assert.equal(validate(header, { compression: { type: 'gzip' } }).maxTimestamp, NOW)
+    assert.equal(recordBatch.maxTimestamp(validate(header, { compression: { type: 'gzip' } }), 0), NOW)
   })
 
   it('stamps the append time', () => {
     for (const compression of compressionTypes) {
       for (const type of ['producer', 'zstd', 'uncompressed'] as const) {
         const over = { messageTimestampType: 'LogAppendTime', compression: { type } } as const
-        const info = validate(batchOf({ compression }), over)
-        assert.equal(info.logAppendTimeMs, NOW)
-        assert.equal(info.maxTimestamp, NOW)
-        assert.equal(recordBatch.isValid(info.records, 0), true)
-        assert.ok(decodeRecords(info.records, 0).every((record) => record.timestamp === NOW))
+        const appended = validate(batchOf({ compression }), over)
+        assert.equal(recordBatch.isLogAppendTime(appended, 0), true)
+        assert.equal(recordBatch.maxTimestamp(appended, 0), NOW)
+        assert.equal(recordBatch.isValid(appended, 0), true)
+        assert.ok(decodeRecords(appended, 0).every((record) => record.timestamp === NOW))
       }
     }
   })
@@ -296,9 +285,9 @@ describe('validateAndAssignOffsets', () => {
     const stamped = (): Buffer => batchOf({ logAppendTimeMs: NOW + 1_000_000 })
     const error = refused('INVALID_TIMESTAMP', stamped(), { messageTimestampType: 'LogAppendTime' })
     assert.equal(error.recordErrors.length, 3)
-    const info = validate(stamped())
-    assert.equal(info.maxTimestamp, NOW, "the records' own times count")
-    assert.equal(recordBatch.isLogAppendTime(info.records, 0), false)
+    const appended = validate(stamped())
+    assert.equal(recordBatch.maxTimestamp(appended, 0), NOW, "the records' own times count")
+    assert.equal(recordBatch.isLogAppendTime(appended, 0), false)
   })
 
   it('compresses anew when the topic says so, and only then', () => {
@@ -310,14 +299,17 @@ describe('validateAndAssignOffsets', () => {
         const batch = batchOf({ records, compression: source, ...producer })
         const wanted = decodeRecords(batch, 0).map((record) => ({ ...record, offset: record.offset + 1000 }))
         const target = type === 'producer' ? source : type === 'uncompressed' ? 'none' : type
-        const info = validate(Buffer.from(batch), { compression: { type }, messageTimestampAfterMaxMs: 2 ** 50 })
-        if (source === target) assert.equal(info.records.length, batch.length)
-        assert.equal(compressionTypes[recordBatch.compressionId(info.records, 0)], target)
-        assert.equal(recordBatch.isValid(info.records, 0), true)
-        assert.equal(recordBatch.batchEnd(info.records, 0), info.records.length)
-        assert.deepEqual(decodeRecords(info.records, 0), wanted)
-        assert.equal(info.lastSequence, recordBatch.incrementSequence(0x7fff_fffe, records.length - 1))
-        assert.equal(recordBatch.isTransactional(info.records, 0), true)
+        const appended = validate(Buffer.from(batch), { compression: { type }, messageTimestampAfterMaxMs: 2 ** 50 })
+        if (source === target) assert.equal(appended.length, batch.length)
+        assert.equal(compressionTypes[recordBatch.compressionId(appended, 0)], target)
+        assert.equal(recordBatch.isValid(appended, 0), true)
+        assert.equal(recordBatch.batchEnd(appended, 0), appended.length)
+        assert.deepEqual(decodeRecords(appended, 0), wanted)
+        assert.equal(
+          recordBatch.lastSequence(appended, 0),
+          recordBatch.incrementSequence(0x7fff_fffe, records.length - 1),
+        )
+        assert.equal(recordBatch.isTransactional(appended, 0), true)
       }
     }
   })
@@ -326,12 +318,12 @@ describe('validateAndAssignOffsets', () => {
     for (const compression of compressionTypes) {
       const records = threeRecords.map((record, index) => ({ ...record, offset: 5 * index + 300 }))
       const batch = changed(batchOf({ records, compression, lastOffset: 310 }), (bytes) => bytes.writeInt32BE(2, 23))
-      const info = validate(batch)
+      const appended = validate(batch)
       assert.deepEqual(
-        decodeRecords(info.records, 0).map((record) => record.offset),
+        decodeRecords(appended, 0).map((record) => record.offset),
         [1000, 1001, 1002],
       )
-      assert.equal(recordBatch.isValid(info.records, 0), true)
+      assert.equal(recordBatch.isValid(appended, 0), true)
     }
   })
 
@@ -347,16 +339,16 @@ describe('validateAndAssignOffsets', () => {
       const sent = random.next() < 0.1 ? batch.subarray(0, randomInt(random, 0, batch.length)) : batch
       let outcome = 'ok'
       try {
-        const info = validate(sent, {
+        const appended = validate(sent, {
           compression: { type: random.next() < 0.5 ? 'producer' : 'lz4' },
           messageTimestampType: random.next() < 0.5 ? 'CreateTime' : 'LogAppendTime',
           maxDecompressedBytes: 1 << 20,
         })
-        assert.equal(recordBatch.isValid(info.records, 0), true)
-        const offsets = decodeRecords(info.records, 0).map((record) => record.offset)
+        assert.equal(recordBatch.isValid(appended, 0), true)
+        const offsets = decodeRecords(appended, 0).map((record) => record.offset)
         assert.deepEqual(
           offsets,
-          Array.from({ length: info.recordsCount }, (_, index) => 1000 + index),
+          Array.from({ length: recordBatch.recordsCount(appended, 0) }, (_, index) => 1000 + index),
         )
       } catch (error) {
         if (!(error instanceof RecordsError)) throw error
@@ -375,28 +367,17 @@ describe('validateFollowerRecords', () => {
   const at = (baseOffset: number, partitionLeaderEpoch = 5, options: Partial<EncodeBatchOptions> = {}): Buffer =>
     batchOf({ baseOffset, partitionLeaderEpoch, ...options })
 
-  it('takes batches with gaps between and inside, and tells what they hold', () => {
+  it('takes batches with gaps between and inside', () => {
     const compacted = at(110, 5, { records: [{ timestamp: NOW + 5, key: 'k', value: null }], lastOffset: 119 })
     const emptied = at(125, 5, { records: [], lastOffset: 126 })
     const records = Buffer.concat([at(100, 4), compacted, emptied])
-    const info = validateFollowerRecords(records, follower)
-    assert.deepEqual(info, {
-      records,
-      sizeInBytes: records.length,
-      batchesCount: 3,
-      recordsCount: 4,
-      firstOffset: 100,
-      lastOffset: 126,
-      maxTimestamp: NOW + 5,
-      shallowOffsetOfMaxTimestamp: 119,
-      lastLeaderEpoch: 5,
-    })
+    assert.equal(validateFollowerRecords(records, follower), records.length)
   })
 
   it('lets the first batch of an empty log begin before it, if it reaches into it', () => {
     const empty = { ...follower, isEmpty: true }
     const records = Buffer.concat([at(98), at(101)])
-    assert.equal(validateFollowerRecords(records, empty).lastOffset, 103)
+    assert.equal(validateFollowerRecords(records, empty), records.length)
     for (const wrong of [at(97), Buffer.concat([at(98), at(100)])]) {
       assert.throws(() => validateFollowerRecords(wrong, empty), UnexpectedAppendOffsetError)
     }
@@ -406,18 +387,13 @@ describe('validateFollowerRecords', () => {
   it('cuts off a partial batch', () => {
     const whole = at(100)
     const records = Buffer.concat([whole, at(103).subarray(0, 80)])
-    const info = validateFollowerRecords(records, follower)
-    assert.equal(info.sizeInBytes, whole.length)
-    assert.ok(info.records.equals(whole))
-    const none = validateFollowerRecords(whole.subarray(0, 90), follower)
-    assert.equal(none.batchesCount, 0)
-    assert.equal(none.records.length, 0)
-    assert.equal(none.lastOffset, -1)
+    assert.equal(validateFollowerRecords(records, follower), whole.length)
+    assert.equal(validateFollowerRecords(whole.subarray(0, 90), follower), 0)
   })
 
   it('stops before a batch of a later leader epoch', () => {
     const records = Buffer.concat([at(100, 5), at(103, 6), at(106, 5)])
-    assert.equal(validateFollowerRecords(records, follower).lastOffset, 102)
+    assert.equal(validateFollowerRecords(records, follower), at(100, 5).length)
   })
 
   it('refuses offsets and leader epochs that go back', () => {

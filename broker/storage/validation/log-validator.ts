@@ -72,28 +72,6 @@ export interface BatchContext {
   readonly produceVersion?: number | undefined
 }
 
-/** What is to be written, and what the log must know about it. */
-export interface LogAppendInfo {
-  /** The bytes to write: whole batches. The buffer that came in, or a view of it, or a new one. */
-  readonly records: Buffer
-  readonly sizeInBytes: number
-  readonly firstOffset: number
-  readonly lastOffset: number
-  /** Of all records; -1 when none has one. */
-  readonly maxTimestamp: number
-  /** The last offset of the batch that holds `maxTimestamp`: what the time index records. */
-  readonly shallowOffsetOfMaxTimestamp: number
-  /** The broker's time where the topic has LogAppendTime, else -1: for the Produce response. */
-  readonly logAppendTimeMs: number
-  readonly recordsCount: number
-  readonly producerId: number
-  readonly producerEpoch: number
-  readonly baseSequence: number
-  readonly lastSequence: number
-  readonly isTransactional: boolean
-  readonly isControl: boolean
-}
-
 /** Single refusals that one answer lists at most. */
 const MAX_RECORD_ERRORS = 1000
 /** Up to here, the scan's arithmetic on timestamps is exact. */
@@ -104,41 +82,19 @@ const summary: RecordsSummary = emptySummary()
 
 /**
  * Checks the one batch in `records` for an append to a leader, gives it its offsets and leader epoch, and returns what to
- * write. What follows the batch and is no whole batch is cut off.
+ * write: the buffer that came in, a view of it, or a new one. What follows the batch and is no whole batch is cut off.
  *
  * @throws {@link RecordsError} with the code that answers the request and, for single records, `recordErrors`.
  */
-export function validateAndAssignOffsets(
-  records: Buffer,
-  config: ValidatorConfig,
-  append: LeaderAppend,
-): LogAppendInfo {
+export function validateAndAssignOffsets(records: Buffer, config: ValidatorConfig, append: LeaderAppend): Buffer {
   const { validation } = append
   if (validation instanceof RecordsError) throw validation
   const result = validation === 'valid' ? records : validateBatch(records, config, append, Infinity)
-  const count = recordBatch.recordsCount(result, 0)
-  const logAppendTime = recordBatch.isLogAppendTime(result, 0)
   // Other batches may have been appended since this one was validated.
-  if (logAppendTime) recordBatch.setMaxTimestamp(result, 0, true, append.nowMs)
+  if (recordBatch.isLogAppendTime(result, 0)) recordBatch.setMaxTimestamp(result, 0, true, append.nowMs)
   recordBatch.setBaseOffset(result, 0, append.baseOffset)
   recordBatch.setPartitionLeaderEpoch(result, 0, append.leaderEpoch)
-  const lastOffset = append.baseOffset + count - 1
-  return {
-    records: result,
-    sizeInBytes: result.length,
-    firstOffset: append.baseOffset,
-    lastOffset,
-    maxTimestamp: recordBatch.maxTimestamp(result, 0),
-    shallowOffsetOfMaxTimestamp: lastOffset,
-    logAppendTimeMs: logAppendTime ? append.nowMs : recordBatch.NO_TIMESTAMP,
-    recordsCount: count,
-    producerId: Math.max(recordBatch.producerId(result, 0), recordBatch.NO_PRODUCER_ID),
-    producerEpoch: recordBatch.producerEpoch(result, 0),
-    baseSequence: recordBatch.baseSequence(result, 0),
-    lastSequence: recordBatch.lastSequence(result, 0),
-    isTransactional: recordBatch.isTransactional(result, 0),
-    isControl: recordBatch.isControlBatch(result, 0),
-  }
+  return result
 }
 
 /** Whether validating `records` takes decompression or compression. */
@@ -166,24 +122,48 @@ function validateBatch(records: Buffer, config: ValidatorConfig, append: BatchCo
   const batch = onlyBatch(records)
   checkHeader(batch, config, append)
   const source = compressionTypeOf(recordBatch.compressionId(batch, 0))
+  if (source === 'none') return validateRecords(batch, batch, recordBatch.RECORD_BATCH_OVERHEAD, config, append)
+  const maxBytes = Math.min(maxPlainBytes, config.maxDecompressedBytes ?? DEFAULT_MAX_DECOMPRESSED_BYTES)
+  return validateCompressed(batch, source, maxBytes, config, append)
+}
+
+function validateCompressed(
+  batch: Buffer,
+  source: CompressionType,
+  maxBytes: number,
+  config: ValidatorConfig,
+  append: BatchContext,
+): Buffer {
+  const section = recordBatch.recordsSection(batch, 0)
+  return withDecompressed(source, section, maxBytes, (plain) => validateRecords(batch, plain, 0, config, append))
+}
+
+/** The uncompressed records of `batch` lie in `buffer`, from `start` to its end. */
+function validateRecords(
+  batch: Buffer,
+  buffer: Buffer,
+  start: number,
+  config: ValidatorConfig,
+  append: BatchContext,
+): Buffer {
+  const source = compressionTypeOf(recordBatch.compressionId(batch, 0))
   const isControl = recordBatch.isControlBatch(batch, 0)
   const target = targetCompression(config.compression, source, isControl)
   const count = recordBatch.recordsCount(batch, 0)
-  const maxBytes = Math.min(maxPlainBytes, config.maxDecompressedBytes ?? DEFAULT_MAX_DECOMPRESSED_BYTES)
-  let maxTimestamp: Int64 = recordBatch.NO_TIMESTAMP
-  const result = withDecompressed(source, recordBatch.recordsSection(batch, 0), maxBytes, (plain) => {
-    scanRecords(plain, 0, plain.length, count, recordBatch.baseTimestamp(batch, 0), summary)
-    // No topic config may refuse a marker: its transaction would never end.
-    if (!isControl) checkRecords(batch, plain, config, append)
-    maxTimestamp = maxTimestampOf(batch, plain)
-    if (!summary.offsetsConsecutive)
-      return rebuild(batch, renumberRecords(plain, 0, plain.length, count), target, config)
-    return source === target ? batch : rebuild(batch, plain, target, config)
-  })
+  scanRecords(buffer, start, buffer.length, count, recordBatch.baseTimestamp(batch, 0), summary)
+  // No topic config may refuse a marker: its transaction would never end.
+  if (!isControl && isDoubtful(batch, config, append))
+    refuseSingleRecords(batch, buffer.subarray(start), config, append)
+  const maxTimestamp = isSummaryExact(batch)
+    ? Math.max(summary.maxTimestamp, recordBatch.NO_TIMESTAMP)
+    : exactMaxTimestamp(batch, buffer.subarray(start))
+  let result = batch
+  if (!summary.offsetsConsecutive) {
+    result = rebuild(batch, renumberRecords(buffer, start, buffer.length, count), target, config)
+  } else if (source !== target) result = rebuild(batch, buffer.subarray(start), target, config)
   if (result !== batch) checkSize(result, config, append)
   const logAppendTime = config.messageTimestampType === 'LogAppendTime'
-  const timestamp = logAppendTime ? append.nowMs : maxTimestamp
-  recordBatch.setMaxTimestamp(result, 0, logAppendTime, timestamp)
+  recordBatch.setMaxTimestamp(result, 0, logAppendTime, logAppendTime ? append.nowMs : maxTimestamp)
   return result
 }
 
@@ -281,17 +261,17 @@ function targetCompression(config: CompressionConfig, source: CompressionType, i
   return config.type === 'uncompressed' ? 'none' : config.type
 }
 
-/** Judges the records by what the scan gathered; only where that is not enough are they looked at one by one. */
-function checkRecords(batch: Buffer, plain: Buffer, config: ValidatorConfig, append: BatchContext): void {
+/** Judges the records by what the scan gathered; true where they have to be looked at one by one. */
+function isDoubtful(batch: Buffer, config: ValidatorConfig, append: BatchContext): boolean {
   const { minTimestamp, maxTimestamp, allKeyed } = summary
   const { earliest, latest } = timestampBounds(config, append)
   const timestampsMatter = config.messageTimestampType === 'CreateTime'
-  const doubtful =
+  return (
     (timestampsMatter && (minTimestamp < earliest || maxTimestamp > latest)) ||
     (!timestampsMatter && recordBatch.isLogAppendTime(batch, 0)) ||
     (config.cleanupPolicy.compact && !allKeyed) ||
     !isSummaryExact(batch)
-  if (doubtful) refuseSingleRecords(batch, plain, config, append)
+  )
 }
 
 function isSummaryExact(batch: Buffer): boolean {
@@ -299,8 +279,7 @@ function isSummaryExact(batch: Buffer): boolean {
   return Math.max(base, -summary.minTimestamp, summary.maxTimestamp) <= MAX_ABSOLUTE_TIMESTAMP
 }
 
-function maxTimestampOf(batch: Buffer, plain: Buffer): Int64 {
-  if (isSummaryExact(batch)) return Math.max(summary.maxTimestamp, recordBatch.NO_TIMESTAMP)
+function exactMaxTimestamp(batch: Buffer, plain: Buffer): Int64 {
   const cursor = cursorOf(batch, plain)
   let max: Int64 = recordBatch.NO_TIMESTAMP
   while (cursor.next()) if (cursor.exactTimestamp > max) max = cursor.exactTimestamp
@@ -393,22 +372,6 @@ export interface FollowerAppend {
   readonly leaderEpoch: number
 }
 
-/** What a follower is to write. */
-export interface FollowerAppendInfo {
-  /** The whole, acceptable batches: a view, empty when there are none. */
-  readonly records: Buffer
-  readonly sizeInBytes: number
-  readonly batchesCount: number
-  readonly recordsCount: number
-  /** -1 when there are no batches. */
-  readonly firstOffset: number
-  readonly lastOffset: number
-  readonly maxTimestamp: number
-  /** The last offset of the first batch that has `maxTimestamp`. */
-  readonly shallowOffsetOfMaxTimestamp: number
-  readonly lastLeaderEpoch: number
-}
-
 /** A leader sent what doesn't follow the log: nothing may be appended. */
 export class UnexpectedAppendOffsetError extends Error {
   override readonly name = 'UnexpectedAppendOffsetError'
@@ -435,18 +398,14 @@ export function mayFollow(buffer: Buffer, position: number, endOffset: number, i
  * Checks what a leader sent to a follower: whole batches (a partial last one is cut off) of magic 2 with a right CRC,
  * whose offsets grow from `logEndOffset` on, gaps allowed (compaction). A batch of a later leader epoch than the
  * follower's own ends what is accepted: it was written by a leader that this follower doesn't follow yet. Changes nothing.
+ * Returns how many bytes are accepted.
  *
  * @throws {@link RecordsError} `CORRUPT_MESSAGE` or `UNSUPPORTED_FOR_MESSAGE_FORMAT`.
  * @throws {@link UnexpectedAppendOffsetError} when offsets go back.
  */
-export function validateFollowerRecords(records: Buffer, append: FollowerAppend): FollowerAppendInfo {
+export function validateFollowerRecords(records: Buffer, append: FollowerAppend): number {
   let position = 0
-  let batchesCount = 0
-  let recordsCount = 0
-  let firstOffset = -1
   let nextOffset = append.logEndOffset
-  let maxTimestamp: number = recordBatch.NO_TIMESTAMP
-  let shallowOffsetOfMaxTimestamp = -1
   let lastLeaderEpoch: number = recordBatch.NO_PARTITION_LEADER_EPOCH
   for (;;) {
     const end = recordBatch.batchEnd(records, position)
@@ -464,29 +423,11 @@ export function validateFollowerRecords(records: Buffer, append: FollowerAppend)
     if (!mayFollow(records, position, nextOffset, append.isEmpty && position === 0)) {
       throw new UnexpectedAppendOffsetError(append.topicPartition, baseOffset, nextOffset)
     }
-    if (firstOffset < 0) firstOffset = baseOffset
     nextOffset = recordBatch.nextOffset(records, position)
-    const batchTimestamp = recordBatch.maxTimestamp(records, position)
-    if (batchTimestamp > maxTimestamp) {
-      maxTimestamp = batchTimestamp
-      shallowOffsetOfMaxTimestamp = nextOffset - 1
-    }
-    recordsCount += recordBatch.recordsCount(records, position)
     lastLeaderEpoch = leaderEpoch
-    batchesCount++
     position = end
   }
-  return {
-    records: position === records.length ? records : records.subarray(0, position),
-    sizeInBytes: position,
-    batchesCount,
-    recordsCount,
-    firstOffset,
-    lastOffset: batchesCount === 0 ? -1 : nextOffset - 1,
-    maxTimestamp,
-    shallowOffsetOfMaxTimestamp,
-    lastLeaderEpoch,
-  }
+  return position
 }
 
 function checkFollowerBatch(records: Buffer, position: number, append: FollowerAppend): void {

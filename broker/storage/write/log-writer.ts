@@ -1,32 +1,35 @@
 /**
- * Makes the appends of one log readable and durable, by one of two routes (docs/design/storage.md):
- * - through the journal: the append stays in memory and is written to its segment later, together with others;
- * - bypassing it: the `SegmentWriter` writes the append at once, and fsyncs it as the flush policy says.
+ * Makes the appends of one log readable and durable. They are copied into the log's tail, and leave it by one of two routes
+ * (docs/design/storage.md):
+ * - through the journal: the `SegmentWriter` writes them later, together with others;
+ * - bypassing it: the `SegmentWriter` writes them at once, and fsyncs them as the flush policy says.
  *
  * Invariants:
  * - `durableOffset <= writtenOffset <= logEndOffset`.
- * - An append enters the journal only if everything before it is durable, and so is its segment's directory entry.
- * - Pending appends are contiguous in one segment, since a roll bypasses the journal.
+ * - An append enters the journal only if everything before it is flushed, and its segment's directory entry is durable.
+ * - Pending appends end the tail and lie in one segment, since a roll bypasses the journal.
  */
 import { invariant } from '../../../common/invariant.ts'
+import * as recordBatch from '../../protocol/records/record-batch.ts'
+import type { EarlyLog, EarlyWrites } from './early-writes.ts'
 import type { FrameBuilder } from './journal/journal-frame.ts'
 import type { Journal, JournaledLog } from './journal/journal.ts'
-import type { BufferingLog, WriteBuffer } from './journal/write-buffer.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
-import { SegmentWriter, type QueuedAppend, type SegmentWriterOptions } from './segment-writer.ts'
+import { LogTail } from './log-tail.ts'
+import { SegmentWriter, type SegmentWriterOptions } from './segment-writer.ts'
+import type { BufferingLog, TailCache } from './tail-cache.ts'
 
 export interface LogWriterEvents {
-  /** An append became readable; before `onProgress`. The receiver gets a reference to its block. */
-  onPublished(append: QueuedAppend): void
   /** One of the offsets moved. */
   onProgress(): void
   onFailure(error: Error): void
 }
 
-export interface LogWriterOptions extends Omit<SegmentWriterOptions, 'events'> {
+export interface LogWriterOptions extends Omit<SegmentWriterOptions, 'events' | 'tail'> {
   readonly events: LogWriterEvents
   readonly journal: Journal
-  readonly writeBuffer: WriteBuffer
+  readonly tailCache: TailCache
+  readonly earlyWrites: EarlyWrites
   readonly key: Buffer
 }
 
@@ -34,26 +37,29 @@ export interface LogWriterOptions extends Omit<SegmentWriterOptions, 'events'> {
 const MAX_BUFFERED_BYTES = 512 * 1024
 /** The journal's writes queue behind a segment's fsync, so that has to be short. */
 const MAX_UNSYNCED_BYTES = 1024 * 1024
+/** Where no fsync is needed, writing this much twice costs more than a trip to the thread pool. */
+const LARGE_RELAXED_BYTES = 16 * 1024
 
-export class LogWriter implements JournaledLog, BufferingLog {
+export class LogWriter implements JournaledLog, BufferingLog, EarlyLog {
   readonly key: Buffer
-  flushesEachAppend: boolean
-  isSegmentDurable = false
+  readonly tail: LogTail
+  previous: BufferingLog | undefined = undefined
+  next: BufferingLog | undefined = undefined
+  bufferedSince = 0
   readonly #events: LogWriterEvents
   readonly #journal: Journal
-  readonly #writeBuffer: WriteBuffer
+  readonly #cache: TailCache
+  readonly #earlyWrites: EarlyWrites
   readonly #segments: SegmentWriter
-  /** Each of the three lists holds its own references to the blocks. */
-  readonly #unpublished: QueuedAppend[] = []
-  #buffered: QueuedAppend[] = []
-  #pending: QueuedAppend[] = []
+  #flushMessages: number
+  /** Of the latest append or roll. */
+  #segment: LogSegment | undefined
+  /** The last bytes of the tail: those that the segment writer was not asked for, and those that wait for a frame. */
   #bufferedBytes = 0
   #pendingBytes = 0
   #unwrittenBytes = 0
   /** Handed to the segment writer since this class last asked it for an fsync. */
   #unsyncedBytes = 0
-  /** Where the pending appends start in their segment. */
-  #pendingPosition = 0
   #nextOffset: number
   #logEndOffset: number
   /** The end of the appends that bypassed the journal. */
@@ -61,20 +67,26 @@ export class LogWriter implements JournaledLog, BufferingLog {
   /** The end of the appends that went into a frame, and of those whose frame is durable. */
   #framedOffset = 0
   #journaledOffset = 0
+  /** The same for frames that follow durable appends. With relaxed flushing, a power loss may leave a hole before an entry. */
+  #durablyFramedOffset = 0
+  #durablyJournaledOffset = 0
 
   constructor(options: LogWriterOptions) {
     this.key = options.key
+    this.tail = new LogTail(options.tailCache, () => this.writeBuffered())
     this.#events = options.events
     this.#journal = options.journal
-    this.#writeBuffer = options.writeBuffer
+    this.#cache = options.tailCache
+    this.#earlyWrites = options.earlyWrites
     this.#nextOffset = options.logEndOffset
     this.#logEndOffset = options.logEndOffset
-    this.flushesEachAppend = options.flushMessages <= 1
+    this.#flushMessages = options.flushMessages
     this.#segments = new SegmentWriter({
       ...options,
-      flushMessages: this.flushesEachAppend ? Infinity : options.flushMessages,
+      tail: this.tail,
+      flushMessages: this.#flushesEachAppend ? Infinity : options.flushMessages,
       events: {
-        onWritten: (append) => this.#onWritten(append),
+        onWritten: (bytes) => this.#onWritten(bytes),
         onProgress: () => this.#onSegmentProgress(),
         onFailure: (error) => this.#onFailure(error),
       },
@@ -98,7 +110,7 @@ export class LogWriter implements JournaledLog, BufferingLog {
 
   /** What is below survives a power loss. */
   get durableOffset(): number {
-    return Math.max(this.#segments.durableOffset, this.#journaledOffset)
+    return Math.max(this.#segments.durableOffset, this.#durablyJournaledOffset)
   }
 
   /** Bytes past `segmentEndOffset`. */
@@ -107,65 +119,94 @@ export class LogWriter implements JournaledLog, BufferingLog {
   }
 
   get readyBytes(): number {
-    return this.#segments.durableOffset >= this.#bypassedOffset ? this.#pendingBytes : 0
+    const flushedOffset = this.#flushesEachAppend ? this.#segments.durableOffset : this.#segments.logEndOffset
+    return flushedOffset >= this.#bypassedOffset ? this.#pendingBytes : 0
+  }
+
+  get isSegmentDurable(): boolean {
+    return this.#segment?.isOnDisk === true && this.#segments.isFolderSynced
+  }
+
+  get prefersSegment(): boolean {
+    if (this.#flushesEachAppend) return false
+    const isFlushDue = this.#nextOffset - this.#segments.durableOffset >= this.#flushMessages
+    return isFlushDue || this.#earlyWrites.hasRoom || this.#pendingBytes >= LARGE_RELAXED_BYTES
   }
 
   get failure(): Error | undefined {
     return this.#segments.failure
   }
 
-  setFlushMessages(flushMessages: number): void {
-    const flushedEachAppend = this.flushesEachAppend
-    this.flushesEachAppend = flushMessages <= 1
-    this.#segments.setFlushMessages(this.flushesEachAppend ? Infinity : flushMessages)
-    if (flushedEachAppend !== this.flushesEachAppend) this.bypassJournal()
+  get #flushesEachAppend(): boolean {
+    return this.#flushMessages <= 1
   }
 
-  /** The segment's `sizeBytes` already includes the append. */
-  enqueue(append: QueuedAppend): void {
-    const { records, block, segment } = append
-    this.#nextOffset = append.nextOffset
-    this.#unpublished.push(append)
-    block?.retain()
-    this.#buffered.push(append)
-    this.#bufferedBytes += records.length
-    this.#unwrittenBytes += records.length
-    this.#writeBuffer.add(this, records.length)
-    this.isSegmentDurable = segment.isOnDisk && this.#segments.isFolderSynced
-    if (!this.#journal.admit(this)) {
-      this.bypassJournal()
-      this.#writeBuffer.enforceBudget()
-      return
-    }
-    if (this.#pending.length === 0) this.#pendingPosition = segment.sizeBytes - records.length
-    block?.retain()
-    this.#pending.push(append)
-    this.#pendingBytes += records.length
+  setFlushMessages(flushMessages: number): void {
+    if (flushMessages === this.#flushMessages) return
+    this.#flushMessages = flushMessages
+    this.#segments.setFlushMessages(this.#flushesEachAppend ? Infinity : flushMessages)
+    this.bypassJournal()
+  }
+
+  /** Copies the batch at `position`, which the segment's `sizeBytes` already includes. {@link submit} follows the last one. */
+  add(source: Buffer, position: number, segment: LogSegment): void {
+    const sizeBytes = recordBatch.sizeInBytes(source, position)
+    this.tail.add(source, position, segment, this.#nextOffset)
+    this.#cache.buffer(this, sizeBytes)
+    this.#segment = segment
+    this.#nextOffset = recordBatch.nextOffset(source, position)
+    this.#bufferedBytes += sizeBytes
+    this.#pendingBytes += sizeBytes
+    this.#unwrittenBytes += sizeBytes
+  }
+
+  /** Has the file of a new segment made, once the batches before it are written. */
+  roll(segment: LogSegment): void {
+    this.#segment = segment
+    this.#segments.create(segment)
+    this.submit()
+  }
+
+  /** Sends what was added on its route. */
+  submit(): void {
+    if (!this.#journal.admit(this)) this.bypassJournal()
+    else if (this.#bufferedBytes >= MAX_BUFFERED_BYTES) this.writeBuffered()
+    if (!this.#flushesEachAppend) this.writeSoon()
     this.#journal.schedule(this)
-    if (this.#bufferedBytes >= MAX_BUFFERED_BYTES) this.writeBuffered()
   }
 
   publish(): void {
-    if (this.#publishTo(this.#nextOffset)) this.#events.onProgress()
+    if (this.#logEndOffset === this.#nextOffset || this.failure !== undefined) return
+    this.#logEndOffset = this.#nextOffset
+    this.#events.onProgress()
   }
 
   addPendingTo(frame: FrameBuilder): void {
-    const segment = this.#pending[0]?.segment
+    const segment = this.#segment
     invariant(segment !== undefined, 'a log that is ready has pending appends')
-    frame.beginWrite(this.key, segment.baseOffset, this.#pendingPosition, this.#pendingBytes)
-    for (const { records } of this.#pending) frame.add(records)
+    frame.beginWrite(this.key, segment.baseOffset, segment.sizeBytes - this.#pendingBytes, this.#pendingBytes)
+    let position = this.tail.end - this.#pendingBytes
+    for (let chunk = this.tail.chunkAt(position); chunk !== undefined; chunk = this.tail.chunkAt(position)) {
+      frame.add(chunk.bytes, position - chunk.start, chunk.sizeBytes)
+      position = chunk.end
+    }
     this.#framedOffset = this.#nextOffset
-    this.#clearPending()
+    if (this.#flushesEachAppend) this.#durablyFramedOffset = this.#nextOffset
+    this.#pendingBytes = 0
+    this.#releaseWritten()
   }
 
   onJournaled(): void {
     if (this.failure !== undefined) return
     this.#journaledOffset = this.#framedOffset
+    this.#durablyJournaledOffset = this.#durablyFramedOffset
     this.#events.onProgress()
   }
 
   bypassJournal(): void {
-    this.#clearPending()
+    if (this.failure !== undefined) return
+    this.#pendingBytes = 0
+    this.#releaseWritten()
     this.writeBuffered()
     this.#bypassedOffset = this.#nextOffset
     this.#requestSync()
@@ -177,23 +218,33 @@ export class LogWriter implements JournaledLog, BufferingLog {
 
   /** Call before the segments up to `maxBaseOffset` are cut, replaced or moved: afterwards no replay writes to them. */
   async revokeJournaled(maxBaseOffset = Infinity): Promise<void> {
-    if (maxBaseOffset === Infinity && this.#pending.length > 0) this.bypassJournal()
+    if (maxBaseOffset === Infinity && this.#pendingBytes > 0) this.bypassJournal()
     if (this.#journal.holds(this)) await this.#journal.revoke(this, maxBaseOffset)
   }
 
+  /** Moves `writtenOffset` past all appends so far, without depending on the journal. */
+  writeSoon(): void {
+    this.#earlyWrites.request(this)
+  }
+
+  writeEarly(): Promise<void> | undefined {
+    if (this.writtenOffset >= this.#nextOffset) return undefined
+    if (!this.#flushesEachAppend) this.bypassJournal()
+    return this.whenWritten()
+  }
+
   writeBuffered(): void {
-    if (this.#buffered.length === 0) return
-    if (this.failure === undefined) for (const append of this.#buffered) this.#segments.enqueue(append)
-    this.#writeBuffer.remove(this, this.#bufferedBytes)
+    if (this.#bufferedBytes === 0) return
+    this.#segments.requestWrite(this.#nextOffset)
+    this.#cache.unbuffer(this, this.#bufferedBytes)
     this.#unsyncedBytes += this.#bufferedBytes
-    this.#buffered = []
     this.#bufferedBytes = 0
     if (this.#unsyncedBytes >= MAX_UNSYNCED_BYTES) this.#requestSync()
   }
 
   #requestSync(): void {
     this.#unsyncedBytes = 0
-    if (this.flushesEachAppend) this.#segments.requestFlush(this.#nextOffset)
+    if (this.#flushesEachAppend) this.#segments.requestFlush(this.#nextOffset)
   }
 
   /** Resolves once the segment files hold all appends so far. */
@@ -229,6 +280,8 @@ export class LogWriter implements JournaledLog, BufferingLog {
     this.#logEndOffset = logEndOffset
     this.#framedOffset = 0
     this.#journaledOffset = 0
+    this.#durablyFramedOffset = 0
+    this.#durablyJournaledOffset = 0
     this.#segments.reset(logEndOffset)
   }
 
@@ -236,43 +289,29 @@ export class LogWriter implements JournaledLog, BufferingLog {
     this.#segments.fail(error)
   }
 
-  /** Returns whether there was anything to publish. */
-  #publishTo(offset: number): boolean {
-    let count = 0
-    for (const append of this.#unpublished) {
-      if (append.nextOffset > offset) break
-      this.#logEndOffset = append.nextOffset
-      this.#events.onPublished(append)
-      count++
-    }
-    if (count > 0) this.#unpublished.splice(0, count)
-    return count > 0
+  #releaseWritten(): void {
+    this.tail.noteWritten(this.tail.end - Math.max(this.#unwrittenBytes, this.#pendingBytes))
   }
 
-  #clearPending(): void {
-    for (const { block } of this.#pending) block?.release()
-    this.#pending = []
-    this.#pendingBytes = 0
-  }
-
-  #onWritten({ records, block }: QueuedAppend): void {
-    this.#unwrittenBytes -= records.length
-    this.#writeBuffer.noteWritten(records.length)
-    block?.release()
+  #onWritten(bytes: number): void {
+    this.#unwrittenBytes -= bytes
+    this.#cache.noteWritten(bytes)
+    this.#releaseWritten()
   }
 
   #onSegmentProgress(): void {
-    this.#publishTo(this.#segments.logEndOffset)
+    this.#logEndOffset = Math.max(this.#logEndOffset, this.#segments.logEndOffset)
     if (this.readyBytes > 0) this.#journal.schedule(this)
     // A write of journaled appends moves none of the log's offsets.
     if (this.#segments.logEndOffset > this.#journaledOffset) this.#events.onProgress()
   }
 
   #onFailure(error: Error): void {
-    this.#unpublished.length = 0
-    this.#clearPending()
-    this.writeBuffered()
-    this.#writeBuffer.noteWritten(this.#unwrittenBytes)
+    this.tail.abandon()
+    this.#cache.unbuffer(this, this.#bufferedBytes)
+    this.#cache.noteWritten(this.#unwrittenBytes)
+    this.#bufferedBytes = 0
+    this.#pendingBytes = 0
     this.#unwrittenBytes = 0
     this.#events.onFailure(error)
     // The journal may hold the only copy of this log's records, so it must not retire anything.

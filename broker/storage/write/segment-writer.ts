@@ -1,7 +1,7 @@
 /**
  * Brings the appends of one log to its segment files, and makes them durable.
  *
- * Appends are queued in offset order. One `writev` is in flight; what is queued meanwhile forms the next vector. One flush
+ * The bytes come from the log's tail. One `writev` is in flight; what is requested meanwhile forms the next vector. One flush
  * (fdatasync of each segment with new bytes, and the folder if it has a new file) is in flight; it covers what was written
  * before it began.
  *
@@ -11,24 +11,15 @@
  * - The first failed write or fsync ends it all: what is queued is dropped, and nothing is written any more. Nothing is
  *   retried, since after a failed fsync the kernel may call pages clean that never reached the disk.
  */
-import type { Block } from '../../../common/block-pool.ts'
 import type { Disk } from '../../../common/disk.ts'
 import { invariant } from '../../../common/invariant.ts'
 import { datasync } from '../../../common/disk-calls.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
-
-/** One append: whole batches for one segment. Empty records only have the segment's file made. */
-export interface QueuedAppend {
-  readonly records: Buffer
-  /** What `records` lies in, with a reference that goes to whoever takes the append; undefined for empty records. */
-  readonly block: Block | undefined
-  readonly segment: LogSegment
-  readonly nextOffset: number
-}
+import type { LogTail } from './log-tail.ts'
 
 export interface SegmentWriterEvents {
-  /** An append was written; before `onProgress`. */
-  onWritten(append: QueuedAppend): void
+  /** Bytes of the tail were written; before `onProgress`. */
+  onWritten(bytes: number): void
   /** `logEndOffset` or `durableOffset` moved. */
   onProgress(): void
   onFailure(error: Error): void
@@ -38,6 +29,7 @@ export interface SegmentWriterOptions {
   readonly disk: Disk
   readonly events: SegmentWriterEvents
   readonly folder: string
+  readonly tail: LogTail
   readonly logEndOffset: number
   readonly flushMessages: number
   /** Whether the files that are there are in the folder durably; if not, the first flush syncs it. */
@@ -57,20 +49,23 @@ export class SegmentWriter {
   readonly #disk: Disk
   readonly #events: SegmentWriterEvents
   readonly #folder: string
+  readonly #tail: LogTail
   #logEndOffset: number
   #durableOffset: number
   #flushMessages: number
   #failure: Error | undefined
-  /** What was written is undefined. */
-  #queue: (QueuedAppend | undefined)[] = []
-  #head = 0
+  /** Positions in the tail: up to where it is written, and is to be. */
+  #writtenPosition = 0
+  #requestedPosition = 0
+  #requestedOffset = 0
+  /** Segments whose files are yet to be made, in offset order. */
+  readonly #uncreated: LogSegment[] = []
   #isPumpDue = false
   #isWriting = false
   #vector: Buffer[] = []
   #vectorBytes = 0
   #vectorSegment: LogSegment | undefined
-  /** Appends of the queue that the vector covers. */
-  #vectorAppends = 0
+  #vectorEndOffset = 0
   /** Segments with bytes that were written and not fsynced, in offset order. */
   #dirty: LogSegment[] = []
   /** A file was made since the folder was synced. */
@@ -92,6 +87,7 @@ export class SegmentWriter {
     this.#disk = options.disk
     this.#events = options.events
     this.#folder = options.folder
+    this.#tail = options.tail
     this.#logEndOffset = options.logEndOffset
     this.#durableOffset = options.logEndOffset
     this.#flushMessages = options.flushMessages
@@ -120,8 +116,20 @@ export class SegmentWriter {
     this.#flushIfDue()
   }
 
-  enqueue(append: QueuedAppend): void {
-    this.#queue.push(append)
+  /** Writes the tail up to its present end, which is at `nextOffset`. */
+  requestWrite(nextOffset: number): void {
+    this.#requestedPosition = this.#tail.end
+    this.#requestedOffset = nextOffset
+    this.#schedulePump()
+  }
+
+  /** Makes a segment's file, after the requested writes to earlier segments. */
+  create(segment: LogSegment): void {
+    this.#uncreated.push(segment)
+    this.#schedulePump()
+  }
+
+  #schedulePump(): void {
     if (this.#isWriting || this.#isPumpDue) return
     // After this turn of the event loop: appends of several pipelined requests go in one vector.
     this.#isPumpDue = true
@@ -200,9 +208,6 @@ export class SegmentWriter {
   fail(error: Error): void {
     if (this.#failure !== undefined) return
     this.#failure = error
-    // Their blocks are left to the garbage collector, since the kernel may still read from them.
-    this.#queue = []
-    this.#head = 0
     const waiters = [...this.#waiters, ...this.#idleWaiters, ...this.#creationWaiters, ...this.#writeWaiters]
     this.#writeWaiters = []
     this.#waiters = []
@@ -213,39 +218,38 @@ export class SegmentWriter {
   }
 
   get #isIdle(): boolean {
-    return this.#head === this.#queue.length && !this.#isWriting && !this.#isFlushing
+    const isQueued = this.#writtenPosition < this.#requestedPosition || this.#uncreated.length > 0
+    return !isQueued && !this.#isWriting && !this.#isFlushing
   }
 
   readonly #pump = (): void => {
     this.#isPumpDue = false
     if (this.#isWriting || this.#failure !== undefined) return
-    const first = this.#queue[this.#head]
-    if (first === undefined) return
-    const { segment } = first
-    this.#isWriting = true
-    this.#vectorSegment = segment
-    if (!segment.isOnDisk) {
-      this.#createFile(segment)
-      return
+    const isRequested = this.#writtenPosition < this.#requestedPosition
+    const segment = isRequested ? this.#tail.chunkAt(this.#writtenPosition)?.segment : undefined
+    const [uncreated] = this.#uncreated
+    if (uncreated !== undefined && uncreated.baseOffset <= (segment?.baseOffset ?? Infinity)) {
+      this.#createFile(uncreated)
+    } else if (segment !== undefined) {
+      this.#isWriting = true
+      this.#gather(segment)
+      segment.file.pin()
+      segment.file.use(this.#write)
     }
-    this.#gather(segment)
-    segment.file.pin()
-    segment.file.use(this.#write)
   }
 
-  /** Collects what is queued for `segment`, within limits. */
+  /** Collects what is requested for `segment`, within limits. */
   #gather(segment: LogSegment): void {
-    this.#vector = []
+    this.#vectorSegment = segment
     this.#vectorBytes = 0
-    this.#vectorAppends = 0
-    for (let i = this.#head; i < this.#queue.length; i++) {
-      const append = this.#queue[i]
-      if (append?.segment !== segment) break
-      const isFull = this.#vectorBytes + append.records.length > MAX_VECTOR_BYTES
-      if (this.#vectorAppends > 0 && (isFull || this.#vector.length >= MAX_VECTOR_BUFFERS)) break
-      if (append.records.length > 0) this.#vector.push(append.records)
-      this.#vectorBytes += append.records.length
-      this.#vectorAppends++
+    while (this.#vectorBytes < MAX_VECTOR_BYTES && this.#vector.length < MAX_VECTOR_BUFFERS) {
+      const position = this.#writtenPosition + this.#vectorBytes
+      const chunk = this.#tail.chunkAt(position)
+      if (position === this.#requestedPosition || chunk?.segment !== segment) break
+      const end = Math.min(chunk.end, this.#requestedPosition)
+      this.#vector.push(chunk.bytes.subarray(position - chunk.start, end - chunk.start))
+      this.#vectorBytes += end - position
+      this.#vectorEndOffset = end === chunk.end ? chunk.nextOffset : this.#requestedOffset
     }
   }
 
@@ -257,8 +261,6 @@ export class SegmentWriter {
       // It failed while the file was being opened.
       this.#isWriting = false
       this.#vectorSegment?.file.release()
-    } else if (this.#vector.length === 0) {
-      this.#written(null)
     } else {
       file.writev(this.#vector, this.#vectorSegment?.writtenBytes ?? 0, this.#written)
     }
@@ -275,29 +277,11 @@ export class SegmentWriter {
       this.fail(error)
       return
     }
-    if (this.#vectorBytes > 0) {
-      if (segment.writtenBytes === segment.durableBytes && !this.#dirty.includes(segment)) this.#dirty.push(segment)
-      segment.writtenBytes += this.#vectorBytes
-    } else {
-      // A new file without records: it may take long until there are some, and no flush comes before.
-      segment.file.unpin()
-    }
-    for (let i = 0; i < this.#vectorAppends; i++) {
-      const append = this.#queue[this.#head]
-      if (append === undefined) break
-      // Its memory is the cache's now, which may let it go long before this queue is empty.
-      this.#queue[this.#head++] = undefined
-      this.#logEndOffset = append.nextOffset
-      this.#events.onWritten(append)
-    }
-    if (this.#head === this.#queue.length) {
-      this.#queue = []
-      this.#head = 0
-    } else if (this.#head > 64 && this.#head * 2 > this.#queue.length) {
-      // A log that never rests would otherwise keep all that it ever wrote.
-      this.#queue = this.#queue.slice(this.#head)
-      this.#head = 0
-    }
+    if (segment.writtenBytes === segment.durableBytes && !this.#dirty.includes(segment)) this.#dirty.push(segment)
+    segment.writtenBytes += this.#vectorBytes
+    this.#writtenPosition += this.#vectorBytes
+    this.#logEndOffset = this.#vectorEndOffset
+    this.#events.onWritten(this.#vectorBytes)
     while ((this.#writeWaiters[0]?.offset ?? Infinity) <= this.#logEndOffset) this.#writeWaiters.shift()?.resolve()
     // Only an fsync unpins the file.
     if (this.#disk.hasTooManyOpenFiles === true) this.#wantedOffset = Math.max(this.#wantedOffset, this.#logEndOffset)
@@ -309,14 +293,19 @@ export class SegmentWriter {
   }
 
   #createFile(segment: LogSegment): void {
+    this.#isWriting = true
+    this.#vectorSegment = segment
     this.#disk.open(segment.path('.log'), 'create').then(
       (file) => {
         segment.isOnDisk = true
         segment.file.adopt(file)
         this.#isFolderDirty = true
         this.#isWriting = false
+        this.#uncreated.shift()
         this.#tellCreated(segment)
         this.#pump()
+        this.#flushIfDue()
+        this.#tellIdle()
       },
       (error: unknown) => {
         this.#isWriting = false

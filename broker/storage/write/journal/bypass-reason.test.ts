@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { bypassReason, type BypassReason, type JournalFacts, type LogFacts } from './bypass-reason.ts'
 
 const USUAL: LogFacts & JournalFacts = {
-  flushesEachAppend: true,
+  prefersSegment: false,
   isSegmentDurable: true,
   readyBytes: 1000,
   status: 'running',
@@ -15,13 +15,13 @@ const KIB = 1024
 type Expected = BypassReason | undefined
 const CASES: readonly [facts: Partial<typeof USUAL>, atAppend: Expected, atCommit: Expected][] = [
   [{}, undefined, undefined],
-  [{ flushesEachAppend: false }, 'flush_policy', undefined],
+  [{ prefersSegment: true }, 'flush_policy', undefined],
   [{ isSegmentDurable: false }, 'new_segment', undefined],
   [{ status: 'disabled' }, 'disabled', 'disabled'],
   [{ status: 'low_space' }, 'low_space', 'low_space'],
   [{ status: 'not_started' }, 'not_started', 'not_started'],
   // Appends that would not use a running journal do not start one.
-  [{ status: 'not_started', flushesEachAppend: false }, 'flush_policy', 'not_started'],
+  [{ status: 'not_started', prefersSegment: true }, 'flush_policy', 'not_started'],
   [{ status: 'not_started', isSegmentDurable: false }, 'new_segment', 'not_started'],
   [{ readyBytes: 256 * KIB - 1 }, undefined, undefined],
   [{ readyBytes: 256 * KIB }, undefined, 'large_write'],

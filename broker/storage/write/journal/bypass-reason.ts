@@ -16,10 +16,11 @@ export const BYPASS_REASONS = [
 export type BypassReason = (typeof BYPASS_REASONS)[number]
 
 export interface LogFacts {
-  readonly flushesEachAppend: boolean
+  /** The log's flushing is relaxed, and a write of its own is cheap or due. */
+  readonly prefersSegment: boolean
   /** The segment of the latest append has a durable directory entry. */
   readonly isSegmentDurable: boolean
-  /** Bytes of the pending appends; 0 while they have to wait for an fsync of the segment. */
+  /** Bytes of the pending appends; 0 while they have to wait for a flush of the segment. */
   readonly readyBytes: number
 }
 
@@ -36,7 +37,7 @@ const LARGE_WRITE_BYTES = 256 * 1024
 
 /** Asked for each append, and again for a log's pending appends when a frame is committed. Undefined: use the journal. */
 export function bypassReason(at: 'append' | 'commit', log: LogFacts, journal: JournalFacts): BypassReason | undefined {
-  if (at === 'append' && !log.flushesEachAppend) return 'flush_policy'
+  if (at === 'append' && log.prefersSegment) return 'flush_policy'
   if (at === 'append' && !log.isSegmentDurable) return 'new_segment'
   if (journal.status !== 'running') return journal.status
   if (at === 'append') return undefined

@@ -12,7 +12,7 @@ describe('a journal frame', () => {
         sizes.map((size) => encodeBatch({ records: [{ timestamp: 1, key: null, value: 'x'.repeat(size) }] })),
       )
       builder.beginWrite(journalKey('id', 't-0'), 0, 0, records.length)
-      builder.add(records)
+      builder.add(records, 0, records.length)
     }
     const frame = frameAt(builder.finish(id, 0), id)
     assert.ok(frame)

@@ -9,8 +9,8 @@
  * The key is the topic id followed by the name of the log's directory. Generation ids are random, so neither the old frames of a
  * reused file nor the bytes of a record can pass for a frame.
  */
-import { crc32c } from '@node-rs/crc32'
 import { alignUp } from '../../../../common/aligned-buffer.ts'
+import { crc32c } from '../../../../common/crc32c.ts'
 import type { Disk } from '../../../../common/disk.ts'
 import * as recordBatch from '../../../protocol/records/record-batch.ts'
 
@@ -69,9 +69,8 @@ export class FrameBuilder {
     this.#beginEntry(WRITE, key, baseOffset, position, sizeBytes)
   }
 
-  add(bytes: Buffer): void {
-    this.#bytes.set(bytes, this.#length)
-    this.#length += bytes.length
+  add(source: Buffer, start: number, end: number): void {
+    this.#length += source.copy(this.#bytes, this.#length, start, end)
   }
 
   revoke(key: Buffer, maxBaseOffset: number): void {
@@ -104,7 +103,7 @@ export class FrameBuilder {
     bytes.writeUIntBE(position, start + POSITION, 6)
     bytes.writeUInt32BE(sizeBytes, start + SIZE)
     this.#length += ENTRY_HEADER_BYTES
-    this.add(key)
+    this.add(key, 0, key.length)
   }
 }
 
@@ -122,10 +121,10 @@ function checksumOf(frame: Buffer): number {
   let crc = 0
   let start = LENGTH
   for (const position of largeBatchPositions(frame)) {
-    crc = crc32c(frame.subarray(start, position + BATCH_PREFIX_BYTES), crc)
+    crc = crc32c(frame, start, position + BATCH_PREFIX_BYTES, crc)
     start = position + recordBatch.sizeInBytes(frame, position)
   }
-  return start === frame.length ? crc : crc32c(frame.subarray(start), crc)
+  return start === frame.length ? crc : crc32c(frame, start, frame.length, crc)
 }
 
 /** Takes any bytes: a damaged length ends the walk or misleads it, and the checksum then differs. */

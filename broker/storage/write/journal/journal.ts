@@ -15,7 +15,7 @@ import { randomUuid, type Random } from '../../../../common/random.ts'
 import { writeFully } from '../../../../common/disk-calls.ts'
 import { DATA_FILES, type JournalDirectory } from './journal-directory.ts'
 import { FrameBuilder } from './journal-frame.ts'
-import type { WriteBuffer } from './write-buffer.ts'
+import type { TailCache } from '../tail-cache.ts'
 
 /** A log's writer, as the journal sees it. Pending appends have gone neither into a frame nor to an fsync of their segment. */
 export interface JournaledLog extends LogFacts {
@@ -33,7 +33,7 @@ export interface JournaledLog extends LogFacts {
 
 export interface JournalOptions {
   readonly directory: JournalDirectory
-  readonly writeBuffer: WriteBuffer
+  readonly tailCache: TailCache
   readonly random: Random
   /** Of both files together; 0 disables the journal. */
   readonly maxBytes: number
@@ -102,7 +102,7 @@ export class Journal implements JournalFacts {
   }
 
   get isWriteBufferFull(): boolean {
-    return this.#options.writeBuffer.isFull
+    return this.#options.tailCache.isBacklogged
   }
 
   /** Whether the journal takes the log's latest append. Starts the journal once it has refused enough of them. */
@@ -197,7 +197,7 @@ export class Journal implements JournalFacts {
     const logs = this.#unpublished
     this.#unpublished = []
     for (const log of logs) log.publish()
-    this.#options.writeBuffer.enforceBudget()
+    this.#options.tailCache.enforceBudget()
   }
 
   #commit(): void {

@@ -1,0 +1,57 @@
+import { invariant } from '../../../common/invariant.ts'
+import { isInternalTopic } from '../../../crds/types/topic.ts'
+import { ErrorCode } from '../../protocol/error-codes.ts'
+import { RECORD_BATCH_OVERHEAD, recordsCount } from '../../protocol/records/record-batch.ts'
+import type { ProducedBatch } from '../../storage/validation/validation-thread.ts'
+import type { Partition } from '../partition.ts'
+import type { PendingProduce } from './pending-produce.ts'
+
+export interface PartitionRecords extends ProducedBatch {
+  readonly topicName: string
+  /** Set if the producer named the topic by id. If that is unknown, the name is empty. */
+  readonly topicId?: string | undefined
+  readonly partition: number
+}
+
+/** Appends what a client produces to one partition, and fills that slot of the request. */
+export function appendToPartition(
+  replicas: { find(topicName: string, partition: number): Partition | number },
+  { topicName, topicId, partition: index, records, validation }: PartitionRecords,
+  produceVersion: number,
+  produce: PendingProduce,
+  slot: number,
+): void {
+  const { results, acks } = produce
+  if (isInternalTopic(topicName)) {
+    const message = `Cannot append to internal topic ${topicName}`
+    results.refused(slot, index, { errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION, message })
+    return
+  }
+  const found = replicas.find(topicName, index)
+  if (topicId !== undefined && (typeof found === 'number' ? topicName === '' : found.topicId !== topicId)) {
+    results.refused(slot, index, { errorCode: ErrorCode.UNKNOWN_TOPIC_ID, message: null })
+    return
+  }
+  if (typeof found === 'number') {
+    results.refused(slot, index, { errorCode: found, message: null })
+    return
+  }
+  const { log, stats } = found
+  const outcome = found.appendAsLeader(records, acks, { origin: 'client', produceVersion, validation })
+  stats.produceRequests++
+  if (!outcome.ok) {
+    stats.failedProduceRequests++
+    results.refused(slot, index, outcome, records.length < RECORD_BATCH_OVERHEAD ? -1 : log.logStartOffset)
+    return
+  }
+  if (!outcome.isDuplicate) {
+    stats.recordsIn += recordsCount(records, 0)
+    stats.bytesIn += outcome.info.sizeBytes
+  }
+  const { leadership } = found
+  invariant(leadership !== undefined, 'only a leader appends')
+  results.appended(slot, index, outcome.info, log.logStartOffset)
+  produce.await(slot, leadership)
+  // acks=1 waits for the page cache, not for the journal.
+  if (acks === 1) log.writeSoon()
+}

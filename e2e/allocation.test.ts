@@ -1,0 +1,52 @@
+/** What a broker's heap pays for a fleet of small producers, by V8's own count. */
+import assert from 'node:assert/strict'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { freePort } from '../common/testing/net.ts'
+import { LongProcess } from '../common/testing/process.ts'
+import { Fleet } from './bench/generator/fleet.ts'
+import { createTopic } from './bench/generator/topic.ts'
+import { rootFolder } from './lib/paths.ts'
+import { waitUntilServing } from './lib/probe.ts'
+
+const RECORD_BYTES = 1000
+
+describe('the write path', function () {
+  this.timeout(180_000)
+
+  it('allocates little for a batch, and keeps none of it', async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const dataDir = mkdtempSync(join(tmpdir(), 'ottla-allocation-'))
+    cleanup.defer(() => rmSync(dataDir, { recursive: true }))
+    const port = await freePort(2)
+    const bytes = { allocated: 0, promoted: 0 }
+    const onLine = (line: string) => {
+      for (const name of ['allocated', 'promoted'] as const) {
+        bytes[name] += Number(new RegExp(`\\b${name}"?[=:](\\d+)`).exec(line)?.[1] ?? 0)
+      }
+    }
+    // A young generation of a fixed size, since what is promoted depends on how often that is collected.
+    const flags = ['--trace-gc-nvp', '--min-semi-space-size=8', '--max-semi-space-size=8']
+    const args = ['start', '--port', `${port}`, '--http-port', `${port + 1}`, '--data-dir', dataDir]
+    const broker = new LongProcess(process.execPath, [...flags, 'cli/main.ts', ...args], { cwd: rootFolder, onLine })
+    cleanup.defer(async () => void (await broker.stop()))
+    await waitUntilServing('127.0.0.1', port, {}, 60_000)
+    const topic = await createTopic({ host: '127.0.0.1', port }, 'fleet', 20, 1)
+    const fleet = new Fleet(topic, { producers: 50, batchesPerRequest: 10, recordBytes: RECORD_BYTES })
+    cleanup.defer(() => fleet.close())
+    await fleet.connect()
+    const produce = async (count: number) => {
+      let sent = 0
+      while (sent < count) sent += (await fleet.produce({ seconds: 0.2 })).bytes / RECORD_BYTES
+      return sent
+    }
+    await produce(60_000)
+    const before = { ...bytes }
+    const batches = await produce(100_000)
+    const allocated = Math.round((bytes.allocated - before.allocated) / batches)
+    const promoted = Math.round((bytes.promoted - before.promoted) / batches)
+    assert.ok(allocated > 0 && allocated < 2200, `${allocated} bytes are allocated per batch`)
+    assert.ok(promoted < 50, `${promoted} bytes are promoted per batch`)
+  })
+})
