@@ -1,6 +1,6 @@
 import { ProtocolError } from './errors.ts'
 import { TextCache } from './text-cache.ts'
-import { ZERO_UUID } from './uuid.ts'
+import { readUuid, UUID_BYTES } from './uuid.ts'
 import type { Int64 } from './int64.ts'
 
 const TWO_POW_32 = 0x1_0000_0000
@@ -13,9 +13,6 @@ const MAX_STRING_BYTES = 0x7fff
 export const MAX_ARRAY_ELEMENTS = 100_000
 /** Topic names and client ids are mostly shorter. */
 const MAX_CACHED_CHARS = 64
-/** The uuid that was read last: the same topic's comes many times in a row. */
-const lastUuidBytes = Buffer.alloc(16)
-let lastUuid = ''
 const cachedTexts = new TextCache(1024)
 
 /**
@@ -111,21 +108,7 @@ export class Reader {
 
   /** Sixteen bytes, as 22 characters of base64url. */
   uuid(): string {
-    const position = this.#advance(16)
-    const buffer = this.#buffer
-    let bits = 0
-    let difference = 0
-    for (let i = 0; i < 16; i++) {
-      const byte = buffer[position + i] as number
-      bits |= byte
-      difference |= byte ^ (lastUuidBytes[i] as number)
-    }
-    if (bits === 0) return ZERO_UUID
-    if (difference !== 0) {
-      buffer.copy(lastUuidBytes, 0, position, position + 16)
-      lastUuid = lastUuidBytes.toString('base64url')
-    }
-    return lastUuid
+    return readUuid(this.#buffer, this.#advance(UUID_BYTES))
   }
 
   /** An unsigned varint of at most 32 bits (five bytes). */

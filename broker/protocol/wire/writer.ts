@@ -1,6 +1,6 @@
 import { type Chunk, type FileRegion, isInMemory, withoutRegions } from '../../../common/file-region.ts'
 import { EncodeError } from './errors.ts'
-import { ZERO_UUID } from './uuid.ts'
+import { UUID_BYTES, writeUuid } from './uuid.ts'
 import { toBigInt64, type Int64 } from './int64.ts'
 
 /** Byte fields of this size and more are passed on by reference; smaller ones are cheaper to copy than to write apart. */
@@ -107,12 +107,9 @@ export class Writer {
 
   /** A UUID of 22 characters of base64url. */
   uuid(value: string): void {
-    const position = this.#reserve(16)
-    if (value === ZERO_UUID) this.#slab.fill(0, position, position + 16)
-    else if (value.length !== 22 || this.#slab.write(value, position, 16, 'base64url') !== 16) {
-      throw new EncodeError(`'${value}' is no UUID in base64url`)
-    }
-    this.#position = position + 16
+    const position = this.#reserve(UUID_BYTES)
+    if (!writeUuid(value, this.#slab, position)) throw new EncodeError(`'${value}' is no UUID in base64url`)
+    this.#position = position + UUID_BYTES
   }
 
   uvarint(value: number): void {
