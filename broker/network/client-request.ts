@@ -68,7 +68,7 @@ export class ClientRequest implements RequestContext, PendingResponse<unknown> {
   readonly listener: string
   readonly #api: ServedApi
   readonly #connection: ConnectionInfo
-  readonly #deliver: Respond
+  #onResponse: Respond | undefined
   #body: unknown
   #frameBytes = 0
   #recordBytes = 0
@@ -87,7 +87,7 @@ export class ClientRequest implements RequestContext, PendingResponse<unknown> {
     identity: Identity,
     connection: ConnectionInfo,
     listener: string,
-    deliver: Respond,
+    onResponse: Respond,
   ) {
     this.apiVersion = header.apiVersion
     this.correlationId = header.correlationId
@@ -99,7 +99,7 @@ export class ClientRequest implements RequestContext, PendingResponse<unknown> {
     this.listener = listener
     this.#api = api
     this.#connection = connection
-    this.#deliver = deliver
+    this.#onResponse = onResponse
   }
 
   get remoteAddress(): string {
@@ -196,7 +196,7 @@ export class ClientRequest implements RequestContext, PendingResponse<unknown> {
       this.#finishWithError(error)
       return
     }
-    this.#deliver(buffers, this.#held)
+    this.#deliver(buffers)
   }
 
   #finishWithError(error: unknown): void {
@@ -215,7 +215,16 @@ export class ClientRequest implements RequestContext, PendingResponse<unknown> {
       if (!(encodingError instanceof EncodeError)) this.#logUnforeseen(encodingError)
       this.#connection.fail(`no response to ${handler.name} could be made: ${String(encodingError)}`)
     }
-    this.#deliver(buffers, this.#held)
+    this.#deliver(buffers)
+  }
+
+  /** A tracked append keeps its context until it is replicated, so that lets go of the request and the response. */
+  #deliver(buffers: readonly Chunk[] | null): void {
+    this.#onResponse?.(buffers, this.#held)
+    this.#onResponse = undefined
+    this.#body = undefined
+    this.#early = undefined
+    this.#rewrite = undefined
   }
 
   /** Also charges the request to its quotas and counts it. */

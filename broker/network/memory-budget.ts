@@ -49,7 +49,10 @@ export class MemoryBudget {
 
   giveBack(bytes: number): void {
     this.#usedBytes -= bytes
-    if (this.#waiting.size === 0 || this.isExhausted) return
+    if (this.#waiting.size > 0 && !this.isExhausted) this.#resumeWaiting()
+  }
+
+  #resumeWaiting(): void {
     const waiting = this.#waiting
     this.#waiting = new Set()
     // After the caller is done: a resumed connection may take memory at once.
