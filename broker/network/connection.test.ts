@@ -222,6 +222,15 @@ describe('Connection', () => {
     assert.deepEqual([world.produced, world.socket.responses(), world.socket.writeCount], [[1, 2, 3], [1, 2], 1])
   })
 
+  it('reads little into the shared buffer after a frame that did not fit there, until a small one comes', () => {
+    const world = new World()
+    const shared = Buffer.alloc(64 * 1024)
+    world.client(world.produceOf(70_000))
+    assert.equal(world.connection.nextReadTarget(shared).length, 16 * 1024)
+    world.client(world.produceOf(100))
+    assert.equal(world.connection.nextReadTarget(shared), shared)
+  })
+
   it('starts what follows a request that is not pipelined only after it', async () => {
     const world = new World()
     world.client(world.fetch(1), world.produce(2), world.fetch(3))

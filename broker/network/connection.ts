@@ -38,7 +38,7 @@ const NO_BUFFERS: readonly Uint8Array[] = []
 const MAX_TURN_MS = 20
 /** What tracking an append costs besides its records. */
 const APPEND_OVERHEAD_BYTES = 256
-/** How much is read of a new frame while memory for waiting frames is short. */
+/** How much is read of a new frame while memory for waiting frames is short, or if it is likely to be large. */
 const SHORT_READ_BYTES = 16 * 1024
 
 export interface ConnectionOptions {
@@ -232,9 +232,11 @@ export class Connection implements ClientSignal, FrameHolder, WindowHolder, Appe
 
   /** The memory for the next read: the rest of a large frame, or as much of `shared` as the connection may fill. */
   nextReadTarget(shared: Buffer): Buffer {
-    const { readTarget, missingBytes } = this.#decoder
+    const { readTarget, missingBytes, lastFrameBytes } = this.#decoder
     if (readTarget !== undefined) return readTarget
-    return this.#memory.received.isUnderPressure ? shared.subarray(0, missingBytes || SHORT_READ_BYTES) : shared
+    // What is read into `shared` of a frame that does not fit there has to be copied.
+    const isShort = lastFrameBytes >= shared.length || this.#memory.received.isUnderPressure
+    return isShort ? shared.subarray(0, missingBytes || SHORT_READ_BYTES) : shared
   }
 
   /** Takes the first `length` bytes of `chunk`; they are not looked at again after the call. */

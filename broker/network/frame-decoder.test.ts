@@ -29,6 +29,13 @@ describe('FrameDecoder', () => {
     }
   })
 
+  it('takes memory ahead for at most four times the last frame', () => {
+    const decoder = new FrameDecoder(10_000_000)
+    decoder.push(frame(Buffer.alloc(300_000)), [])
+    decoder.push(frame(Buffer.alloc(5_000_000)).subarray(0, 100), [])
+    assert.equal(decoder.pendingBytes, 1_200_000)
+  })
+
   it('does not copy a frame that lies within one chunk', () => {
     const chunk = frame(Buffer.from('hello'))
     const frames: Frame[] = []

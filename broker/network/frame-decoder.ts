@@ -39,7 +39,7 @@ export function ownFrame(frame: Frame): void {
  *
  * A frame that lies within one chunk is a view of it; one that is spread over chunks is assembled in a pooled block. Nothing
  * of a chunk is kept: its memory may be used again once `push` returned and the frames were handled or copied. Memory
- * grows only with bytes that have arrived, whatever size a client announces.
+ * grows only with bytes that have arrived, of this frame or the last, whatever size a client announces.
  */
 export class FrameDecoder {
   readonly #maxFrameBytes: number
@@ -51,6 +51,7 @@ export class FrameDecoder {
   #frame: Buffer = EMPTY
   #block: Block | undefined
   #filledBytes = 0
+  #lastFrameBytes = 0
 
   constructor(maxFrameBytes: number) {
     this.#maxFrameBytes = maxFrameBytes
@@ -59,6 +60,11 @@ export class FrameDecoder {
   /** Memory held for a frame that is not complete. */
   get pendingBytes(): number {
     return this.#prefixBytes + this.#frame.length
+  }
+
+  /** Size of the last complete frame. */
+  get lastFrameBytes(): number {
+    return this.#lastFrameBytes
   }
 
   /** What the unfinished frame still lacks; 0 between frames. */
@@ -83,6 +89,7 @@ export class FrameDecoder {
       const missingBytes = this.#frameBytes - this.#filledBytes
       if (this.#filledBytes === 0 && end - position >= missingBytes) {
         frames.push({ bytes: chunk.subarray(position, position + missingBytes), block: undefined, next: undefined })
+        this.#lastFrameBytes = missingBytes
         this.#frameBytes = -1
         position += missingBytes
         continue
@@ -121,7 +128,10 @@ export class FrameDecoder {
   }
 
   #grow(neededBytes: number): void {
-    const bytes = Math.min(this.#frameBytes, Math.max(FIRST_BYTES, neededBytes * GROWTH))
+    const bytes = Math.min(
+      this.#frameBytes,
+      Math.max(FIRST_BYTES, Math.max(neededBytes, this.#lastFrameBytes) * GROWTH),
+    )
     const grown = framePool.take(bytes)
     this.#frame.copy(grown.bytes, 0, 0, this.#filledBytes)
     this.#block?.release()
@@ -132,6 +142,7 @@ export class FrameDecoder {
   #finish(frames: FrameSink): void {
     frames.push({ bytes: this.#frame, block: this.#block, next: undefined })
     this.#block = undefined
+    this.#lastFrameBytes = this.#frameBytes
     this.#frameBytes = -1
     this.#frame = EMPTY
     this.#filledBytes = 0
