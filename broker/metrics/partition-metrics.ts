@@ -123,7 +123,7 @@ const TOPIC_FAMILIES: readonly MetricFamily<TopicRow>[] = [
   topicCounter('bytesin', 'Bytes taken from producers', 'bytesIn'),
   topicCounter('bytesout', 'Bytes given to consumers', 'bytesOut'),
   topicCounter('totalproducerequests', 'Partitions of Produce requests', 'produceRequests'),
-  topicCounter('totalfetchrequests', 'Partitions of Fetch requests', 'fetchRequests'),
+  topicCounter('totalfetchrequests', 'Partitions read for Fetch requests', 'fetchRequests'),
   topicCounter('failedproducerequests', 'Partitions of Produce requests that failed', 'failedProduceRequests'),
   topicCounter('failedfetchrequests', 'Partitions of Fetch requests that failed', 'failedFetchRequests'),
 ]

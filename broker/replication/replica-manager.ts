@@ -4,7 +4,6 @@
  * Place: between the request handlers and the logs; follows the metadata cache. Changes of one partition are applied one
  * at a time and level-based: each takes the newest entry, so nothing is missed and nothing is applied twice.
  */
-import { type Releasable, releaseAll } from '../../common/block-pool.ts'
 import { invariant } from '../../common/invariant.ts'
 import type { Clock } from '../../common/clock.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
@@ -14,15 +13,14 @@ import type { MetadataDelta } from '../metadata/metadata-cache.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import type { LogConfig } from '../storage/log/log-config.ts'
 import type { UnifiedLog } from '../storage/log/unified-log.ts'
-import type { ClientSignal } from './fetch/client-signal.ts'
 import { DelayedFetch } from './fetch/delayed-fetch.ts'
 import type { FetchSource } from './fetch/fetch-source.ts'
-import type { FetchParams, FetchPartition, FetchPartitionResult } from './fetch/fetch-types.ts'
+import type { FetchParams } from './fetch/fetch-types.ts'
 import type { IsrChange } from './isr-changes.ts'
 import { logEnds } from './log-ends.ts'
 import { Partition, sumOfStats, type PartitionStats } from './partition.ts'
 import { ReadBudget } from './fetch/read-budget.ts'
-import { readPartitions, withoutRecords, type ReadPass } from './fetch/read-partitions.ts'
+import type { ReadPass } from './fetch/read-partitions.ts'
 import { UnassignedLogs, type UnassignedLogsDependencies } from './unassigned-logs.ts'
 
 export interface ReplicaManagerDependencies extends UnassignedLogsDependencies {
@@ -207,38 +205,10 @@ export class ReplicaManager {
     return error === ErrorCode.NONE ? found : error
   }
 
-  /**
-   * Reads; waits up to `maxWaitMs` while there are less than `minBytes`. `done` is called once, maybe before this returns,
-   * with what was read in the end.
-   */
-  fetch<Wanted extends FetchPartition>(
-    source: FetchSource<Wanted>,
-    params: FetchParams,
-    signal: ClientSignal,
-    done: (read: readonly Wanted[], results: readonly FetchPartitionResult[], held: readonly Releasable[]) => void,
-  ): void {
-    const find = (topicName: string, partition: number): Partition | number => this.find(topicName, partition)
+  /** See {@link DelayedFetch}. */
+  fetch(source: FetchSource, params: FetchParams, done: (pass: ReadPass) => void): void {
     const budget = params.follower === undefined ? this.#readBudget : this.#followerReadBudget
-    const pass = (hasWaited: boolean, passed: (read: readonly Wanted[], pass: ReadPass) => void): void => {
-      const wanted = source.next(this)
-      readPartitions(find, wanted, { ...params, hasWaited }, budget, (read) => {
-        source.passed(wanted, read.results)
-        passed(wanted, read)
-      })
-    }
-    pass(false, (wanted, first) => {
-      const isEnough = first.sizeBytes >= params.minBytes || first.isUrgent || params.maxWaitMs <= 0
-      if (isEnough || source.isEmpty || this.#isClosed || signal.isClosed) {
-        done(wanted, first.results, first.held)
-        return
-      }
-      releaseAll(first.held)
-      const delayed = new DelayedFetch(source, params, this.#dependencies.timers, signal, () => {
-        if (signal.isClosed) done(wanted, first.results.map(withoutRecords), [])
-        else pass(true, (read, second) => done(read, second.results, second.held))
-      })
-      delayed.completeIfReady()
-    })
+    new DelayedFetch(source, params, budget, this.#dependencies, done).start(!this.#isClosed)
   }
 
   /** A log wrote or flushed more. */

@@ -24,9 +24,11 @@ const MAX_WAIT_MS = 1000
 export class ReplicationThrottle {
   readonly #options: ReplicationThrottleOptions
   readonly #bucket = new TokenBucket()
+  readonly #rateName: `${ThrottledSide}.replication.throttled.rate`
 
   constructor(options: ReplicationThrottleOptions) {
     this.#options = options
+    this.#rateName = `${options.side}.replication.throttled.rate`
   }
 
   /** For how long replicas that are throttled get nothing, at most a second; 0: they go on. */
@@ -40,7 +42,7 @@ export class ReplicationThrottle {
 
   /** Whether `brokerId`, which fetches the partition, is throttled here: it is not in sync, and the topic names it. */
   isThrottled({ topicName, partition, entry }: Partition, brokerId: number): boolean {
-    if (this.#rate > Number.MAX_SAFE_INTEGER || entry.isr.includes(brokerId)) return false
+    if (entry.isr.includes(brokerId) || this.#rate > Number.MAX_SAFE_INTEGER) return false
     const named = this.#options.metadata.topicConfig(topicName)[`${this.#options.side}.replication.throttled.replicas`]
     if (named === undefined) return false
     return named === '*' || named.split(',').includes(`${partition}:${this.#options.brokerId}`)
@@ -52,6 +54,6 @@ export class ReplicationThrottle {
   }
 
   get #rate(): number {
-    return this.#options.config().get(`${this.#options.side}.replication.throttled.rate`)
+    return this.#options.config().get(this.#rateName)
   }
 }

@@ -57,7 +57,7 @@ describe('the data path of a broker', () => {
 
   async function fetch(
     fetchOffset: number,
-    { maxWaitMs = 0, minBytes = 1, maxBytes = 1_000_000, topic = 't', connection = new TestConnection() } = {},
+    { maxWaitMs = 0, minBytes = 1, maxBytes = 1_000_000, topic = 't' } = {},
   ): Promise<FetchedPartition> {
     const { responses } = await cluster.call(
       FETCH,
@@ -68,7 +68,7 @@ describe('the data path of a broker', () => {
         maxBytes,
         topics: [{ topic, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: maxBytes }] }],
       },
-      connection,
+      new TestConnection(),
     )
     const result = responses[0]?.partitions[0]
     assert.ok(result)
@@ -174,9 +174,10 @@ describe('the data path of a broker', () => {
     cluster = await TestCluster.start()
     await cluster.createTopic('t')
     const connection = new TestConnection()
-    const waiting = fetch(0, { maxWaitMs: 60_000, connection })
+    const topics = [{ topic: 't', partitions: [{ partition: 0, partitionMaxBytes: 1000 }] }]
+    const waiting = cluster.call(FETCH, 12, { maxWaitMs: 60_000, minBytes: 1, topics }, connection)
     connection.close()
-    await waiting
+    assert.deepEqual((await waiting).responses, [])
   })
 
   it('ends a waiting fetch when its topic is deleted', async () => {

@@ -1,33 +1,25 @@
 import assert from 'node:assert/strict'
 import { SeededRandom } from '../../../common/random.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
-import type { FetchPartitionResult } from '../../replication/fetch/fetch-types.ts'
-import { failedResult } from '../../replication/fetch/read-partitions.ts'
-import { FetchSessionCache, type FetchPlan, type FetchRequestHead, type SessionPartition } from './fetch-session.ts'
+import { failedResult, type FetchPartitionResult } from '../../replication/fetch/fetch-result.ts'
+import type { FetchPartition } from '../../replication/fetch/fetch-source.ts'
+import { FetchSessionCache, type FetchPlan, type SessionRequest } from './fetch-session.ts'
 
-function partition(key: string, fetchOffset = 0): SessionPartition {
-  return {
-    key,
-    topicName: key,
-    topicId: undefined,
-    partition: 0,
-    fetchOffset,
-    maxBytes: 1000,
-    currentLeaderEpoch: -1,
-    lastFetchedEpoch: -1,
-    followerLogStartOffset: -1,
-    highWatermark: -1,
-    logStartOffset: -1,
-  }
+type Topic = SessionRequest['topics'][number]
+
+/** Partition 0 of a topic. */
+function partition(topic: string, fetchOffset = 0): Topic {
+  const asked = { partition: 0, fetchOffset, partitionMaxBytes: 1000, currentLeaderEpoch: -1, lastFetchedEpoch: -1 }
+  return { topic, partitions: [asked] } as unknown as Topic
 }
 
-function head(
-  sessionId: number,
-  sessionEpoch: number,
-  keys: SessionPartition[],
-  forgotten: string[] = [],
-): FetchRequestHead {
-  return { sessionId, sessionEpoch, usesTopicIds: false, partitions: keys, forgotten }
+function head(sessionId: number, sessionEpoch: number, topics: Topic[], forgotten: string[] = []): SessionRequest {
+  const forgottenTopicsData = forgotten.map((topic) => ({ topic, topicId: '', partitions: [0] }))
+  return { sessionId, sessionEpoch, topics, forgottenTopicsData }
+}
+
+function partitionsOf({ source }: FetchPlan): FetchPartition[] {
+  return source.next(0, 0)
 }
 
 function result(highWatermark: number, sizeBytes = 0): FetchPartitionResult {
@@ -43,15 +35,17 @@ class World {
     this.cache = new FetchSessionCache(slots, clock, new SeededRandom(1), maxPartitions)
   }
 
-  plan(request: FetchRequestHead): FetchPlan {
-    const plan = this.cache.plan(request)
+  plan(request: SessionRequest): FetchPlan {
+    const plan = this.cache.plan(request, false)
     assert.ok(typeof plan !== 'number', 'no session error')
     return plan
   }
 
-  /** Tells the same result for all partitions; returns the keys that the client hears of. */
-  tell(plan: FetchPlan, told: FetchPartitionResult): string[] {
-    return plan.partitions.filter((one) => plan.shouldTell(one, told)).map(({ key }) => key)
+  /** Tells the same result for all partitions; returns the topics that the client hears of. */
+  tell(plan: FetchPlan, told: FetchPartitionResult): unknown[] {
+    return partitionsOf(plan)
+      .filter((one) => plan.source.tell(one, told))
+      .map(({ topicName }) => topicName)
   }
 }
 
@@ -65,7 +59,7 @@ describe('FetchSessionCache', () => {
     assert.deepEqual(world.tell(second, result(5)), [])
     const third = world.plan(head(first.sessionId, 2, [partition('c', 7)], ['a']))
     assert.deepEqual(
-      third.partitions.map(({ key }) => key),
+      partitionsOf(third).map(({ topicName }) => topicName),
       ['b', 'c'],
     )
     assert.deepEqual(world.tell(third, result(5)), ['c'])
@@ -76,7 +70,7 @@ describe('FetchSessionCache', () => {
     const world = new World()
     const { sessionId } = world.plan(head(0, 0, [partition('a')]))
     const plan = world.plan(head(sessionId, 1, [partition('a', 42)]))
-    assert.equal(plan.partitions[0]?.fetchOffset, 42)
+    assert.equal(partitionsOf(plan)[0]?.fetchOffset, 42)
   })
 
   it('tells errors always, and everything again after one', () => {
@@ -95,26 +89,23 @@ describe('FetchSessionCache', () => {
   it('sends who gave data to the end of the line', () => {
     const world = new World()
     const first = world.plan(head(0, 0, [partition('a'), partition('b')]))
-    const [a] = first.partitions
+    const [a] = partitionsOf(first)
     assert.ok(a)
-    first.shouldTell(a, result(5, 100))
+    first.source.tell(a, result(5, 100))
     assert.deepEqual(
-      world.plan(head(first.sessionId, 1, [])).partitions.map(({ key }) => key),
+      partitionsOf(world.plan(head(first.sessionId, 1, []))).map(({ topicName }) => topicName),
       ['b', 'a'],
     )
   })
 
   it('answers unknown sessions and wrong epochs', () => {
     const world = new World()
-    assert.equal(world.cache.plan(head(77, 1, [])), ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
+    assert.equal(world.cache.plan(head(77, 1, []), false), ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
     const { sessionId } = world.plan(head(0, 0, [partition('a')]))
-    assert.equal(world.cache.plan(head(sessionId, 2, [])), ErrorCode.INVALID_FETCH_SESSION_EPOCH)
-    assert.equal(
-      world.cache.plan({ ...head(sessionId, 1, []), usesTopicIds: true }),
-      ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR,
-    )
+    assert.equal(world.cache.plan(head(sessionId, 2, []), false), ErrorCode.INVALID_FETCH_SESSION_EPOCH)
+    assert.equal(world.cache.plan(head(sessionId, 1, []), true), ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR)
     assert.equal(world.plan(head(sessionId, -1, [partition('a')])).sessionId, 0)
-    assert.equal(world.cache.plan(head(sessionId, 1, [])), ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
+    assert.equal(world.cache.plan(head(sessionId, 1, []), false), ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
   })
 
   it('replaces the session of a client that begins anew', () => {
@@ -134,7 +125,7 @@ describe('FetchSessionCache', () => {
     assert.equal(world.plan(head(0, 0, [partition('b')])).sessionId, 0, 'used 70 s ago')
     world.nowMs = 181_000
     assert.notEqual(world.plan(head(0, 0, [partition('b')])).sessionId, 0)
-    assert.equal(world.cache.plan(head(sessionId, 2, [])), ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
+    assert.equal(world.cache.plan(head(sessionId, 2, []), false), ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
   })
 
   it('remembers only so many partitions of all clients together', () => {
@@ -143,7 +134,7 @@ describe('FetchSessionCache', () => {
     assert.notEqual(first.sessionId, 0)
     assert.equal(world.plan(head(0, 0, [partition('a'), partition('b'), partition('c')])).sessionId, 0)
     const grown = head(first.sessionId, 1, [partition('c'), partition('d'), partition('e')])
-    assert.equal(world.cache.plan(grown), ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
+    assert.equal(world.cache.plan(grown, false), ErrorCode.FETCH_SESSION_ID_NOT_FOUND)
     assert.deepEqual([world.cache.size, world.cache.partitionCount], [0, 0])
   })
 })

@@ -5,6 +5,11 @@ import type { BrokerContext } from './broker-context.ts'
 /** Kafka's name of the selector. */
 export const RACK_AWARE_SELECTOR = 'org.apache.kafka.common.replica.RackAwareReplicaSelector'
 
+/** Whether consumers may be sent to followers. */
+export function selectsReplicas(config: BrokerContext['config']): boolean {
+  return config.get('replica.selector.class') === RACK_AWARE_SELECTOR
+}
+
 /**
  * What chooses a replica for a client in `rackId`: the leader if it is in that rack, else the replica of the ISR there that
  * has most, and has what the client asks for. Undefined where nothing is to be chosen.
@@ -13,7 +18,7 @@ export function closestReplica(
   { brokerId, config, metadata }: BrokerContext,
   rackId: string,
 ): ((partition: Partition, fetchOffset: number) => number | undefined) | undefined {
-  if (rackId === '' || config.get('replica.selector.class') !== RACK_AWARE_SELECTOR) return undefined
+  if (rackId === '' || !selectsReplicas(config)) return undefined
   const inRack = new Set<number>()
   for (const broker of metadata.brokers()) if (broker.rack === rackId && !broker.isFenced) inRack.add(broker.brokerId)
   if (inRack.size === 0 || inRack.has(brokerId)) return undefined

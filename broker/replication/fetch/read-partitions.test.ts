@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict'
 import { ErrorCode } from '../../protocol/error-codes.ts'
-import type { FetchParams, FetchPartitionResult } from './fetch-types.ts'
+import { FetchSource } from './fetch-source.ts'
+import type { FetchPartitionResult } from './fetch-result.ts'
+import type { FetchParams } from './fetch-types.ts'
 import type { FollowerProgress } from '../leader-state.ts'
 import type { Partition } from '../partition.ts'
 import { ReadBudget } from './read-budget.ts'
-import { readPartitions } from './read-partitions.ts'
+import { ReadPass } from './read-partitions.ts'
 
 /** A leader of epoch 6 that took offsets up to 155 as a follower, and has written those up to 153. */
 function newLeader(fetched: number[]): Partition {
@@ -29,32 +31,20 @@ function newLeader(fetched: number[]): Partition {
 
 function fetch(partition: Partition, fetchOffset: number): FetchPartitionResult | undefined {
   const params: FetchParams = {
+    signal: { isClosed: false, onClose: () => undefined, offClose: () => undefined },
+    find: () => partition,
+    readAllEveryMs: 1000,
     maxWaitMs: 0,
     minBytes: 1,
     maxBytes: 1000,
     isReadCommitted: false,
-    follower: { brokerId: 1, brokerEpoch: 7, order: 1 },
+    follower: { brokerId: 1, brokerEpoch: 7, order: 1, lingerMs: 100 },
   }
-  const wanted = {
-    topicName: 't',
-    topicId: 'topic',
-    partition: 0,
-    fetchOffset,
-    maxBytes: 1000,
-    currentLeaderEpoch: 6,
-    lastFetchedEpoch: 5,
-    followerLogStartOffset: -1,
-    logStartOffset: -1,
-    highWatermark: -1,
-  }
+  const asked = { fetchOffset, maxBytes: 1000, currentLeaderEpoch: 6, lastFetchedEpoch: 5 }
+  const wanted = Object.assign(new FetchSource(true).name('topic', 0), asked)
   let result: FetchPartitionResult | undefined
-  readPartitions(
-    () => partition,
-    [wanted],
-    params,
-    new ReadBudget(1_000_000),
-    ({ results }) => (result = results[0]),
-  )
+  const listener = { passed: ({ results }: ReadPass) => (result = results[0]) }
+  new ReadPass([wanted], params, false, new ReadBudget(1_000_000), listener).run()
   return result
 }
 

@@ -4,15 +4,26 @@
  */
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import type { FetchRequestInput } from '../../protocol/messages/01-fetch.ts'
+import { PartitionMap } from '../fetch/partition-map.ts'
 
-/** What is asked of one partition. */
+/** What is asked of one partition, as it stands in a request. */
 export interface PartitionFetch {
-  readonly topicId: string
   readonly partition: number
   readonly fetchOffset: number
   readonly currentLeaderEpoch: number
   readonly lastFetchedEpoch: number
   readonly logStartOffset: number
+  readonly partitionMaxBytes: number
+}
+
+/** A partition's place in the session. It lasts while it has a state, or the leader remembers the partition. */
+export interface SessionEntry<State> {
+  readonly topicId: string
+  readonly partition: number
+  /** The fetcher's own; undefined once it does not follow the partition any more. */
+  state: State | undefined
+  /** What the last request asked for; a new session is told all of it. */
+  asked: PartitionFetch | undefined
 }
 
 export interface SessionRequest {
@@ -25,50 +36,68 @@ export interface SessionRequest {
 const NO_SESSION = 0
 const MAX_INT32 = 0x7fffffff
 
-export class FetchSessionClient {
+export class FetchSessionClient<State> {
   #sessionId = NO_SESSION
   #nextEpoch = 0
-  /** What the last request asked for, by key; a new session is told all of it. */
-  readonly #asked = new Map<string, PartitionFetch>()
-
-  /** What the last request asked of a partition. */
-  asked(key: string): PartitionFetch | undefined {
-    return this.#asked.get(key)
-  }
+  readonly #entries = new PartitionMap<SessionEntry<State>>()
+  /** Those of which the next request may have to ask something else than the last one did. */
+  readonly #changed = new Set<SessionEntry<State>>()
+  #size = 0
 
   /** How many partitions the last request asked for. */
   get size(): number {
-    return this.#asked.size
+    return this.#size
+  }
+
+  find(topicId: string, partition: number): SessionEntry<State> | undefined {
+    return this.#entries.get(topicId, partition)
+  }
+
+  /** Finds an entry, or makes it. */
+  entryOf(topicId: string, partition: number): SessionEntry<State> {
+    let entry = this.find(topicId, partition)
+    if (entry === undefined)
+      this.#entries.add(topicId, partition, (entry = { topicId, partition, state: undefined, asked: undefined }))
+    return entry
+  }
+
+  changed(entry: SessionEntry<State>): void {
+    this.#changed.add(entry)
   }
 
   /**
-   * The request that takes up what changed since the last one, by key; undefined: not wanted any more. There is none while
-   * nothing is wanted and the leader knows that. `maxBytes`: of one partition.
+   * The request that takes up what changed since the last one. There is none while nothing is wanted and the leader knows
+   * that. `fetchOf`: what to ask of a partition; undefined leaves it out.
    */
-  next(changes: ReadonlyMap<string, PartitionFetch | undefined>, maxBytes: number): SessionRequest | undefined {
-    const topics = new Map<string, { topicId: string; partitions: object[] }>()
-    const forgotten = new Map<string, { topicId: string; partitions: number[] }>()
-    const name = ({ topicId, ...rest }: PartitionFetch): void => {
-      grouped(topics, topicId).partitions.push({ ...rest, partitionMaxBytes: maxBytes })
-    }
+  next(fetchOf: (state: State) => PartitionFetch | undefined): SessionRequest | undefined {
+    const topics = new Map<string, { topicId: string; partitions: PartitionFetch[] }>()
+    let forgotten: Map<string, { topicId: string; partitions: number[] }> | undefined
     const isNew = this.#nextEpoch === 0
-    for (const [key, fetch] of changes) {
-      const before = this.#asked.get(key)
+    for (const entry of this.#changed) {
+      const { topicId, partition, state, asked: before } = entry
+      const fetch = state === undefined ? undefined : fetchOf(state)
+      entry.asked = fetch
+      if (state === undefined) this.#entries.delete(topicId, partition)
       if (fetch !== undefined) {
-        this.#asked.set(key, fetch)
-        if (!isNew && !isSame(before, fetch)) name(fetch)
+        if (before === undefined) this.#size++
+        if (!isNew && !isSame(before, fetch)) grouped(topics, topicId).push(fetch)
       } else if (before !== undefined) {
-        this.#asked.delete(key)
-        if (!isNew) grouped(forgotten, before.topicId).partitions.push(before.partition)
+        this.#size--
+        if (!isNew) grouped((forgotten ??= new Map()), topicId).push(partition)
       }
     }
-    if (isNew) for (const fetch of this.#asked.values()) name(fetch)
-    if (this.#asked.size === 0 && forgotten.size === 0) return undefined
+    this.#changed.clear()
+    if (isNew) {
+      this.#entries.forEach(({ topicId, asked }) => {
+        if (asked !== undefined) grouped(topics, topicId).push(asked)
+      })
+    }
+    if (this.#size === 0 && forgotten === undefined) return undefined
     return {
       sessionId: this.#sessionId,
       sessionEpoch: this.#nextEpoch,
       topics: [...topics.values()],
-      forgottenTopicsData: [...forgotten.values()],
+      forgottenTopicsData: forgotten === undefined ? [] : [...forgotten.values()],
     }
   }
 
@@ -90,13 +119,10 @@ export class FetchSessionClient {
   }
 }
 
-function grouped<T>(
-  topics: Map<string, { topicId: string; partitions: T[] }>,
-  topicId: string,
-): { topicId: string; partitions: T[] } {
+function grouped<T>(topics: Map<string, { topicId: string; partitions: T[] }>, topicId: string): T[] {
   let topic = topics.get(topicId)
   if (topic === undefined) topics.set(topicId, (topic = { topicId, partitions: [] }))
-  return topic
+  return topic.partitions
 }
 
 function isSame(a: PartitionFetch | undefined, b: PartitionFetch): boolean {
@@ -105,6 +131,7 @@ function isSame(a: PartitionFetch | undefined, b: PartitionFetch): boolean {
     a.fetchOffset === b.fetchOffset &&
     a.currentLeaderEpoch === b.currentLeaderEpoch &&
     a.lastFetchedEpoch === b.lastFetchedEpoch &&
-    a.logStartOffset === b.logStartOffset
+    a.logStartOffset === b.logStartOffset &&
+    a.partitionMaxBytes === b.partitionMaxBytes
   )
 }

@@ -10,7 +10,12 @@ import type { Logger } from '../../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../../common/timers.ts'
 import { ErrorCode, errorInfo } from '../../protocol/error-codes.ts'
 import { fetchRequest, fetchResponse, type FetchResponse } from '../../protocol/messages/01-fetch.ts'
-import { FetchSessionClient, type PartitionFetch } from './fetch-session-client.ts'
+import {
+  FetchSessionClient,
+  type PartitionFetch,
+  type SessionEntry,
+  type SessionRequest,
+} from './fetch-session-client.ts'
 import { truncationFor, truncationOutOfRange, type Truncation } from './follower-truncation.ts'
 import type { Partition } from '../partition.ts'
 import type { PeerConnection, PeerOutcome } from '../../peers/peer-network.ts'
@@ -58,7 +63,7 @@ export interface FetcherOptions {
 }
 
 interface FollowedPartition {
-  readonly key: string
+  readonly entry: SessionEntry<FollowedPartition>
   readonly partition: Partition
   readonly leaderEpoch: number
   /** False while its log is not flushed, is being cut, or the partition waits after an error. */
@@ -86,13 +91,10 @@ const FETCH_API = { request: fetchRequest, response: fetchResponse, apiVersion: 
 
 export class ReplicaFetcher {
   readonly #options: FetcherOptions
-  readonly #session = new FetchSessionClient()
-  /** By topic id and partition. */
-  readonly #followed = new Map<string, FollowedPartition>()
-  /** Keys of those of which the next request may have to ask something else than the last one did. */
-  readonly #changed = new Set<string>()
-  /** Keys of those that the last request left out since they are throttled. */
-  readonly #heldBack = new Set<string>()
+  readonly #session = new FetchSessionClient<FollowedPartition>()
+  readonly #followed = new Set<FollowedPartition>()
+  /** Those that the last request left out since they are throttled. */
+  #heldBack: FollowedPartition[] = []
   /** Since the last request. */
   #hasNewcomers = false
   #isBusy = false
@@ -111,7 +113,7 @@ export class ReplicaFetcher {
   }
 
   has(partition: Partition): boolean {
-    return this.#followed.get(keyOf(partition.topicId, partition.partition))?.partition === partition
+    return this.#session.find(partition.topicId, partition.partition)?.state?.partition === partition
   }
 
   /** Fetches a partition from now on, once its log is flushed. */
@@ -125,7 +127,7 @@ export class ReplicaFetcher {
   }
 
   remove(partition: Partition): void {
-    const state = this.#followed.get(keyOf(partition.topicId, partition.partition))
+    const state = this.#session.find(partition.topicId, partition.partition)?.state
     if (state?.partition === partition) this.#drop(state)
   }
 
@@ -136,7 +138,7 @@ export class ReplicaFetcher {
 
   close(): void {
     this.#isClosed = true
-    for (const state of this.#followed.values()) this.#drop(state)
+    for (const state of this.#followed) this.#drop(state)
     this.#backoffTimer?.cancel()
     this.#throttleTimer?.cancel()
     this.#logStartTimer?.cancel()
@@ -146,16 +148,16 @@ export class ReplicaFetcher {
   #tellLogStartsLater(): void {
     this.#logStartTimer = this.#options.timers.schedule(LOG_START_INTERVAL_MS, () => {
       // Of those that are as they were the next request says nothing.
-      for (const key of this.#followed.keys()) this.#changed.add(key)
+      for (const state of this.#followed) this.#changed(state)
       this.#tellLogStartsLater()
     })
   }
 
   #follow(partition: Partition, leaderEpoch: number): FollowedPartition {
-    const key = keyOf(partition.topicId, partition.partition)
-    this.#drop(this.#followed.get(key))
+    const entry = this.#session.entryOf(partition.topicId, partition.partition)
+    this.#drop(entry.state)
     const state = {
-      key,
+      entry,
       partition,
       leaderEpoch,
       isReady: false,
@@ -163,17 +165,19 @@ export class ReplicaFetcher {
       timer: undefined,
       leaderLogStartOffset: 0,
     }
-    this.#followed.set(key, state)
-    this.#changed.add(key)
+    entry.state = state
+    this.#followed.add(state)
+    this.#session.changed(entry)
     this.#hasNewcomers = true
     return state
   }
 
   #drop(state: FollowedPartition | undefined): void {
-    if (state === undefined) return
+    if (state === undefined || state.entry.state !== state) return
     state.timer?.cancel()
-    this.#followed.delete(state.key)
-    this.#changed.add(state.key)
+    this.#followed.delete(state)
+    state.entry.state = undefined
+    this.#session.changed(state.entry)
   }
 
   /** What this broker wrote as leader, or for another one, is flushed before it counts. */
@@ -198,7 +202,12 @@ export class ReplicaFetcher {
 
   #setReady(state: FollowedPartition, isReady: boolean): void {
     state.isReady = isReady
-    this.#changed.add(state.key)
+    this.#changed(state)
+  }
+
+  /** The entry of what was dropped may have left the session. */
+  #changed(state: FollowedPartition): void {
+    if (state.entry.state === state) this.#session.changed(state.entry)
   }
 
   #advance(): void {
@@ -218,7 +227,7 @@ export class ReplicaFetcher {
     }
     const { brokerId, brokerEpoch, clusterId, connection } = this.#options
     const settings = this.#options.settings()
-    const session = this.#session.next(this.#takeChanges(), settings.maxPartitionBytes)
+    const session = this.#nextRequest(settings.maxPartitionBytes)
     if (session === undefined) return
     const maxWaitMs = Math.min(settings.maxWaitMs, this.#patienceMs())
     this.#hasNewcomers = false
@@ -228,7 +237,10 @@ export class ReplicaFetcher {
       maxWaitMs: this.#session.size === 0 ? 0 : maxWaitMs,
       minBytes: settings.minBytes,
       maxBytes: settings.maxBytes,
-      ...session,
+      sessionId: session.sessionId,
+      sessionEpoch: session.sessionEpoch,
+      topics: session.topics,
+      forgottenTopicsData: session.forgottenTopicsData,
     }
     this.#isBusy = true
     connection.send(FETCH_API, request, settings.maxWaitMs + settings.timeoutMs, (outcome) => {
@@ -242,42 +254,38 @@ export class ReplicaFetcher {
     if (!this.#options.isCatchingUp) return Infinity
     // The folders of a topic's other partitions take a moment longer.
     if (this.#hasNewcomers) return SHORT_WAIT_MS
-    for (const { leaderEpoch } of this.#followed.values()) if (leaderEpoch > 0) return SHORT_WAIT_MS
+    for (const { leaderEpoch } of this.#followed) if (leaderEpoch > 0) return SHORT_WAIT_MS
     return NEW_PARTITIONS_WAIT_MS
   }
 
   /** Whether the request leaves out what follows soon. */
   #isIncomplete(): boolean {
     if (this.#session.size === this.#followed.size) return false
-    for (const { key, attempts } of this.#followed.values()) {
-      if (attempts <= MAX_QUICK_ATTEMPTS && this.#session.asked(key) === undefined) return true
+    for (const { entry, attempts } of this.#followed) {
+      if (attempts <= MAX_QUICK_ATTEMPTS && entry.asked === undefined) return true
     }
     return false
   }
 
   /** What the next request asks for anew; what is throttled is left out, and asked for later. */
-  #takeChanges(): Map<string, PartitionFetch | undefined> {
+  #nextRequest(maxPartitionBytes: number): SessionRequest | undefined {
     const { throttle, brokerId, timers } = this.#options
     const waitMs = throttle.waitMs()
     // Any of them may have become throttled.
-    if (waitMs > 0) for (const key of this.#followed.keys()) this.#changed.add(key)
-    for (const key of this.#heldBack) this.#changed.add(key)
-    this.#heldBack.clear()
-    const changes = new Map<string, PartitionFetch | undefined>()
-    for (const key of this.#changed) {
-      const state = this.#followed.get(key)
-      const isHeldBack = waitMs > 0 && state?.isReady === true && throttle.isThrottled(state.partition, brokerId)
-      if (isHeldBack) this.#heldBack.add(key)
-      changes.set(key, state?.isReady === true && !isHeldBack ? fetchOf(state) : undefined)
-    }
-    this.#changed.clear()
-    if (this.#heldBack.size > 0) {
+    for (const state of waitMs > 0 ? this.#followed : this.#heldBack) this.#changed(state)
+    this.#heldBack = []
+    const request = this.#session.next((state) => {
+      const isHeldBack = waitMs > 0 && state.isReady && throttle.isThrottled(state.partition, brokerId)
+      if (isHeldBack) this.#heldBack.push(state)
+      return state.isReady && !isHeldBack ? fetchOf(state, maxPartitionBytes) : undefined
+    })
+    if (this.#heldBack.length > 0) {
       this.#throttleTimer ??= timers.schedule(waitMs, () => {
         this.#throttleTimer = undefined
         this.#advance()
       })
     }
-    return changes
+    return request
   }
 
   #onOutcome(outcome: PeerOutcome<typeof fetchResponse>): void {
@@ -306,12 +314,11 @@ export class ReplicaFetcher {
     this.#attempts = 0
     for (const { topicId, partitions } of response.responses) {
       for (const data of partitions) {
-        const key = keyOf(topicId, data.partitionIndex)
-        const state = this.#followed.get(key)
-        const asked = this.#session.asked(key)
+        const entry = this.#session.find(topicId, data.partitionIndex)
+        if (entry?.state === undefined || entry.asked === undefined) continue
         // Its log may end, or begin, elsewhere from now on.
-        this.#changed.add(key)
-        if (state !== undefined && asked !== undefined) this.#take(state, asked, data)
+        this.#session.changed(entry)
+        this.#take(entry.state, entry.asked, data)
       }
     }
     this.#advance()
@@ -379,7 +386,7 @@ export class ReplicaFetcher {
     this.#unflushed++
     const done = (isFlushed: boolean): void => {
       this.#unflushed--
-      if (isFlushed && this.#followed.get(state.key) === state) this.#flushed(state, data.highWatermark)
+      if (isFlushed && state.entry.state === state) this.#flushed(state, data.highWatermark)
       this.#advance()
     }
     partition.whenFlushed(log.nextOffset, { offsetPassed: () => done(true), waitFailed: () => done(false) })
@@ -389,7 +396,8 @@ export class ReplicaFetcher {
   #flushed(state: FollowedPartition, highWatermark: number): void {
     state.attempts = 0
     this.#followOffsets(state, highWatermark)
-    if (state.partition.log.nextOffset >= highWatermark) this.#options.listener.caughtUp(state.partition)
+    const { isCatchingUp, listener } = this.#options
+    if (isCatchingUp && state.partition.log.nextOffset >= highWatermark) listener.caughtUp(state.partition)
   }
 
   #followOffsets({ partition, leaderLogStartOffset }: FollowedPartition, highWatermark: number): void {
@@ -441,15 +449,15 @@ export class ReplicaFetcher {
   }
 }
 
-function fetchOf({ partition, leaderEpoch }: FollowedPartition): PartitionFetch {
+function fetchOf({ partition, leaderEpoch }: FollowedPartition, partitionMaxBytes: number): PartitionFetch {
   const { log } = partition
   return {
-    topicId: partition.topicId,
     partition: partition.partition,
     fetchOffset: log.nextOffset,
     currentLeaderEpoch: leaderEpoch,
     lastFetchedEpoch: log.lastEpoch,
     logStartOffset: log.logStartOffset,
+    partitionMaxBytes,
   }
 }
 
@@ -457,8 +465,4 @@ function fetchOf({ partition, leaderEpoch }: FollowedPartition): PartitionFetch 
 function mayLoseCommitted(partition: Partition): boolean {
   const { unclean, leaderEpoch } = partition.entry
   return unclean !== undefined && unclean <= leaderEpoch && partition.log.lastEpoch < unclean
-}
-
-function keyOf(topicId: string, partition: number): string {
-  return `${topicId}:${partition}`
 }

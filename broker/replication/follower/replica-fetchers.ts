@@ -188,7 +188,7 @@ export class ReplicaFetchers {
    */
   #takeOver(leaderId: number): Assignment[] {
     const leader = this.#leaders.get(leaderId)
-    if (leader === undefined) return []
+    if (leader === undefined || leader.caughtUp.size === 0) return []
     const taken = [...leader.caughtUp].filter(({ partition: { log } }) => log.flushedOffset >= log.nextOffset)
     for (const assignment of taken) {
       leader.caughtUp.delete(assignment)
