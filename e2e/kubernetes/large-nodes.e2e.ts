@@ -71,8 +71,8 @@ describe('several brokers on a node', () => {
     try {
       // Its volume is local, so the pod stays pending until it gets a new one.
       await objects.kubectl(['delete', 'pod', 'ottla-5'])
-      const drain = objects.kubectl(['drain', node, '--pod-selector', BROKER_PODS, '--timeout=3s'])
-      await assert.rejects(drain, /disruption budget/)
+      const flags = ['--pod-selector', BROKER_PODS, '--delete-emptydir-data', '--timeout=3s']
+      await assert.rejects(objects.kubectl(['drain', node, ...flags]), /disruption budget/)
       await objects.kubectl(['delete', 'pvc', 'data-ottla-5', '--wait=false'])
       await objects.kubectl(['delete', 'pod', 'ottla-5', '--ignore-not-found'])
       await objects.until<Broker>('broker.ottla.dev', 'broker-5', ({ status }) => status?.node !== node, 120_000)
