@@ -57,7 +57,12 @@ function withTls(cell: Cell): Cell {
   return { ...cell, id: `${cell.id}-tls`, part: 'tls', tls: true }
 }
 
+/** Three brokers come first, because their warm-up varies most, and the schedule can then adjust everything after it. */
 export const allCells: readonly Cell[] = [
+  defineCell(3, 'produce', 'fleet', { ...SMALL_FLEET, plannedSeconds: 60 }),
+  defineCell(3, 'produce', 'fleet', { ...WIDE_FLEET, plannedSeconds: 60 }),
+  defineCell(3, 'light', 'fleet', { ...SMALL_FLEET, plannedSeconds: 45 }),
+  defineCell(3, 'produce', 'java', { partitions: 100, plannedSeconds: 40 }),
   defineCell(1, 'produce', 'fleet', { ...SMALL_FLEET, plannedSeconds: 50 }),
   defineCell(1, 'produce', 'fleet', { ...WIDE_FLEET, plannedSeconds: 50 }),
   defineCell(1, 'light', 'fleet', SMALL_FLEET),
@@ -68,11 +73,7 @@ export const allCells: readonly Cell[] = [
   defineCell(1, 'produce', 'java', { partitions: 100 }),
   defineCell(1, 'cached', 'java', { plannedSeconds: 15 }),
   defineCell(1, 'cold', 'generator', { plannedSeconds: 15 }),
-  defineCell(1, 'sustained', 'generator', { plannedSeconds: 150 }),
-  defineCell(3, 'produce', 'fleet', { ...SMALL_FLEET, plannedSeconds: 60 }),
-  defineCell(3, 'produce', 'fleet', { ...WIDE_FLEET, plannedSeconds: 60 }),
-  defineCell(3, 'light', 'fleet', { ...SMALL_FLEET, plannedSeconds: 45 }),
-  defineCell(3, 'produce', 'java', { partitions: 100, plannedSeconds: 40 }),
+  defineCell(1, 'sustained', 'generator', { plannedSeconds: 80 }),
   withTls(defineCell(1, 'produce', 'generator', { plannedSeconds: 60 })),
   withTls(defineCell(1, 'cached', 'generator')),
 ]

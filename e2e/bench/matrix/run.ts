@@ -107,9 +107,9 @@ async function runCell(
       const figures = [...figuresOf(cell), memory].map(({ of, unit }) => `${format(of(taken))} ${unit}`)
       console.error(`  round ${round}, ${name}: ${figures.join(', ')}, JIT ${format(100 * compilerShare([taken]))} %`)
     }
-    // Another round follows if at least half of it fits. Later cells make up for the difference.
-    const isTimeUp = spentSeconds() + (spentSeconds() - roundStartSeconds) / 2 > allowedSeconds
-    if (isTimeUp && (isSustained || round >= MIN_ROUNDS)) return
+    // Half of a short round has to fit: later cells make up for the difference.
+    const neededSeconds = (spentSeconds() - roundStartSeconds) / (isSustained ? 1 : 2)
+    if (spentSeconds() + neededSeconds > allowedSeconds && (isSustained || round >= MIN_ROUNDS)) return
   }
 }
 
