@@ -7,6 +7,7 @@ import type { KafkaTools } from '../kafka/tools.ts'
 import type { BrokerKind, BrokerProcess } from '../lib/broker.ts'
 import { createBroker } from '../lib/create-broker.ts'
 import { waitUntilServing } from '../lib/probe.ts'
+import { type Cell, isReadOnly } from './matrix/cells.ts'
 import type { ContestantName } from './options.ts'
 
 const NEVER = '9223372036854775807'
@@ -31,6 +32,12 @@ export function topicConfig(name: ContestantName): Record<string, string> {
 
 export function hasFsync(name: ContestantName): boolean {
   return name.endsWith('-fsync')
+}
+
+/** Flushing does not affect reads. At half load, Kafka with fsync would set a rate that loads nobody else. */
+export function takesPart(name: ContestantName, cell: Cell): boolean {
+  if (isReadOnly(cell)) return name === 'kafka' || name === 'ottla-fsync'
+  return cell.kind !== 'latency' || name !== 'kafka-fsync'
 }
 
 export function isOttla(name: ContestantName): boolean {

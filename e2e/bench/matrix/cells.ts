@@ -1,6 +1,5 @@
 /** The workloads of the comparison with Kafka. Each is here for a cost that no other one shows. */
 import type { BatchShape } from '../generator/batches.ts'
-import type { ContestantName } from '../options.ts'
 
 /** TLS is available for a single broker only. */
 export interface Setup {
@@ -85,12 +84,6 @@ export function isReadOnly({ kind }: Cell): boolean {
 /** At a fixed rate, where latency is the result. */
 export function isPaced({ kind }: Cell): boolean {
   return kind === 'latency' || kind === 'light'
-}
-
-/** Flushing does not affect reads. At half load, Kafka with fsync would set a rate that loads nobody else. */
-export function takesPart(name: ContestantName, cell: Cell): boolean {
-  if (isReadOnly(cell)) return name === 'kafka' || name === 'ottla-fsync'
-  return cell.kind !== 'latency' || name !== 'kafka-fsync'
 }
 
 export function describeSetup({ brokers, tls }: Setup): string {

@@ -2,14 +2,14 @@
  * Runs the matrix cell by cell: an unrecorded rehearsal, then rounds in rotating order. The run has a schedule: each cell
  * gets its share of the time that is left, and takes as many rounds as fit.
  */
-import { kindOf } from '../contestants.ts'
+import { kindOf, takesPart } from '../contestants.ts'
 import { syncedBandwidth } from '../disk.ts'
 import { waitForIdleCores } from '../machine.ts'
 import { format, rotated } from '../measure.ts'
 import type { ContestantName } from '../options.ts'
 import type { BenchContext } from '../parts.ts'
 import type { CellResult } from '../results.ts'
-import { type Cell, describeSetup, isReadOnly, LIGHT_REQUESTS_PER_SECOND, takesPart } from './cells.ts'
+import { type Cell, describeSetup, isReadOnly, LIGHT_REQUESTS_PER_SECOND } from './cells.ts'
 import { Entrant } from './entrant.ts'
 import { figuresOf, memory, throughput } from './statistics.ts'
 import { compilerShare, isCompiling, MAX_WARM_UP_SECONDS } from './warm-up.ts'

@@ -1,7 +1,8 @@
 /** Figures derived from samples. A missing figure is NaN, and makes every aggregate that needs it NaN. */
+import { takesPart } from '../contestants.ts'
 import type { ContestantName } from '../options.ts'
 import type { CellResult } from '../results.ts'
-import { type Cell, isPaced, takesPart } from './cells.ts'
+import { type Cell, isPaced } from './cells.ts'
 import type { Sample } from './workload.ts'
 
 export interface Figure {

@@ -3,7 +3,8 @@ import { copyFileSync, globSync, mkdirSync, mkdtempDisposableSync, readFileSync,
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
-import { allCells, type Cell, defineCell, takesPart } from '../matrix/cells.ts'
+import { takesPart } from '../contestants.ts'
+import { allCells, type Cell, defineCell } from '../matrix/cells.ts'
 import { hasStoppedFalling } from '../matrix/warm-up.ts'
 import type { Sample } from '../matrix/workload.ts'
 import { rotated } from '../measure.ts'
