@@ -486,6 +486,7 @@ export class Partition {
   }
 
   #wake(readers: ReadonlySet<ReadWaiter>): void {
+    if (readers.size === 0) return
     // A reader that completes leaves the set while it is walked, which a Set allows.
     for (const reader of readers) reader.partitionChanged(this)
   }

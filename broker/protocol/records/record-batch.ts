@@ -62,9 +62,18 @@ export const DELETE_HORIZON_MASK = 0x40
 const TWO_POW_32 = 0x1_0000_0000
 const MAX_SEQUENCE = 0x7fff_ffff
 
+/** Small enough to be inlined, unlike Buffer's methods: an append reads some forty fields. */
+function int32At(buffer: Buffer, position: number): number {
+  return (int16At(buffer, position) << 16) | ((buffer[position + 2] as number) << 8) | (buffer[position + 3] as number)
+}
+
+function int16At(buffer: Buffer, position: number): number {
+  return (((buffer[position] as number) << 24) >> 16) | (buffer[position + 1] as number)
+}
+
 /** An int64 as a number: the nearest one beyond 2^53. */
 export function readInt64(buffer: Buffer, position: number): number {
-  return buffer.readInt32BE(position) * TWO_POW_32 + buffer.readUInt32BE(position + 4)
+  return int32At(buffer, position) * TWO_POW_32 + (int32At(buffer, position + 4) >>> 0)
 }
 
 function readExactInt64(buffer: Buffer, position: number): Int64 {
@@ -93,7 +102,7 @@ export function writeInt64(buffer: Buffer, value: Int64, position: number): void
 export function batchEnd(buffer: Buffer, position: number): number {
   const remaining = buffer.length - position
   if (remaining < LOG_OVERHEAD) return -1
-  const length = buffer.readInt32BE(position + BATCH_LENGTH)
+  const length = int32At(buffer, position + BATCH_LENGTH)
   if (length < MIN_BATCH_LENGTH) {
     throw new RecordsError('CORRUPT_MESSAGE', `batch length ${length} is less than the least possible one`)
   }
@@ -128,11 +137,11 @@ export function baseOffset(buffer: Buffer, position: number): number {
 
 /** The whole size of the batch, header included. */
 export function sizeInBytes(buffer: Buffer, position: number): number {
-  return LOG_OVERHEAD + buffer.readInt32BE(position + BATCH_LENGTH)
+  return LOG_OVERHEAD + int32At(buffer, position + BATCH_LENGTH)
 }
 
 export function partitionLeaderEpoch(buffer: Buffer, position: number): number {
-  return buffer.readInt32BE(position + PARTITION_LEADER_EPOCH)
+  return int32At(buffer, position + PARTITION_LEADER_EPOCH)
 }
 
 export function magic(buffer: Buffer, position: number): number {
@@ -141,7 +150,7 @@ export function magic(buffer: Buffer, position: number): number {
 
 /** The CRC-32C that the batch states, unsigned. */
 export function crc(buffer: Buffer, position: number): number {
-  return buffer.readUInt32BE(position + CRC)
+  return int32At(buffer, position + CRC) >>> 0
 }
 
 /** The CRC-32C that the batch should state. */
@@ -150,7 +159,7 @@ export function computeCrc(buffer: Buffer, position: number): number {
 }
 
 export function attributes(buffer: Buffer, position: number): number {
-  return buffer.readInt16BE(position + ATTRIBUTES)
+  return int16At(buffer, position + ATTRIBUTES)
 }
 
 /** The compression id: 0 none, 1 gzip, 2 snappy, 3 lz4, 4 zstd; 5 to 7 are not assigned. */
@@ -176,7 +185,7 @@ export function hasDeleteHorizon(buffer: Buffer, position: number): boolean {
 }
 
 export function lastOffsetDelta(buffer: Buffer, position: number): number {
-  return buffer.readInt32BE(position + LAST_OFFSET_DELTA)
+  return int32At(buffer, position + LAST_OFFSET_DELTA)
 }
 
 export function lastOffset(buffer: Buffer, position: number): number {
@@ -214,11 +223,11 @@ export function hasProducerId(buffer: Buffer, position: number): boolean {
 }
 
 export function producerEpoch(buffer: Buffer, position: number): number {
-  return buffer.readInt16BE(position + PRODUCER_EPOCH)
+  return int16At(buffer, position + PRODUCER_EPOCH)
 }
 
 export function baseSequence(buffer: Buffer, position: number): number {
-  return buffer.readInt32BE(position + BASE_SEQUENCE)
+  return int32At(buffer, position + BASE_SEQUENCE)
 }
 
 /** The sequence number of the last record, wrapping after 2^31 - 1; -1 where there is none. */
@@ -228,7 +237,7 @@ export function lastSequence(buffer: Buffer, position: number): number {
 }
 
 export function recordsCount(buffer: Buffer, position: number): number {
-  return buffer.readInt32BE(position + RECORDS_COUNT)
+  return int32At(buffer, position + RECORDS_COUNT)
 }
 
 /** Where the (perhaps compressed) records start. */

@@ -13,6 +13,7 @@
  */
 import type { Disk } from '../../../common/disk.ts'
 import { invariant } from '../../../common/invariant.ts'
+import { runSoon } from '../../../common/run-soon.ts'
 import { datasync } from '../../../common/disk-calls.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type { LogTail } from './log-tail.ts'
@@ -133,7 +134,7 @@ export class SegmentWriter {
     if (this.#isWriting || this.#isPumpDue) return
     // After this turn of the event loop: appends of several pipelined requests go in one vector.
     this.#isPumpDue = true
-    queueMicrotask(this.#pump)
+    runSoon(this.#pump)
   }
 
   /** Resolves once everything before `offset` is durable. */

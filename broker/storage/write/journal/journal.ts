@@ -12,6 +12,7 @@ import { asError } from '../../../../common/as-error.ts'
 import { isNoSpace, type DiskFile } from '../../../../common/disk.ts'
 import { forEachConcurrently } from '../../../../common/for-each-concurrently.ts'
 import { randomUuid, type Random } from '../../../../common/random.ts'
+import { runSoon } from '../../../../common/run-soon.ts'
 import { writeFully } from '../../../../common/disk-calls.ts'
 import { DATA_FILES, type JournalDirectory } from './journal-directory.ts'
 import { FrameBuilder } from './journal-frame.ts'
@@ -188,7 +189,7 @@ export class Journal implements JournalFacts {
   #scheduleTurn(): void {
     if (this.#isTurnDue) return
     this.#isTurnDue = true
-    queueMicrotask(this.#turn)
+    runSoon(this.#turn)
   }
 
   readonly #turn = (): void => {
