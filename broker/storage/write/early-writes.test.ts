@@ -54,6 +54,23 @@ describe('appends with relaxed flushing', () => {
     assert.deepEqual(flushedOffsets(logs), [3])
   })
 
+  it('are reported as flushed after their topic changes to an fsync for each append', async () => {
+    const held = new HeldDisk()
+    const reported = new Map<UnifiedLog, number>()
+    const listener = { onProgress: (log: UnifiedLog) => void reported.set(log, log.flushedOffset) }
+    const logs = await createLogs(await openJournaled(held.disk, { listener }), 8)
+    for (const log of logs) log.updateConfig(relaxed)
+    held.isHeld = () => true
+    await Promise.all(logs.map((log) => commit(log)))
+    for (const log of logs) log.updateConfig(logConfig)
+    held.release(JOURNAL)
+    await settle()
+    held.release()
+    await settle()
+    assert.deepEqual(flushedOffsets(logs), [1])
+    assert.deepEqual([...new Set(logs.map((log) => reported.get(log)))], [1])
+  })
+
   it('keep what was written when the process dies, and what was durable when the power fails', async () => {
     let replays = 0
     for (let seed = 1; seed <= 40; seed++) {

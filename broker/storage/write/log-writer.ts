@@ -302,8 +302,8 @@ export class LogWriter implements JournaledLog, BufferingLog, EarlyLog {
   #onSegmentProgress(): void {
     this.#logEndOffset = Math.max(this.#logEndOffset, this.#segments.logEndOffset)
     if (this.readyBytes > 0) this.#journal.schedule(this)
-    // A write of journaled appends moves none of the log's offsets.
-    if (this.#segments.logEndOffset > this.#journaledOffset) this.#events.onProgress()
+    // A write or fsync of appends that the journal made durable moves none of the log's offsets.
+    if (this.#segments.logEndOffset > this.#durablyJournaledOffset) this.#events.onProgress()
   }
 
   #onFailure(error: Error): void {
