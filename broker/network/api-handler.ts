@@ -36,11 +36,11 @@ export interface RequestContext<Response = unknown> extends Identity {
   /** Closes the client's connection, with a log line that says why: for what no response can say. */
   closeConnection(reason: string): void
   /**
-   * Charges appended records to the connection's flow control; false if it has none. The handler calls this before it
+   * Charges appended records to the connection's flow control, if it has any. The handler calls this before it
    * returns, and keeps no view of the request's frame. `written` and `replicated` follow once each, in that order, also
    * when the append fails.
    */
-  trackAppend(recordBytes: number): boolean
+  trackAppend(recordBytes: number): void
   /** The records have left the write queue, and so the memory. */
   written(): void
   /** The request is answered, and its records are committed or no longer waited for. */

@@ -163,11 +163,9 @@ export class ClientRequest implements RequestContext, PendingResponse<unknown> {
     this.#held = this.#held.concat(held)
   }
 
-  trackAppend(recordBytes: number): boolean {
-    const { flowControl } = this.#connection
+  trackAppend(recordBytes: number): void {
     this.#recordBytes = recordBytes
-    flowControl?.appendStarted(recordBytes)
-    return flowControl !== undefined
+    this.#connection.flowControl?.appendStarted(recordBytes)
   }
 
   written(): void {

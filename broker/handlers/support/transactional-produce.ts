@@ -52,8 +52,8 @@ export function produceInTransaction(
         if (errorCode === ErrorCode.NONE) appendToPartition(broker.replicas, batch, apiVersion, produce, slot)
         else produce.results.refused(slot, partition, refusalOf(errorCode, apiVersion))
       } catch (error) {
-        // Thrown on, it would end up in the verifier.
-        context.fail(error)
+        // Thrown on, it would end up in the verifier. The request fails once its records are tracked.
+        queueMicrotask(() => context.fail(error))
       }
       if (waiting.size === 0) appended.resolve(undefined)
     }

@@ -105,7 +105,7 @@ function addBatch(log: LogCore, records: Buffer, position: number, nowMs: number
   if (log.writer.durableOffset === log.nextOffset) log.unflushedSinceMs = log.dependencies.clock.monotonicMs()
   log.nextOffset = lastOffset + 1
   log.writer.add(records, position, segment)
-  log.checkpointer.noteWritten(sizeBytes)
+  log.checkpointer.noteAppended(sizeBytes)
   if (log.checkpointer.tailBytes >= log.dependencies.checkpointBytes) log.requestCheckpoint()
 }
 

@@ -27,12 +27,12 @@ export class LogCheckpointer {
     return this.#recoveryPoint
   }
 
-  /** Bytes that were written since the last checkpoint. */
+  /** Bytes that were appended since the last checkpoint. */
   get tailBytes(): number {
     return this.#tailBytes
   }
 
-  noteWritten(bytes: number): void {
+  noteAppended(bytes: number): void {
     this.#tailBytes += bytes
   }
 

@@ -64,7 +64,7 @@ export class LogReadPath {
     this.#changes++
   }
 
-  /** What reaches `offset` is about to go; nothing is being written any more. */
+  /** What reaches `offset` is about to go; everything is written, so the whole tail can go too. */
   truncateTo(offset: number): void {
     this.#tail.evictBefore(Infinity)
     this.#regions?.truncateTo(offset)

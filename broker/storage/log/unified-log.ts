@@ -6,7 +6,7 @@
  *   below it is deleted.
  * - `logEndOffset` (exclusive): readers see nothing past it. Moved by the writer.
  * - `writtenOffset`: the end of what is in the segment files or the journal, and so survives the process.
- * - `nextOffset`: what the next append gets; what lies between is being written. An offset is never given twice in one
+ * - `nextOffset`: what the next append gets; what lies between is readable a microtask later. An offset is never given twice in one
  *   leader epoch: after a failed write or fsync the log takes no more appends.
  * - `flushedOffset`: what counts as durable under the flush policy; with `flush.messages=1` what was really fsynced, else
  *   the written offset.

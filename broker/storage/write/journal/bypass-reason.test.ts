@@ -8,7 +8,7 @@ const USUAL: LogFacts & JournalFacts = {
   status: 'running',
   isAheadOfRetirement: false,
   hasRevocations: false,
-  isWriteBufferFull: false,
+  hasWriteBacklog: false,
 }
 const KIB = 1024
 
@@ -25,11 +25,11 @@ const CASES: readonly [facts: Partial<typeof USUAL>, atAppend: Expected, atCommi
   [{ status: 'not_started', isSegmentDurable: false }, 'new_segment', 'not_started'],
   [{ readyBytes: 256 * KIB - 1 }, undefined, undefined],
   [{ readyBytes: 256 * KIB }, undefined, 'large_write'],
-  [{ isWriteBufferFull: true }, undefined, 'write_backlog'],
+  [{ hasWriteBacklog: true }, undefined, 'write_backlog'],
   [{ hasRevocations: true }, undefined, undefined],
   [{ isAheadOfRetirement: true }, undefined, undefined],
   [{ isAheadOfRetirement: true, hasRevocations: true }, undefined, 'revocation'],
-  [{ isAheadOfRetirement: true, isWriteBufferFull: true }, undefined, undefined],
+  [{ isAheadOfRetirement: true, hasWriteBacklog: true }, undefined, undefined],
   [{ isAheadOfRetirement: true, readyBytes: 256 * KIB }, undefined, 'large_write'],
 ]
 

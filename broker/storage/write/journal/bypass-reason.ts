@@ -29,7 +29,7 @@ export interface JournalFacts {
   /** Frames wait for the fsyncs that retire the other file. */
   readonly isAheadOfRetirement: boolean
   readonly hasRevocations: boolean
-  readonly isWriteBufferFull: boolean
+  readonly hasWriteBacklog: boolean
 }
 
 /** Writing this much of one log twice costs more than an fsync. */
@@ -43,6 +43,6 @@ export function bypassReason(at: 'append' | 'commit', log: LogFacts, journal: Jo
   if (at === 'append') return undefined
   // A revocation does not wait, and its frame must not take the waiting appends along.
   if (journal.isAheadOfRetirement && journal.hasRevocations) return 'revocation'
-  if (!journal.isAheadOfRetirement && journal.isWriteBufferFull) return 'write_backlog'
+  if (!journal.isAheadOfRetirement && journal.hasWriteBacklog) return 'write_backlog'
   return log.readyBytes >= LARGE_WRITE_BYTES ? 'large_write' : undefined
 }

@@ -102,7 +102,7 @@ export class Journal implements JournalFacts {
     return this.#revocations.length > 0
   }
 
-  get isWriteBufferFull(): boolean {
+  get hasWriteBacklog(): boolean {
     return this.#options.tailCache.isBacklogged
   }
 
