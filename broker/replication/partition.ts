@@ -229,11 +229,11 @@ export class Partition {
   /** The log wrote or flushed more. */
   logProgressed(): void {
     this.#flushed.advance(this.log.flushedOffset)
-    if (this.#leader !== undefined) {
+    if (this.#leader !== undefined && this.#entry.replicas.length > 1) {
       this.#leader.endMoved(this.log.logEndOffset, this.#dependencies.clock.monotonicMs())
       this.#wake(this.#followerReaders)
-      this.#advanceHighWatermark()
     }
+    this.#advanceHighWatermark()
     // Last, so that a request that is committed too need not wait a second time.
     this.#written.advance(this.log.writtenOffset)
   }
@@ -463,7 +463,7 @@ export class Partition {
 
   #advanceHighWatermark(): void {
     const leader = this.#leader
-    if (leader === undefined || this.isUnderMinIsr) return
+    if (leader === undefined || this.log.flushedOffset <= this.log.highWatermark || this.isUnderMinIsr) return
     if (!this.log.updateHighWatermark(leader.flushedByAll(this.log.flushedOffset))) return
     this.#committed.advance(this.log.highWatermark)
     this.#wake(this.#readers)

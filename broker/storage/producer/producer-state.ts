@@ -66,8 +66,12 @@ export class ProducerStateEntry {
   currentTxnFirstOffset: number = NO_TXN
   /** Monotonic seconds of the last append here, for expiry. */
   lastAppendSeconds = 0
-  /** {@link BATCH_FIELDS} numbers per batch, oldest first. */
+  /** A ring with {@link BATCH_FIELDS} numbers per batch. */
   #batches: number[] = []
+  /** Where the newest batch begins in the ring. */
+  #newest = 0
+  /** Kept outside the ring too, so that checking the next batch reads nothing but this object. */
+  #lastSequence: number = recordBatch.NO_SEQUENCE
   /** All sequences of the epoch from this one to the last were appended. */
   #unbrokenFrom = 0
 
@@ -81,11 +85,11 @@ export class ProducerStateEntry {
 
   /** -1 without batches, as the three below. */
   get lastSequence(): number {
-    return this.#batches.at(-BATCH_FIELDS) ?? recordBatch.NO_SEQUENCE
+    return this.#lastSequence
   }
 
   get lastDataOffset(): number {
-    return this.#batches.at(1 - BATCH_FIELDS) ?? -1
+    return this.#batches[this.#newest + 1] ?? -1
   }
 
   get firstSequence(): number {
@@ -94,7 +98,7 @@ export class ProducerStateEntry {
 
   /** `lastOffset - firstOffset` of the last batch; 0 without batches. */
   get lastOffsetDelta(): number {
-    return this.#batches.at(2 - BATCH_FIELDS) ?? 0
+    return this.#batches[this.#newest + 2] ?? 0
   }
 
   /** The remembered batches, oldest first. */
@@ -107,11 +111,10 @@ export class ProducerStateEntry {
    * those that are remembered, as when the leader that had taken it never answered, and the producer went on with the next one.
    */
   findDuplicate(producerEpoch: number, firstSequence: number, lastSequence: number): BatchMetadata | undefined {
-    if (producerEpoch !== this.producerEpoch) return undefined
+    if (producerEpoch !== this.producerEpoch || this.#isNext(firstSequence)) return undefined
     for (let index = 0; index < this.batchCount; index++) {
-      if (this.#batches[index * BATCH_FIELDS] !== lastSequence) continue
       const batch = this.#batchAt(index)
-      if (batch.firstSequence === firstSequence) return batch
+      if (batch.firstSequence === firstSequence && batch.lastSequence === lastSequence) return batch
     }
     if (lastSequence >= this.lastSequence || firstSequence > lastSequence || firstSequence < this.#unbrokenFrom) {
       return undefined
@@ -132,17 +135,17 @@ export class ProducerStateEntry {
   ): void {
     this.updateProducerEpoch(producerEpoch)
     this.#noteSequences(recordBatch.decrementSequence(lastSequence, offsetDelta), lastSequence)
+    this.#lastSequence = lastSequence
     this.lastTimestamp = timestamp
     const batches = this.#batches
     if (this.batchCount < BATCHES_TO_RETAIN) {
       // A literal and `concat` take exactly the room they need, where `push` or a spread would take it for 16 more.
       const added = [lastSequence, lastOffset, offsetDelta, timestamp]
+      this.#newest = batches.length
       this.#batches = batches.length === 0 ? added : batches.concat(added)
       return
     }
-    const last = batches.length - BATCH_FIELDS
-    // `copyWithin` on an array of numbers takes twenty times as long.
-    for (let i = 0; i < last; i++) batches[i] = batches[i + BATCH_FIELDS] ?? 0
+    const last = (this.#newest = (this.#newest + BATCH_FIELDS) % batches.length)
     batches[last] = lastSequence
     batches[last + 1] = lastOffset
     batches[last + 2] = offsetDelta
@@ -153,17 +156,21 @@ export class ProducerStateEntry {
     if (this.producerEpoch === producerEpoch) return
     this.producerEpoch = producerEpoch
     this.#batches = []
+    this.#lastSequence = recordBatch.NO_SEQUENCE
+  }
+
+  #isNext(firstSequence: number): boolean {
+    return this.#lastSequence >= 0 && firstSequence === recordBatch.incrementSequence(this.#lastSequence, 1)
   }
 
   #noteSequences(firstSequence: number, lastSequence: number): void {
-    const isNext = this.batchCount > 0 && firstSequence === recordBatch.incrementSequence(this.lastSequence, 1)
-    if (!isNext) this.#unbrokenFrom = firstSequence
+    if (!this.#isNext(firstSequence)) this.#unbrokenFrom = firstSequence
     // After the greatest they begin at 0 again.
     if (lastSequence < this.#unbrokenFrom) this.#unbrokenFrom = 0
   }
 
   #batchAt(index: number): BatchMetadata {
-    const position = index * BATCH_FIELDS
+    const position = (this.#newest + (index + 1) * BATCH_FIELDS) % this.#batches.length
     const lastSequence = this.#batches[position] ?? -1
     const lastOffset = this.#batches[position + 1] ?? -1
     const offsetDelta = this.#batches[position + 2] ?? 0
