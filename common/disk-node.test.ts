@@ -62,9 +62,9 @@ describe('NodeDisk', () => {
       const files = []
       while (!disk.hasTooManyOpenFiles) files.push(await disk.open(process.execPath, 'read'))
       await files[0].close()
-      console.log(files.length + ' ' + disk.hasTooManyOpenFiles)`
+      console.log(files.length + ' ' + disk.hasTooManyOpenFiles + ' ' + disk.maxCachedFiles)`
     const command = 'ulimit -n 100 && exec "$0" --input-type=module -e "$1"'
-    assert.equal(execFileSync('sh', ['-c', command, process.execPath, script]).toString(), '51 false\n')
+    assert.equal(execFileSync('sh', ['-c', command, process.execPath, script]).toString(), '51 false 40\n')
   })
 
   it('writes vectors larger than the kernel takes at once, and reads them at any position', async () => {

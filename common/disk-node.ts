@@ -14,11 +14,14 @@ import { sendfile } from './sendfile.ts'
 
 /** The most buffers that Linux takes in one writev (IOV_MAX). */
 const MAX_BUFFERS_PER_WRITE = 1024
+/** Each open file pins kernel memory. This covers the active segments of the most partitions that a broker is meant for. */
+const MAX_CACHED_FILES = 16_384
 
 export class NodeDisk implements Disk {
   readonly #counts = { reads: 0, openFiles: 0 }
   /** The other half is for sockets, and for bursts of writes. */
   readonly #maxOpenFiles = descriptorLimit() / 2
+  readonly maxCachedFiles: number = Math.min(MAX_CACHED_FILES, Math.floor(this.#maxOpenFiles * 0.8))
 
   get hasTooManyOpenFiles(): boolean {
     return this.#counts.openFiles > this.#maxOpenFiles

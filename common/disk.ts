@@ -39,6 +39,8 @@ export interface Disk {
   readonly readCount?: number
   /** The process's files exceed their share of its descriptor limit: close what can be closed. */
   readonly hasTooManyOpenFiles?: boolean
+  /** How many files a cache may keep open, with room to spare within that share. Absent where it is not known. */
+  readonly maxCachedFiles?: number
 }
 
 /**

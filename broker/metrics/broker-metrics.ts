@@ -158,7 +158,7 @@ function addLogMetrics(registry: Registry, { broker: { logs } }: MetricsSources)
     registry,
     'ottla_journal_bypasses_total',
     'Times that a log wrote and fsynced its own segment instead of using the journal, by reason: ' +
-      'flush_policy (flush.messages is above 1), new_segment (its directory entry needs an fsync), disabled (ottla.journal.bytes is 0), ' +
+      'flush_policy (flush.messages is above 1, and the load is light or the append large), new_segment (its directory entry needs an fsync), disabled (ottla.journal.bytes is 0), ' +
       'low_space (no room for the journal), not_started (too few appends so far), revocation (a truncation or deletion went first), ' +
       'write_backlog (segment writes have fallen behind), large_write (256 KiB or more were waiting)',
     ['reason'],

@@ -84,7 +84,6 @@ export const DEFAULT_SETTINGS = {
   rewriteInPlaceBytes: 256 * 1024,
   tailCacheBytes: 16 * 1024 * 1024,
   indexCacheBytes: 64 * 1024 * 1024,
-  maxOpenFiles: 4096,
   /** Holds what a consumer asks for at a time by default (1 MiB), and what is read beyond that to find it. */
   blockBytes: 1024 * 1024 + 32 * 1024,
 } as const
@@ -103,7 +102,6 @@ export function settingsOf(options: LogManagerOptions): LogManagerSettings {
     journalStartAfterAppends: options.journalStartAfterAppends ?? DEFAULT_SETTINGS.journalStartAfterAppends,
     tailCacheBytes: options.tailCacheBytes ?? DEFAULT_SETTINGS.tailCacheBytes,
     indexCacheBytes: options.indexCacheBytes ?? DEFAULT_SETTINGS.indexCacheBytes,
-    maxOpenFiles: options.maxOpenFiles ?? DEFAULT_SETTINGS.maxOpenFiles,
     blockBytes: options.blockBytes ?? DEFAULT_SETTINGS.blockBytes,
   }
 }

@@ -43,6 +43,7 @@ import { TailCache } from './write/tail-cache.ts'
 import type { UnifiedLog } from './log/unified-log.ts'
 
 const MAX_FREE_BLOCKS = 8
+const DEFAULT_OPEN_FILES = 4096
 /** Folders that are loaded at the same time. */
 const CONCURRENT_LOADS = 64
 const RECOVERY_POINTS_PER_WRITE = 100
@@ -102,7 +103,7 @@ export class LogManager {
     this.#options = options
     this.#settings = settingsOf(options)
     this.#listener = listener
-    this.#pool = new FilePool(disk, this.#settings.maxOpenFiles)
+    this.#pool = new FilePool(disk, options.maxOpenFiles ?? disk.maxCachedFiles ?? DEFAULT_OPEN_FILES)
     this.#folderSync = new Coalesced(() => disk.syncFolder(options.folder))
     this.#recoveryPoints = new Coalesced(() => this.#writeCheckpoint('recoveryPoint'))
     this.#logStartOffsets = new Coalesced(() => this.#writeCheckpoint('logStartOffset'))
