@@ -30,7 +30,9 @@ describe('the write path', function () {
     const flags = ['--trace-gc-nvp', '--min-semi-space-size=8', '--max-semi-space-size=8']
     const args = ['start', '--port', `${port}`, '--http-port', `${port + 1}`, '--data-dir', dataDir]
     const broker = new LongProcess(process.execPath, [...flags, 'cli/main.ts', ...args], { cwd: rootFolder, onLine })
-    cleanup.defer(async () => void (await broker.stop()))
+    cleanup.defer(async () => {
+      await broker.stop()
+    })
     await waitUntilServing('127.0.0.1', port, {}, 60_000)
     const topic = await createTopic({ host: '127.0.0.1', port }, 'fleet', 20, 1)
     const fleet = new Fleet(topic, { producers: 50, batchesPerRequest: 10, recordBytes: RECORD_BYTES })

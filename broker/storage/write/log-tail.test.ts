@@ -1,12 +1,15 @@
 import assert from 'node:assert/strict'
 import { type Block, BlockPool, releaseAll } from '../../../common/block-pool.ts'
 import { randomInt, SeededRandom } from '../../../common/random.ts'
-import type { LogSegment } from '../segment/log-segment.ts'
+import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
+import { FilePool } from '../segment/file-pool.ts'
+import { LogSegment } from '../segment/log-segment.ts'
 import { batchOf } from '../testing/log-fixture.ts'
 import { LogTail } from './log-tail.ts'
 import { TailCache } from './tail-cache.ts'
 
-const SEGMENT = {} as LogSegment
+const newSegment = () => LogSegment.begin(new FilePool(new MemoryDisk(), 1), '/t-0', 0, 0)
+const SEGMENT = newSegment()
 
 function start(budgetBytes: number) {
   const pool = new BlockPool({ blockBytes: 4096, maxFreeBlocks: 1000 })
@@ -80,7 +83,7 @@ describe('LogTail', () => {
     for (let i = 0; i < 200; i++) {
       const [count, baseOffset] = [randomInt(random, 1, 4), endOffset + randomInt(random, 0, 2)]
       const bytes = batchOf(count, { baseOffset, valueBytes: randomInt(random, 0, random.next() < 0.1 ? 3000 : 100) })
-      if (random.next() < 0.05) segment = {} as LogSegment
+      if (random.next() < 0.05) segment = newSegment()
       tail.add(Buffer.concat([Buffer.alloc(7), bytes]), 7, segment, endOffset)
       batches.push({ bytes, nextOffset: (endOffset = baseOffset + count) })
     }
