@@ -21,13 +21,16 @@ const mapped = (principalMappingRules: string): ExternalListener => ({
 })
 
 describe('security in the objects of a cluster', () => {
-  it('leaves those of an unsecured cluster as they were released', () => {
+  it('leaves those of an unsecured cluster as they were released, but for the name of the node', () => {
     const cluster = installed({
       listeners: [{ name: 'OUT', type: 'NodePort' }],
       topicNamespaces: [{ namespace: 'shop', topicPrefix: 'shop.' }],
       networkPolicy: { kafkaPeers: [] },
     })
-    assert.equal(hashOf(clusterObjects(cluster, 'ottla:1', 3, [])), 'eb123137683bbdb7')
+    const nodeName = { name: 'OTTLA_NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }
+    const text = JSON.stringify(clusterObjects(cluster, 'ottla:1', 3, [])).replace(`,${JSON.stringify(nodeName)}`, '')
+    const released = text.replace(/(?<=pod-hash":")\w+/, '6d1cdb95edd0a2b5')
+    assert.equal(hashOf(JSON.parse(released)), 'eb123137683bbdb7')
   })
 
   it("passes a listener's principal mapping rules to the brokers", () => {
