@@ -31,7 +31,7 @@ interface PartitionResponse {
 }
 
 /** What the response says of each partition; undefined while the fetch waits. */
-function told<Key extends keyof PartitionResponse>(sent: { response?: Response }, key: Key): unknown[] | undefined {
+function told(sent: { response?: Response }, key: keyof PartitionResponse): unknown[] | undefined {
   return sent.response?.responses.flatMap(({ partitions }) => partitions.map((each) => each[key]))
 }
 

@@ -83,7 +83,8 @@ export class FetchSessionClient<State> {
         if (!isNew && !isSame(before, fetch)) grouped(topics, topicId).push(fetch)
       } else if (before !== undefined) {
         this.#size--
-        if (!isNew) grouped((forgotten ??= new Map()), topicId).push(partition)
+        if (!isNew)
+          grouped((forgotten ??= new Map<string, { topicId: string; partitions: number[] }>()), topicId).push(partition)
       }
     }
     this.#changed.clear()
