@@ -734,6 +734,22 @@ export const BROKER_CONFIGS = {
     documentation:
       'Kafka clients cannot create partitions beyond this total for the cluster. Existing ones are not affected.',
   },
+  'ottla.remote.delete.delay.ms': {
+    type: 'long',
+    defaultValue: '600000',
+    importance: 'low',
+    validator: atLeast(0),
+    update: 'cluster-wide',
+    documentation: 'How long objects stay in the bucket after their records were deleted, so that reads can finish.',
+  },
+  'ottla.remote.upload.interval.ms': {
+    type: 'long',
+    defaultValue: '3600000',
+    importance: 'medium',
+    validator: atLeast(0),
+    update: 'cluster-wide',
+    documentation: 'The longest that records of a tiered topic wait for their upload while their segment is open.',
+  },
   'ottla.topic.grants.strict': {
     type: 'boolean',
     defaultValue: 'false',
@@ -818,6 +834,30 @@ export const BROKER_CONFIGS = {
     validator: atLeast(1),
     update: 'read-only',
     documentation: 'The length of each window in quota.window.num.',
+  },
+  'remote.log.manager.copy.max.bytes.per.second': {
+    type: 'long',
+    defaultValue: '9223372036854775807',
+    importance: 'medium',
+    validator: atLeast(1),
+    update: 'cluster-wide',
+    documentation: 'The most bytes a second that a broker uploads to tiered storage.',
+  },
+  'remote.log.manager.fetch.max.bytes.per.second': {
+    type: 'long',
+    defaultValue: '9223372036854775807',
+    importance: 'medium',
+    validator: atLeast(1),
+    update: 'cluster-wide',
+    documentation: 'The most bytes a second that a broker reads from tiered storage.',
+  },
+  'remote.log.manager.task.interval.ms': {
+    type: 'long',
+    defaultValue: '30000',
+    importance: 'medium',
+    validator: atLeast(1),
+    update: 'cluster-wide',
+    documentation: 'How often tiered partitions are checked for uploads and retention.',
   },
   'replica.alter.log.dirs.io.max.bytes.per.second': {
     type: 'long',

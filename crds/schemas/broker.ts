@@ -64,6 +64,7 @@ const status = object<BrokerStatus>('State reported by the broker and the operat
             list('The last leader epochs with records.', object('', { epoch: integer(), startOffset: integer() })),
           ),
           isRegressed: optional(truth("Whether the replica's leader is missing acknowledged records.")),
+          manifestEpoch: optional(integer('A later leader epoch that has written to tiered storage.')),
         }),
         { isAtomic: true },
       ),

@@ -8,7 +8,7 @@ import {
 } from '../types/partition-slice.ts'
 import { brokerIds, MAX_INT, neverSmaller } from './parts.ts'
 import { MAX_REPLICAS_WHILE_MOVING } from '../types/topic.ts'
-import { integer, list, map, object, optional, text } from './schema.ts'
+import { integer, list, map, object, optional, truth, text } from './schema.ts'
 
 const MAX_EPOCH = Number.MAX_SAFE_INTEGER
 
@@ -41,6 +41,8 @@ const entry = object<PartitionEntry>(
         max: MAX_INT,
       }),
     ),
+    tiered: optional(truth('Whether the partition may have records in tiered storage.')),
+    mustClaim: optional(truth('Whether the leader has to compare its log with tiered storage before it serves.')),
     partitionEpoch: integer('Increases with each update of the entry.', { min: 0, max: MAX_EPOCH }),
   },
   {

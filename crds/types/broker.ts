@@ -84,6 +84,8 @@ export interface ReplicaLogEnd {
   readonly epochs?: readonly { readonly epoch: number; readonly startOffset: number }[]
   /** The leader of that epoch lacks what the replica knows to be committed: the metadata went back. */
   readonly isRegressed?: boolean
+  /** A leader of this later epoch has written the partition's manifest in the bucket. */
+  readonly manifestEpoch?: number
 }
 
 /** On a broker that joined a cluster with data: it is to get its share of the replicas. Goes once it has that. */

@@ -31,6 +31,13 @@ export interface PartitionEntry {
    * where their logs end, and the longest log leads.
    */
   readonly recovery?: number
+  /** The partition may have records in the bucket. Only the operator sets it, and for good; nothing is uploaded before. */
+  readonly tiered?: boolean
+  /**
+   * The leader of a tiered partition may lack what is in the bucket, and must claim the manifest before it serves
+   * (docs/design/tiered-storage.md, B5). The operator sets it, and a leader clears it.
+   */
+  readonly mustClaim?: boolean
   readonly partitionEpoch: number
 }
 
