@@ -58,6 +58,7 @@ import { DataReclaimer } from './lifecycle/data-reclaimer.ts'
 import { FinalizedFeatures } from './lifecycle/finalized-features.ts'
 import { readSecurityLevel, refuseIfSecured, SECURED } from './lifecycle/secured-volume.ts'
 import { Transactions } from './coordinator/transaction/transactions.ts'
+import type { ObjectStore } from './storage/remote/object-store.ts'
 import { KNOWN_FEATURES, SECURITY_VERSION, TRANSACTION_VERSION } from '../crds/rules/features.ts'
 import { supportsFullInt64 } from './metadata/int64-support-0.1.ts'
 
@@ -89,6 +90,8 @@ export interface BrokerDependencies {
   readonly store: ResourceStore
   readonly peers: PeerNetwork
   readonly answerConsoleQuery?: AnswerConsoleQuery
+  /** The bucket of tiered storage, if that is configured. */
+  readonly objectStore?: ObjectStore | undefined
   readonly disk: Disk
   readonly clock: Clock
   readonly timers: Timers
@@ -348,6 +351,7 @@ export class Broker {
         highestProducerId: this.logs.highestProducerId,
         lost: this.logs.losses,
         features: { supported: KNOWN_FEATURES, onVolume: this.features.levels },
+        hasTieredStorage: this.#dependencies.objectStore !== undefined,
       },
       timers,
       logger,

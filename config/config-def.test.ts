@@ -73,11 +73,6 @@ describe('config definitions', () => {
     ['foo.bar', '1', 'Unknown topic config name: foo.bar'],
     ['retention.mss', '1', 'Unknown topic config name: retention.mss (did you mean retention.ms?)'],
     ['constructor', '1', 'Unknown topic config name: constructor'],
-    [
-      'remote.storage.enable',
-      'true',
-      'Invalid value true for configuration remote.storage.enable: tiered storage is not supported',
-    ],
   ]
   for (const [name, value, message] of refused) {
     it(`refuses ${name}=${value}`, () => {

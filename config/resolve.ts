@@ -18,6 +18,7 @@ import {
   type Synonym,
   type TopicConfigName,
 } from './topic-configs.ts'
+import { validateTiering, type TieringContext } from './tiering-configs.ts'
 
 /**
  * Which value a config has, and why: the layers from a topic's own setting down to the built-in default, as DescribeConfigs
@@ -144,6 +145,11 @@ export class BrokerConfig {
   /** Checks what a topic wants to set, against this broker's defaults. Throws `ConfigError`. */
   validateTopic(config: Readonly<Record<string, string>>): void {
     validateTopicConfig(config, (name) => this.topicDefault(name))
+  }
+
+  /** Checks a change of a topic's configs against the rules of tiered storage. Throws `ConfigError`. */
+  validateTiering(config: Readonly<Record<string, string>>, context: Omit<TieringContext, 'defaultOf'>): void {
+    validateTiering(config, { ...context, defaultOf: (name) => this.topicDefault(name) })
   }
 
   /** As DescribeConfigs of a broker: all known configs, or the known ones of `names`. */

@@ -1,7 +1,7 @@
 /** Checks the broker configs that users write in files, flags and Clusters, which may have been written for Kafka. Pure. */
 import { brokerConfigConflicts, brokerConfigDef, isBrokerConfigName, parseBrokerConfig } from './broker-configs.ts'
 import { ConfigError } from './config-def.ts'
-import { unsupportedConfig } from './unsupported-configs.ts'
+import { unsupportedConfig, type UnsupportedConfig } from './unsupported-configs.ts'
 
 export interface IgnoredConfig {
   readonly name: string
@@ -31,7 +31,7 @@ export function checkStaticConfig(given: Readonly<Record<string, string>> = {}):
   const ignored: IgnoredConfig[] = []
   const problems: ConfigError[] = []
   for (const [name, text] of Object.entries(given)) {
-    const unsupported = isBrokerConfigName(name) ? undefined : unsupportedConfig(name, text)
+    const unsupported = unsupportedSetting(name, text)
     if (unsupported?.isRefused === false) {
       ignored.push({ name, reason: unsupported.reason })
       continue
@@ -64,7 +64,7 @@ export function checkStaticConfig(given: Readonly<Record<string, string>> = {}):
 export function withoutIgnoredConfigs(given: Readonly<Record<string, string>>): Omit<StaticConfig, 'problems'> {
   const ignored: IgnoredConfig[] = []
   const kept = Object.entries(given).filter(([name, text]) => {
-    const unsupported = isBrokerConfigName(name) ? undefined : unsupportedConfig(name, text)
+    const unsupported = unsupportedSetting(name, text)
     if (unsupported?.isReadOnly !== false) return true
     ignored.push({ name, reason: unsupported.reason })
     return false
@@ -83,6 +83,18 @@ export function ignoredWarning(ignored: readonly IgnoredConfig[]): string | unde
 export function listProblems(messages: readonly string[], separator: string): string {
   const omitted = messages.length - MAX_LISTED_PROBLEMS
   return [...messages.slice(0, MAX_LISTED_PROBLEMS), ...(omitted > 0 ? [`and ${omitted} more`] : [])].join(separator)
+}
+
+/** Earlier releases ignored every `remote.*` config, so an invalid value of one is still not an error. */
+function unsupportedSetting(name: string, text: string): UnsupportedConfig | undefined {
+  if (!isBrokerConfigName(name)) return unsupportedConfig(name, text)
+  try {
+    if (name.startsWith('remote.')) parseBrokerConfig(name, text)
+    return undefined
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error
+    return { isRefused: false, isReadOnly: false, reason: 'the value is invalid, so the default applies' }
+  }
 }
 
 function withCanonicalCase(name: string, text: string): string {

@@ -225,7 +225,7 @@ export const TOPIC_CONFIGS = {
     type: 'boolean',
     defaultValue: 'false',
     importance: 'medium',
-    documentation: 'With tiered storage, stops copying segments to it. There is no tiered storage here: only false.',
+    documentation: 'Stops uploads to tiered storage. What was uploaded stays readable.',
     synonyms: [],
   },
   'remote.log.delete.on.disable': {
@@ -233,14 +233,14 @@ export const TOPIC_CONFIGS = {
     defaultValue: 'false',
     importance: 'medium',
     documentation:
-      'Whether tiered data goes when tiered storage is turned off. There is no tiered storage here: only false.',
+      'Must be true to turn remote.storage.enable off, which deletes the records that are only in tiered storage.',
     synonyms: [],
   },
   'remote.storage.enable': {
     type: 'boolean',
     defaultValue: 'false',
     importance: 'medium',
-    documentation: 'Turns on tiered storage for the topic. There is no tiered storage here: only false.',
+    documentation: 'Turns on tiered storage for the topic. Compacted and internal topics cannot use it.',
     synonyms: [],
   },
   'retention.bytes': {
@@ -323,11 +323,7 @@ export function parseTopicConfig(name: string, text: string): ParsedConfig {
       `Unknown topic config name: ${name}${near === undefined ? '' : ` (did you mean ${near}?)`}`,
     )
   }
-  const parsed = parseConfig(name, topicConfigDef(name), text)
-  if (name.startsWith('remote.') && parsed.value === true) {
-    throw new ConfigError(name, `Invalid value true for configuration ${name}: tiered storage is not supported`)
-  }
-  return parsed
+  return parseConfig(name, topicConfigDef(name), text)
 }
 
 /**

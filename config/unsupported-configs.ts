@@ -69,7 +69,7 @@ export const REFUSED: readonly ConfigGroup[] = [
     harmlessValue: '2147483647',
   },
   {
-    reason: 'there is no tiered storage, so no remote copy would be kept',
+    reason: 'it names no bucket; set tieredStorage instead (docs/use/tiered-storage.md)',
     names: ['remote.log.storage.system.enable'],
     harmlessValue: 'false',
   },
@@ -145,7 +145,7 @@ export const IGNORED: readonly ConfigGroup[] = [
     names: ['group.share.*', 'group.streams.*', 'share.*', 'transaction.two.phase.commit.enable'],
   },
   {
-    reason: 'there is no tiered storage',
+    reason: 'tiered storage is built in, and set under tieredStorage',
     names: ['remote.*', 'rsm.config.*', 'rlmm.config.*', 'follower.fetch.last.tiered.offset.enable'],
   },
   {

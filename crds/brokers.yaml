@@ -5,7 +5,7 @@ metadata:
   name: brokers.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: d21efd6d020b4122
+    ottla.dev/definition: 836560435a801d44
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -177,6 +177,23 @@ spec:
                         format: int64
                         minimum: 0
                         maximum: 32767
+                tieredStorage:
+                  description: Present if the broker is configured for tiered storage.
+                  type: object
+                  properties:
+                    problem:
+                      description: The most recent unresolved failure.
+                      type: object
+                      required:
+                        - reason
+                        - message
+                      properties:
+                        reason:
+                          description: Its kind, such as AccessDenied.
+                          type: string
+                        message:
+                          description: What failed.
+                          type: string
                 shuttingDown:
                   description: The incarnation that requested a controlled shutdown.
                   type: string

@@ -5,7 +5,7 @@ metadata:
   name: clusterstates.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: b831af46ede03b7a
+    ottla.dev/definition: 7d9c4c02c17e228e
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -124,6 +124,13 @@ spec:
                       additionalProperties:
                         type: string
                         maxLength: 249
+                    tiered:
+                      description: The ids of those that may have records in tiered storage.
+                      type: array
+                      x-kubernetes-list-type: atomic
+                      maxItems: 2000
+                      items:
+                        type: string
                 nextProducerId:
                   description: The first producer id not yet allocated to a broker.
                   type: integer

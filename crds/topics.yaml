@@ -5,7 +5,7 @@ metadata:
   name: topics.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: fbf2006fe09e7344
+    ottla.dev/definition: 7c7bd07805d7d6c6
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -185,6 +185,9 @@ spec:
                   x-kubernetes-map-type: atomic
                   additionalProperties:
                     type: string
+                tiered:
+                  description: Whether tiered storage was ever turned on for the topic.
+                  type: boolean
                 placed:
                   description: Lets the operator tell a partition whose entry was lost from a new one.
                   type: object

@@ -7,11 +7,15 @@
 import type { Logger } from '../../common/logger.ts'
 import type { Timers } from '../../common/timers.ts'
 import type { LiveConfig } from '../../config/live-config.ts'
+import { enablesTiering } from '../../config/tiering-configs.ts'
+import { isTieringFinalized } from '../../crds/rules/features.ts'
+import { runningConfig } from '../../crds/rules/running-config.ts'
 import { partitionKey } from '../../crds/types/partition-slice.ts'
 import { refOf } from '../../crds/types/resource.ts'
 import type { PatchOperation, ResourceStore } from '../../store/resource-store.ts'
 import { setConfig, testSpec } from '../../store/topic-patches.ts'
 import {
+  isInternalTopic,
   MAX_PARTITIONS_PER_TOPIC,
   topicNameOf,
   topicNameProblem,
@@ -158,19 +162,21 @@ export class TopicAdmin {
     isValidateOnly: boolean,
   ): Promise<AdminOutcome> {
     return outcomeOf(async () => {
-      const { metadata, configs, timers } = this.#dependencies
+      const { metadata, timers } = this.#dependencies
       checkIsLegalName(name)
       const changed = await this.#change(name, isValidateOnly, (topic) => {
         const config = next(topic.spec.config)
-        configs.current.validateTopic(config)
+        this.#checkConfig(name, config, topic)
         return [...testSpec(topic), ...setConfig(topic, config)]
       })
       if (changed === undefined) return
       // So that a client that describes the topic next, on this broker, sees what it changed.
       await metadata.waitFor(
         () => {
-          const known = metadata.topicResource(name)?.metadata
-          return known?.uid !== changed.metadata.uid || known.generation >= changed.metadata.generation
+          const known = metadata.topicResource(name)
+          if (known?.metadata.uid !== changed.metadata.uid) return true
+          const isAccepted = enablesTiering(known.status?.lastValidConfig) === enablesTiering(known.spec.config)
+          return isAccepted && known.metadata.generation >= changed.metadata.generation
         },
         { timers, timeoutMs: VISIBLE_TIMEOUT_MS },
       )
@@ -257,7 +263,7 @@ export class TopicAdmin {
         )
       }
       const assignments = this.#checkedAssignments(topic.assignments)
-      config.validateTopic(topic.configs)
+      this.#checkConfig(topic.name, topic.configs)
       return {
         ...named,
         partitions: assignments.length,
@@ -278,8 +284,18 @@ export class TopicAdmin {
       throw new KafkaError(ErrorCode.INVALID_PARTITIONS, `A topic has at most ${MAX_PARTITIONS_PER_TOPIC} partitions.`)
     }
     this.#checkReplicationFactor(replicas)
-    config.validateTopic(topic.configs)
+    this.#checkConfig(topic.name, topic.configs)
     return { ...named, partitions, replicas, config: topic.configs }
+  }
+
+  #checkConfig(name: string, config: TopicSpec['config'], existing?: Topic): void {
+    const { configs, metadata } = this.#dependencies
+    configs.current.validateTopic(config)
+    configs.current.validateTiering(config, {
+      before: existing && runningConfig(existing),
+      isInternal: isInternalTopic(name),
+      isAvailable: isTieringFinalized(metadata.cluster),
+    })
   }
 
   #checkReplicationFactor(replicas: number): void {

@@ -7,7 +7,7 @@ import {
   type ApiVersionsResponseInput,
 } from '../protocol/messages/18-api-versions.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { SUPPORTED_FEATURES } from '../../crds/rules/features.ts'
+import { finalizableFeatures, SUPPORTED_FEATURES } from '../../crds/rules/features.ts'
 import type { FinalizedFeatures } from '../lifecycle/finalized-features.ts'
 
 /** KIP-511: letters, digits, dots and dashes, with a letter or digit at both ends. */
@@ -21,6 +21,8 @@ const FEATURE_RANGES = Object.entries({ ...FIXED_FEATURES, ...SUPPORTED_FEATURES
   minVersion: name === 'metadata.version' ? maxVersion : 0,
   maxVersion,
 }))
+
+const ALWAYS_LISTED = { ...FIXED_FEATURES, ...finalizableFeatures() }
 
 /** `handlers`: all of the broker, this one included; called at each request. */
 export function apiVersionsHandler(
@@ -44,7 +46,10 @@ export function apiVersionsHandler(
       return {
         ...answer(ErrorCode.NONE),
         // Clients before version 4 reject a range that starts at 0.
-        supportedFeatures: FEATURE_RANGES.filter(({ minVersion }) => apiVersion >= 4 || minVersion > 0),
+        supportedFeatures: FEATURE_RANGES.filter(
+          ({ name, minVersion }) =>
+            (apiVersion >= 4 || minVersion > 0) && (name in ALWAYS_LISTED || name in features.levels),
+        ),
         finalizedFeaturesEpoch: features.epoch,
         finalizedFeatures: Object.entries({ ...FIXED_FEATURES, ...features.levels }).map(([name, level]) => ({
           name,

@@ -25,6 +25,7 @@ export interface Registration {
   readonly version: string
   readonly pod: Pick<BrokerStatus, 'podUid' | 'startedAt' | 'node'> | undefined
   readonly highestProducerId: number
+  readonly hasTieredStorage?: boolean
   readonly features: NonNullable<BrokerStatus['features']>
   readonly lost: NonNullable<BrokerStatus['lost']>
 }
@@ -71,6 +72,7 @@ async function report(store: ResourceStore, ref: ObjectRef, registration: Regist
     version: registration.version,
     topicSpecVersion: FEATURES['topic.spec.version'].level,
     features: registration.features,
+    ...(registration.hasTieredStorage === true && { tieredStorage: {} }),
     ...registration.pod,
     highestProducerId: registration.highestProducerId,
     ...((registration.lost.tails.length > 0 || registration.lost.logs.length > 0) && { lost: registration.lost }),

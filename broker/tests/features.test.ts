@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { SeededRandom } from '../../common/random.ts'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
 import { clusterStateRef } from '../../crds/types/cluster-state.ts'
-import { SUPPORTED_FEATURES } from '../../crds/rules/features.ts'
+import { finalizableFeatures } from '../../crds/rules/features.ts'
 import { TRANSACTION_STATE_TOPIC } from '../../crds/types/topic.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts'
@@ -66,7 +66,7 @@ describe('transaction.version', () => {
       { op: 'remove', path: '/spec/features' },
     ])
     await restart(HELD)
-    assert.deepEqual(cluster.broker.metadata.cluster?.spec.features, SUPPORTED_FEATURES)
+    assert.deepEqual(cluster.broker.metadata.cluster?.spec.features, finalizableFeatures())
   })
 
   it('adopts a transaction log that was created as an ordinary topic', async () => {

@@ -2,23 +2,31 @@
  * What brokers of different releases must agree on before they use it (KIP-584). A new feature adds a row to the table, with one
  * of these gates:
  * - `finalized`: the operator finalizes a level once every broker supports it, and it never goes down. Clients see it.
+ *   With `isConfigured`, every broker must also be configured for it, and clients see nothing of it before.
  * - `volume`: a broker records the level on its own volume at first use, so that releases without it refuse the volume.
  * - `unanimous`: in effect while every broker supports it.
  * - `topicSpec`: like `unanimous`, but reported in `status.topicSpecVersion`.
  * - `probed`: a private tagged field, which an older broker skips. Only its reply shows whether it has the feature.
  */
 import type { BrokerStatus } from '../types/broker.ts'
-import type { FeatureLevels } from '../types/cluster-state.ts'
+import type { ClusterState, FeatureLevels } from '../types/cluster-state.ts'
 
 export const TRANSACTION_VERSION = 'transaction.version'
 export const SECURITY_VERSION = 'security.version'
 export const JOURNAL_VERSION = 'journal.version'
+export const TIERED_STORAGE_VERSION = 'tiered.storage.version'
 
 /** `level` is the highest that this release supports. */
 export const FEATURES = {
   /** Timestamps and committed offsets of the whole int64 range. */
   'int64.version': { gate: 'unanimous', level: 1 },
   [TRANSACTION_VERSION]: { gate: 'finalized', level: 2 },
+  /** A log may start before its first local segment. */
+  [TIERED_STORAGE_VERSION]: {
+    gate: 'finalized',
+    level: 1,
+    isConfigured: (status: BrokerStatus | undefined) => status?.tieredStorage !== undefined,
+  },
   /** 1: the broker has run with security settings. 2: only the replication listener accepts broker-to-broker requests. */
   [SECURITY_VERSION]: { gate: 'volume', level: 2 },
   /** The volume may hold a journal that has to be replayed. A clean stop removes it. */
@@ -46,6 +54,18 @@ export const KNOWN_FEATURES = levelsOf('finalized', 'volume', 'unanimous')
 export function supports(status: BrokerStatus | undefined, feature: ReportedFeature): boolean {
   const { gate, level } = FEATURES[feature]
   return ((gate === 'topicSpec' ? status?.topicSpecVersion : status?.features?.supported[feature]) ?? 0) >= level
+}
+
+/** The levels that can be finalized as far as this broker goes. Without a status: those that need no configuration. */
+export function finalizableFeatures(status?: BrokerStatus): FeatureLevels {
+  const rows = Object.entries(FEATURES).filter(
+    ([, row]) => row.gate === 'finalized' && (!('isConfigured' in row) || row.isConfigured(status)),
+  )
+  return Object.fromEntries(rows.map(([name, { level }]) => [name, level]))
+}
+
+export function isTieringFinalized(state: ClusterState | undefined): boolean {
+  return (state?.spec.features?.[TIERED_STORAGE_VERSION] ?? 0) > 0
 }
 
 export function withoutVolumeFeatures(levels: FeatureLevels = {}): FeatureLevels {

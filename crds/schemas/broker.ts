@@ -1,4 +1,4 @@
-import type { BrokerSpec, BrokerStatus, Endpoint, ReplicaLogEnd } from '../types/broker.ts'
+import type { BrokerSpec, BrokerStatus, Endpoint, ReplicaLogEnd, TieringProblem } from '../types/broker.ts'
 import { BROKER_CONFIGS } from '../../config/broker-configs.ts'
 import { conditions, configMap, featureLevels, immutable, MAX_INT } from './parts.ts'
 import { integer, list, map, object, optional, text, truth } from './schema.ts'
@@ -45,6 +45,16 @@ const status = object<BrokerStatus>('State reported by the broker and the operat
     object<NonNullable<BrokerStatus['features']>>('Feature levels, such as transaction.version.', {
       supported: featureLevels('The highest levels that the broker supports.'),
       onVolume: featureLevels('The finalized levels on its volume when it started.'),
+    }),
+  ),
+  tieredStorage: optional(
+    object<NonNullable<BrokerStatus['tieredStorage']>>('Present if the broker is configured for tiered storage.', {
+      problem: optional(
+        object<TieringProblem>('The most recent unresolved failure.', {
+          reason: text('Its kind, such as AccessDenied.'),
+          message: text('What failed.'),
+        }),
+      ),
     }),
   ),
   shuttingDown: optional(text('The incarnation that requested a controlled shutdown.')),

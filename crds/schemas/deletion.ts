@@ -17,6 +17,12 @@ export const deletions = object<Deletions>(
       maxSize: MAX_DELETION_RECORDS,
       isAtomic: true,
     }),
+    tiered: optional(
+      list('The ids of those that may have records in tiered storage.', text(), {
+        maxSize: MAX_DELETION_RECORDS,
+        isAtomic: true,
+      }),
+    ),
   },
 )
 

@@ -12,7 +12,7 @@ import {
   type TopicStatus,
 } from '../types/topic.ts'
 import { brokerIds, celList, conditions, immutable, manifestConfigMap, neverSmaller } from './parts.ts'
-import { integer, list, map, object, oneOf, optional, text } from './schema.ts'
+import { integer, list, map, object, oneOf, optional, text, truth } from './schema.ts'
 
 const spec = object<TopicSpec>(
   'The desired state of the topic.',
@@ -107,6 +107,7 @@ const status = object<TopicStatus>('The observed state of the topic.', {
   ),
   replicationFactor: optional(integer('The last applied replication factor, or 0 while it is changing.')),
   lastValidConfig: optional(map('The configs that apply while spec.config is invalid.', text(), { isAtomic: true })),
+  tiered: optional(truth('Whether tiered storage was ever turned on for the topic.')),
   placed: optional(
     object('Lets the operator tell a partition whose entry was lost from a new one.', {
       timeline: text('The ClusterState, or its last recovery, that the count applies to.'),

@@ -62,10 +62,18 @@ export interface BrokerStatus {
   readonly storage?: BrokerStorage
   /** From a broker with security settings, soon after it has joined. */
   readonly security?: BrokerSecurityStatus
+  /** From a broker that is configured for tiered storage. */
+  readonly tieredStorage?: { readonly problem?: TieringProblem }
   /** From the operator: the incarnation it has acknowledged, and the epoch it gave to it. */
   readonly acknowledged?: { readonly incarnation: string; readonly brokerEpoch: number }
   /** From the operator: {@link FENCED_CONDITION} and others. */
   readonly conditions?: readonly Condition[]
+}
+
+/** A broker's most recent unresolved failure of tiered storage. */
+export interface TieringProblem {
+  readonly reason: string
+  readonly message: string
 }
 
 /**

@@ -11,6 +11,8 @@ export interface Deletions {
   readonly stateUid: string
   /** Topic names by topic id. */
   readonly topics: Readonly<Record<string, string>>
+  /** The ids of those that may have records in tiered storage. */
+  readonly tiered?: readonly string[]
 }
 
 /** The parts of a ClusterState that this module reads. */
@@ -19,7 +21,7 @@ interface State {
   readonly spec: { readonly deletions?: Deletions }
 }
 
-/** Keeps the ClusterState below 600 kB with the longest topic names. Further Topics stay terminating until there is room. */
+/** Keeps the ClusterState below 650 kB with the longest topic names. Further Topics stay terminating until there is room. */
 export const MAX_DELETION_RECORDS = 2000
 
 /** With the value `true`, allows deleting an object that is otherwise protected. */
@@ -33,6 +35,12 @@ export function recordedDeletions(state: State | undefined): ReadonlyMap<string,
 /** The records in force. Restored ones erase nothing: the restore may be an attempt to get that very data back. */
 export function deletionsOf(state: State | undefined): ReadonlyMap<string, string> {
   return state?.spec.deletions?.stateUid === state?.metadata.uid ? recordedDeletions(state) : new Map()
+}
+
+/** The topic ids of the records in force whose topics were tiered. */
+export function tieredDeletionsOf(state: State | undefined): ReadonlySet<string> {
+  const records = deletionsOf(state)
+  return new Set(state?.spec.deletions?.tiered?.filter((topicId) => records.has(topicId)))
 }
 
 /** Whether this is an internal topic whose deletion nobody has allowed. */

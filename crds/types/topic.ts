@@ -32,6 +32,8 @@ export interface TopicStatus {
   readonly replicationFactor?: number
   /** The last `spec.config` that passed validation; it applies while the current one is invalid. */
   readonly lastValidConfig?: Readonly<Record<string, string>>
+  /** The bucket may hold records of this topic id. Set before any entry is `tiered`, and never cleared. */
+  readonly tiered?: boolean
   /** How many partitions have had an entry on this timeline of the metadata; these are never placed again. */
   readonly placed?: { readonly timeline: string; readonly partitions: number }
   readonly summary?: { readonly partitions: number; readonly offline: number; readonly underReplicated: number }

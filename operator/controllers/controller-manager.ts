@@ -13,6 +13,7 @@ import { BrokerController } from './brokers/broker-controller.ts'
 import { BrokerFacts } from './broker-facts.ts'
 import { deletionPruner } from './topics/deletion-records.ts'
 import { drainController } from './brokers/drain-controller.ts'
+import { isTieringFinalized } from '../../crds/rules/features.ts'
 import { featuresToFinalize } from '../planner/features.ts'
 import { finalizeFeatures } from './brokers/feature-controller.ts'
 import { fillController } from './brokers/fill-controller.ts'
@@ -224,7 +225,8 @@ class ControllerManager implements StandbyControllers {
     const before = this.#state
     this.#state = cluster
     if (event.type !== 'delete') this.#config.update(configLayersOf(cluster))
-    if (recoveryStageOf(cluster) !== recoveryStageOf(before)) this.#lookAtAll()
+    const startsTiering = isTieringFinalized(cluster) && !isTieringFinalized(before)
+    if (startsTiering || recoveryStageOf(cluster) !== recoveryStageOf(before)) this.#lookAtAll()
     this.#checkFeatures()
     this.#onSynced('ClusterState')
   }

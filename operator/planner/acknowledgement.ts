@@ -1,6 +1,6 @@
 import type { PartitionEntry } from '../../crds/types/partition-slice.ts'
 import { electLeader, replaceLeader, withoutLostReplicas, type CanLead } from './election.ts'
-import { toCompareLogs } from './recovery.ts'
+import { toCompareLogs, withClaimDue } from './recovery.ts'
 
 /**
  * What the acknowledgement of a broker's new incarnation means for one entry. Pure.
@@ -31,7 +31,7 @@ export function acknowledgeReplica(entry: PartitionEntry, incarnation: Incarnati
   let next: PartitionEntry = { ...entry, brokerEpochs: entry.brokerEpochs.with(index, brokerEpoch) }
   if (incarnation.isDataLost || (incarnation.isTailLost && isAnotherCopy(entry, brokerId))) {
     next = withoutLostReplicas(next, (id) => id === brokerId)
-  }
+  } else if (incarnation.isTailLost) next = withClaimDue(next)
   const isLastTail = !incarnation.isDataLost && isAnyComplete(entry) && !isAnyComplete(next)
   if (isLastTail) return { ...toCompareLogs(next), unclean: next.leaderEpoch + 1 }
   next = next.leader === brokerId ? replaceLeader(next, canLead) : electLeader(next, canLead)

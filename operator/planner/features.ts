@@ -2,6 +2,7 @@
 import type { Broker } from '../../crds/types/broker.ts'
 import type { FeatureLevels, ClusterState } from '../../crds/types/cluster-state.ts'
 import {
+  finalizableFeatures,
   highestLevels,
   HOLD_FEATURES_ANNOTATION,
   missingFeatures,
@@ -21,8 +22,13 @@ export function featuresToFinalize(
 ): FeatureLevels | undefined {
   if (state.spec.recovery !== undefined || brokers.length === 0) return undefined
   const isHeld = !mayFinalize || state.metadata.annotations?.[HOLD_FEATURES_ANNOTATION] === 'true'
-  const common = Object.entries(SUPPORTED_FEATURES).map(([name, level]) => ({
-    [name]: Math.min(level, ...brokers.map(({ status }) => status?.features?.supported[name] ?? 0)),
+  const common = Object.keys(SUPPORTED_FEATURES).map((name) => ({
+    [name]: Math.min(
+      ...brokers.flatMap(({ status }) => [
+        status?.features?.supported[name] ?? 0,
+        finalizableFeatures(status)[name] ?? 0,
+      ]),
+    ),
   }))
   const target = highestLevels([finalizedFeatures(state, brokers), ...(isHeld ? [] : common)])
   return missingFeatures(state.spec.features, target).length > 0 ? target : undefined

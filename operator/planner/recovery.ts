@@ -40,11 +40,22 @@ export function stopRegressed(key: string, entry: PartitionEntry, facts: Recover
   })
   if (refusals.length === 0) return entry
   if (entry.recovery !== undefined) {
-    const seen = Math.max(...refusals.map(({ lastEpoch }) => lastEpoch))
+    const seen = Math.max(...refusals.map(highestEpochOf))
     if (seen < entry.leaderEpoch) return entry
-    return { ...entry, leaderEpoch: seen + 1, partitionEpoch: entry.partitionEpoch + 1 }
+    return { ...withClaimDue(entry), leaderEpoch: seen + 1, partitionEpoch: entry.partitionEpoch + 1 }
   }
-  return toCompareLogs(entry)
+  // The replicas need not report the manifest's epoch again.
+  const leaderEpoch = Math.max(entry.leaderEpoch, ...refusals.map(({ manifestEpoch = -1 }) => manifestEpoch))
+  return toCompareLogs({ ...entry, leaderEpoch })
+}
+
+/** For an entry whose leader may lack committed records, which may be in the bucket (docs/design/tiered-storage.md, B5). */
+export function withClaimDue(entry: PartitionEntry): PartitionEntry {
+  return entry.tiered === true ? { ...entry, mustClaim: true } : entry
+}
+
+function highestEpochOf({ lastEpoch, manifestEpoch = -1 }: ReplicaLogEnd): number {
+  return Math.max(lastEpoch, manifestEpoch)
 }
 
 /** Takes leader and ISR from a partition, until its replicas have said where their logs end. */
@@ -153,6 +164,13 @@ function ranked(answers: readonly Answer[]): readonly Answer[] {
 function led(entry: PartitionEntry, answers: readonly Answer[], best: Answer | undefined): PartitionEntry {
   if (best === undefined) return entry
   const [leader] = best
-  const leaderEpoch = Math.max(entry.leaderEpoch, ...answers.map(([, { lastEpoch }]) => lastEpoch)) + 1
-  return { ...entry, leader, leaderEpoch, isr: [leader], elr: [], partitionEpoch: entry.partitionEpoch + 1 }
+  const leaderEpoch = Math.max(entry.leaderEpoch, ...answers.map(([, end]) => highestEpochOf(end))) + 1
+  return {
+    ...withClaimDue(entry),
+    leader,
+    leaderEpoch,
+    isr: [leader],
+    elr: [],
+    partitionEpoch: entry.partitionEpoch + 1,
+  }
 }

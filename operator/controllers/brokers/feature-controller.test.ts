@@ -3,7 +3,7 @@ import { isFenced } from '../../../crds/types/broker.ts'
 import { HOLD_FEATURES_ANNOTATION, SUPPORTED_FEATURES } from '../../../crds/rules/features.ts'
 import { ref, untilAsync, World } from '../testing/world.ts'
 
-const UPGRADED = { features: { supported: SUPPORTED_FEATURES, onVolume: {} } }
+const UPGRADED = { features: { supported: SUPPORTED_FEATURES, onVolume: {} }, tieredStorage: {} }
 
 describe('feature finalization', () => {
   let world: World
@@ -32,6 +32,17 @@ describe('feature finalization', () => {
     await world.startBroker(1, UPGRADED)
     assert.ok(isFenced((await world.store.get('Broker', ref('broker-0'))) ?? assert.fail()))
     await world.startBroker(0, UPGRADED)
+  })
+
+  it('finalizes tiered storage once every broker has a bucket, and still accepts a broker without one', async () => {
+    const untiered = { features: UPGRADED.features }
+    await world.startBroker(0, UPGRADED)
+    await world.startBroker(1, untiered)
+    assert.deepEqual(await finalized(), { 'transaction.version': 2 })
+    await world.startBroker(1, UPGRADED)
+    assert.deepEqual(await finalized(), { 'transaction.version': 2, 'tiered.storage.version': 1 })
+    await world.startBroker(1, untiered)
+    assert.deepEqual(await finalized(), SUPPORTED_FEATURES)
   })
 
   it('allows a rollback while it is held', async () => {

@@ -3,7 +3,7 @@ import type { Logger } from '../../../common/logger.ts'
 import type { Timers } from '../../../common/timers.ts'
 import { isFenced, type Broker } from '../../../crds/types/broker.ts'
 import { clusterStateRef, type ClusterState } from '../../../crds/types/cluster-state.ts'
-import { deletionsOf, MAX_DELETION_RECORDS } from '../../../crds/types/deletions.ts'
+import { deletionsOf, MAX_DELETION_RECORDS, tieredDeletionsOf } from '../../../crds/types/deletions.ts'
 import { refOf } from '../../../crds/types/resource.ts'
 import type { StoreError, ResourceStore } from '../../../store/resource-store.ts'
 import { Repetition } from '../repetition.ts'
@@ -15,7 +15,12 @@ type Records = ReadonlyMap<string, string>
 const PRUNE_INTERVAL_MS = 2000
 
 /** Records deletions of topics that have no entries. Returns the topic ids for which there is no room yet. Errors: StoreError. */
-export async function recordDeletions(store: ResourceStore, deleted: Records, logger: Logger): Promise<Set<string>> {
+export async function recordDeletions(
+  store: ResourceStore,
+  deleted: Records,
+  logger: Logger,
+  tieredIds: readonly string[] = [],
+): Promise<Set<string>> {
   const state = await store.get('ClusterState', clusterStateRef(store.namespace))
   const records = new Map(deletionsOf(state))
   const deferred = new Set<string>()
@@ -24,7 +29,7 @@ export async function recordDeletions(store: ResourceStore, deleted: Records, lo
     else deferred.add(topicId)
   }
   if (records.size === deletionsOf(state).size) return deferred
-  const written = state && (await write(store, state, records))
+  const written = state && (await write(store, state, records, tieredIds))
   if (written?.spec.deletions === undefined) {
     logger.warn(
       { topics: [...deleted.values()] },
@@ -34,14 +39,24 @@ export async function recordDeletions(store: ResourceStore, deleted: Records, lo
   return deferred
 }
 
-async function write(store: ResourceStore, state: ClusterState, records: Records): Promise<ClusterState> {
+async function write(
+  store: ResourceStore,
+  state: ClusterState,
+  records: Records,
+  newTieredIds: readonly string[] = [],
+): Promise<ClusterState> {
+  const tiered = [...new Set([...tieredDeletionsOf(state), ...newTieredIds])].filter((topicId) => records.has(topicId))
   const { uid, resourceVersion } = state.metadata
   const path = '/spec/deletions'
   return await store.patch('ClusterState', refOf(state), [
     { op: 'test', path: '/metadata/resourceVersion', value: resourceVersion },
     records.size === 0
       ? { op: 'remove', path }
-      : { op: 'add', path, value: { stateUid: uid, topics: Object.fromEntries(records) } },
+      : {
+          op: 'add',
+          path,
+          value: { stateUid: uid, topics: Object.fromEntries(records), ...(tiered.length > 0 && { tiered }) },
+        },
   ])
 }
 

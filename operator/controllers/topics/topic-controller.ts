@@ -37,7 +37,7 @@ import type { Outcome } from '../work-queue.ts'
  *     to remove or to adopt entries, which may be those of another one.
  *  2. Put our finalizer on the Topic, so that its deletion is noticed. Record in `Topic.status`, testing the resourceVersion
  *     that was seen, the topic id (adopted from entries that exist under the name, else minted), which slice holds which
- *     partition, and how many replicas the entries get.
+ *     partition, how many replicas the entries get, and whether they are tiered.
  *  3. Change entries, testing them, and add those that no slice has, testing `allocationEpoch`; but only for Topics that stood as
  *     they were after the slices had been read: a write of step 2 has shown that, or the Topic is read now.
  *  4. Say in `Topic.status` how it is.
@@ -151,13 +151,15 @@ export class TopicController {
   /** Step 2. Nothing is added for a topic whose record did not get through. */
   async #record(plan: TopicPlan): Promise<void> {
     const { births, isResizing = false } = plan
-    if (plan.outcome !== 'done' || plan.isDeletion || (births.length === 0 && !isResizing)) return
     const { status, spec } = plan.topic
+    const startsTiering = plan.isTiered === true && plan.topicId !== undefined && status?.tiered !== true
+    if (plan.outcome !== 'done' || plan.isDeletion || (births.length === 0 && !isResizing && !startsTiering)) return
     // Another number may be asked for before all entries, or the status, have come to this one.
     const replicationFactor = isResizing ? RESIZING : (status?.replicationFactor ?? spec.replicas)
     const isKnown = status?.topicId === plan.topicId && sameRecord(status?.slices, plan.slices)
-    if (isKnown && (!isResizing || status?.replicationFactor === RESIZING)) return
-    const recorded = { ...status, topicId: plan.topicId, slices: plan.slices, replicationFactor }
+    if (isKnown && !startsTiering && (!isResizing || status?.replicationFactor === RESIZING)) return
+    const tiering = plan.isTiered === true && { tiered: true, lastValidConfig: spec.config }
+    const recorded = { ...status, ...tiering, topicId: plan.topicId, slices: plan.slices, replicationFactor }
     await this.#writeStatus(plan, recorded as TopicStatus)
   }
 

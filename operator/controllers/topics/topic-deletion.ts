@@ -75,6 +75,7 @@ export async function orderErasures(
       store,
       new Map(due.map(({ topicId, plan }) => [topicId, plan.topicName])),
       logger,
+      due.filter(({ plan }) => plan.topic.status?.tiered === true).map(({ topicId }) => topicId),
     )
     for (const { plan } of due.filter(({ topicId }) => deferred.has(topicId))) {
       plan.outcome = 'waiting'

@@ -34,7 +34,8 @@ export function addEdits(plan: TopicPlan, view: SliceView, edits: SliceEdits): S
     const moved = plan.moves?.change(each) ?? from
     // Who may lead follows from the minimum by which records were committed: another one comes with the next leader.
     const minIsr = from.leader === NO_LEADER ? from.minIsr : (plan.minIsr ?? from.minIsr)
-    const to = minIsr === from.minIsr ? moved : withInSyncReplicas({ ...moved, minIsr }, moved.isr)
+    const resized = minIsr === from.minIsr ? moved : withInSyncReplicas({ ...moved, minIsr }, moved.isr)
+    const to = plan.isTiered === true && from.tiered !== true ? { ...resized, tiered: true } : resized
     if (to !== from) of(slice).changes.set(key, { from, to: { ...to, partitionEpoch: from.partitionEpoch + 1 } })
   }
   for (const other of located) {

@@ -18,6 +18,7 @@ import type { SliceView, LocatedEntry } from '../slice-view.ts'
 import { isBeingReplaced, topicToReplace } from './topic-takeover.ts'
 import { planMoves, type TopicMoves } from './topic-moves.ts'
 import { topicStatus, type TopicProblem } from './topic-status.ts'
+import { mustTier, validateTieringChange } from './topic-tiering.ts'
 import { topicKey, type TopicView } from './topic-view.ts'
 import type { Outcome } from '../work-queue.ts'
 import { hasCommand, hasEntries, ownEntries, ownersOf, recordOf, slicesByPartition } from './topic-entries.ts'
@@ -48,6 +49,8 @@ export interface TopicPlan {
   readonly replaces?: Topic
   /** Entries are about to get another number of replicas. */
   readonly isResizing?: boolean
+  /** All entries get `tiered`, after the status has. */
+  readonly isTiered?: boolean
   /** It stood as it is in `topic` after the slices had been read. */
   isConfirmed: boolean
   outcome: Outcome
@@ -113,6 +116,8 @@ export class TopicPlanner {
       return false
     }
     const { topicId, slices, replicationFactor } = topic.status
+    const isTiered = mustTier(topic, topicId, entries, this.#options.state?.())
+    if (isTiered && entries.some(({ entry }) => entry.tiered !== true)) return false
     const placed = placedRecord(topic, entries, this.#options.state?.())
     if (supersededProblem(topic, entries, this.#options.state?.(), brokers) !== undefined) return false
     const facts = {
@@ -200,7 +205,8 @@ export class TopicPlanner {
       placementProblem(topic, missing, this.#options.state?.(), shared.brokers) ??
       supersededProblem(topic, entries, this.#options.state?.(), shared.brokers) ??
       (placement.isPlaced ? moves.problem(entries) : placement)
-    const moving = { ...plan, moves, isResizing: moves.canResize(entries) }
+    const isTiered = mustTier(topic, plan.topicId, entries, this.#options.state?.())
+    const moving = { ...plan, isTiered, moves, isResizing: moves.canResize(entries) }
     if (!placement.isPlaced || problem !== undefined) return { ...moving, slices: recordOf(entries), problem }
     const topicId = plan.topicId ?? randomUuid(this.#options.random)
     const recorded = slicesByPartition(topic.status)
@@ -215,7 +221,12 @@ export class TopicPlanner {
       const before = recorded.get(partition)
       const slice =
         before !== undefined && shared.packer.isWithin(before) ? before : shared.packer.allocate(replicas[0] ?? 0)
-      births.push({ partition, key: partitionKey(topicName, partition), slice, entry })
+      births.push({
+        partition,
+        key: partitionKey(topicName, partition),
+        slice,
+        entry: isTiered ? { ...entry, tiered: true } : entry,
+      })
     }
     return { ...moving, topicId, births, slices: recordOf([...entries, ...births]) }
   }
@@ -229,6 +240,7 @@ export class TopicPlanner {
     try {
       const config = this.#options.config.current
       config.validateTopic(topic.spec.config)
+      validateTieringChange(topic, config, this.#options.state?.())
       return config.topic(topic.spec.config).get('min.insync.replicas')
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error

@@ -6,6 +6,7 @@ import { isReassigned } from '../../../crds/rules/replica-moves.ts'
 import type { PartitionStatus, Topic, TopicStatus } from '../../../crds/types/topic.ts'
 import type { BrokerFacts } from '../broker-facts.ts'
 import type { LocatedEntry } from '../slice-view.ts'
+import { wasTiered } from './topic-tiering.ts'
 
 /** Why a topic is not as its spec wants it; the reason of its condition `Ready=False`. */
 export interface TopicProblem {
@@ -81,6 +82,7 @@ export function topicStatus(topic: Topic, facts: TopicFacts, now: string): Topic
   const status: TopicStatus = {
     ...(lastValidConfig === undefined ? {} : { lastValidConfig }),
     ...(facts.topicId === undefined ? {} : { topicId: facts.topicId }),
+    ...(wasTiered(topic, facts.topicId, entries) && { tiered: true }),
     ...(facts.slices === undefined ? {} : { slices: facts.slices }),
     ...(facts.placed === undefined ? {} : { placed: facts.placed }),
     ...(facts.replicationFactor === undefined ? {} : { replicationFactor: facts.replicationFactor }),
