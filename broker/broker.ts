@@ -60,6 +60,7 @@ import { readSecurityLevel, refuseIfSecured, SECURED } from './lifecycle/secured
 import { Transactions } from './coordinator/transaction/transactions.ts'
 import type { ObjectStore } from './storage/remote/object-store.ts'
 import { KNOWN_FEATURES, SECURITY_VERSION, TRANSACTION_VERSION } from '../crds/rules/features.ts'
+import type { Tiering } from './tiering/tiering.ts'
 import { supportsFullInt64 } from './metadata/int64-support-0.1.ts'
 
 export interface BrokerOptions {
@@ -90,7 +91,7 @@ export interface BrokerDependencies {
   readonly store: ResourceStore
   readonly peers: PeerNetwork
   readonly answerConsoleQuery?: AnswerConsoleQuery
-  /** The bucket of tiered storage, if that is configured. */
+  /** The bucket of tiered storage, if that is configured. The broker closes it. */
   readonly objectStore?: ObjectStore | undefined
   readonly disk: Disk
   readonly clock: Clock
@@ -136,6 +137,7 @@ export class Broker {
   readonly #producerIds: ProducerIdAllocator
   readonly #validation: ValidationPool
   readonly #snapshots: SnapshotWriter
+  #tiering: Tiering | undefined
   #lease: LeaseKeeper | undefined
   #offlineReporter: OfflineReporter | undefined
   #incarnation: string | undefined
@@ -357,6 +359,7 @@ export class Broker {
       logger,
     )
     await this.logs.lossesAreKnown()
+    await this.#startTiering()
     this.groups.start()
     this.transactions.start()
     this.replication.start(this.replicas, this.#brokerEpoch)
@@ -392,6 +395,7 @@ export class Broker {
     this.ends.close()
     this.replication.close()
     this.replicas.close()
+    await (this.#tiering ?? this.#dependencies.objectStore)?.close()
     this.#validation.close()
     this.metadata.close()
     this.access?.close()
@@ -415,6 +419,28 @@ export class Broker {
   /** Time since the store last accepted a write of this broker's Lease; 0 until it tries to register. */
   get storeContactAgeMs(): number {
     return this.#lease?.contactAgeMs ?? 0
+  }
+
+  /** Undefined without an object store, and before the broker has joined. */
+  get tiering(): Tiering | undefined {
+    return this.#tiering
+  }
+
+  async #startTiering(): Promise<void> {
+    const { objectStore } = this.#dependencies
+    if (objectStore === undefined) return
+    const { Tiering } = await import('./tiering/tiering.ts')
+    const { metadata, replicas, configs } = this
+    this.#tiering = new Tiering({
+      ...this.#dependencies,
+      ...{ objectStore, metadata, replicas },
+      clusterId: this.#options.clusterId,
+      brokerId: this.#options.brokerId,
+      readEntry: this.replication.readEntry,
+      config: () => configs.current,
+      cacheBytes: budgetSizesOf(configs.current).remoteCacheBytes,
+      logger: this.clientLogger,
+    })
   }
 
   #leaseKeeper(incarnation: string): LeaseKeeper {

@@ -10,6 +10,7 @@ function layers(below: readonly string[], names: readonly string[]): Record<stri
 const CRDS = ['crds/types', 'crds/rules', 'crds/schemas']
 const BASE = ['common', 'config', ...CRDS, 'store']
 const STORAGE_LAYERS = [
+  'coalesced.ts',
   'log-dir.ts',
   'segment',
   'producer',
@@ -17,6 +18,7 @@ const STORAGE_LAYERS = [
   'write',
   'read',
   'log',
+  'remote',
   'log-cleaner',
   'recovery',
 ].map((name) => `broker/storage/${name}`)
@@ -40,6 +42,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
       'broker/admin',
       'broker/lifecycle',
       'broker/recovery',
+      'broker/tiering',
       'broker/handlers',
       'broker/broker.ts',
       'broker/metrics',

@@ -1,4 +1,4 @@
-/** ListOffsets, versions 1 to 11: latest, earliest, of the largest timestamp (KIP-734), and by timestamp. */
+/** ListOffsets, versions 1 to 11: latest, earliest, of the largest timestamp (KIP-734), of the tiers, and by timestamp. */
 import { InvariantError } from '../../common/invariant.ts'
 import { partitionKey } from '../../crds/types/partition-slice.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
@@ -9,7 +9,7 @@ import {
   type ListOffsetsRequest,
 } from '../protocol/messages/02-list-offsets.ts'
 import { refreshRecordEnd } from '../replication/record-ends.ts'
-import type { Partition } from '../replication/partition.ts'
+import type { UnifiedLog } from '../storage/log/unified-log.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import type { Int64 } from '../protocol/wire/int64.ts'
@@ -138,12 +138,16 @@ async function find(
         ...(request.includeRecordEnd && log.hasMarkers && { recordEndOffset: await refreshRecordEnd(log) }),
       }
     case EARLIEST:
+      return withEpoch(log, log.logStartOffset)
     case EARLIEST_LOCAL:
-      return { ...NOTHING, offset: log.logStartOffset, leaderEpoch: epochAt(partition, log.logStartOffset) }
-    case LATEST_TIERED:
+      return withEpoch(log, log.localLogStartOffset)
+    case LATEST_TIERED: {
+      const endOffset = (await log.remote?.loadEndOffset()) ?? -1
+      return endOffset > log.logStartOffset ? withEpoch(log, endOffset - 1) : NOTHING
+    }
     case EARLIEST_PENDING_UPLOAD:
-      // There is no tiered storage, so nothing is there.
-      return NOTHING
+      if (log.remote === undefined || log.config.tiering === 'deleting') return NOTHING
+      return withEpoch(log, Math.max(await log.remote.loadEndOffset(), log.logStartOffset))
     case MAX_TIMESTAMP:
       return visible(await log.offsetOfMaxTimestamp(), upperBoundOffset) ?? nothing
     default:
@@ -167,7 +171,7 @@ function visible(
   return { errorCode: ErrorCode.NONE, timestamp: found.timestamp, offset: found.offset, leaderEpoch: found.leaderEpoch }
 }
 
-/** The epoch of the record at `offset`, or of the current leader where there is none yet. */
-function epochAt(partition: Partition, offset: number): number {
-  return partition.log.epochForOffset(offset) ?? -1
+/** `offset` with the epoch of its record, or of the current leader where there is none yet. */
+function withEpoch(log: UnifiedLog, offset: number): Found {
+  return { ...NOTHING, offset, leaderEpoch: log.epochForOffset(offset) ?? -1 }
 }

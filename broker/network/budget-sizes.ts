@@ -14,6 +14,8 @@ export interface BudgetSizes {
   readonly readBytes: number
   readonly tailCacheBytes: number
   readonly indexCacheBytes: number
+  /** Downloads from tiered storage. */
+  readonly remoteCacheBytes: number
   /** Of each batch that is being validated. */
   readonly maxDecompressedBytes: number
   /** Two, so that a slow batch leaves one free; up to four if memory allows. Each starts only when the others are busy. */
@@ -34,6 +36,7 @@ export function budgetSizesOf(config: BrokerConfig): BudgetSizes {
     readBytes: Math.floor(requestBytes * READ_PART),
     tailCacheBytes: share(1 / 32, DEFAULT_SETTINGS.tailCacheBytes),
     indexCacheBytes: share(1 / 32, DEFAULT_SETTINGS.indexCacheBytes),
+    remoteCacheBytes: share(1 / 16, 128 * 1024 * 1024),
     transactionStateBytes: config.get('ottla.transaction.state.bytes.max') || share(1 / 8, 256 * 1024 * 1024),
     validationThreads: Math.max(2, share(1 / 8 / DEFAULT_MAX_DECOMPRESSED_BYTES, Math.min(4, availableParallelism()))),
     maxDecompressedBytes: share(1 / 8, DEFAULT_MAX_DECOMPRESSED_BYTES),

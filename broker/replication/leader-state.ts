@@ -196,6 +196,15 @@ export class LeaderState {
     return staying.length === isr.length ? undefined : this.#propose(staying)
   }
 
+  /** The change that clears `mustClaim`, unless another change is under way. */
+  proposeClaimed(): IsrProposal | undefined {
+    const from = this.#entry
+    const { mustClaim, ...cleared } = from
+    if (this.#proposal !== undefined || mustClaim !== true) return undefined
+    this.#proposal = { from, to: { ...cleared, partitionEpoch: from.partitionEpoch + 1 } }
+    return this.#proposal
+  }
+
   /** The proposed change was certainly not made, and will not be. */
   proposalRefused(proposal: IsrProposal): void {
     if (this.#proposal === proposal) this.#proposal = undefined

@@ -15,6 +15,7 @@ import { effectiveMinIsr, isUnderReplicated } from '../../crds/rules/in-sync-rep
 import { NO_LEADER, type PartitionEntry } from '../../crds/types/partition-slice.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import type { AppendOptions, AppendOutcome } from '../storage/log/log-types.ts'
+import type { RemoteHistory } from '../storage/log/remote-tier.ts'
 import type { UnifiedLog } from '../storage/log/unified-log.ts'
 import type { IsrChange } from './isr-changes.ts'
 import { LeaderState, type FollowerProgress, type IsrProposal } from './leader-state.ts'
@@ -107,6 +108,10 @@ export class Partition {
   #refusedLeaderEpoch = -1
   /** The last epoch that this object has led. */
   #ledEpoch = -1
+  /** The later epoch in the bucket for which that epoch was refused. */
+  #manifestEpoch: number | undefined
+  /** The last epoch in which this replica has claimed the manifest (B5). */
+  #claimedEpoch = -1
   #isTruncating = false
   #isStopped = false
   #noProposalBeforeMs = -Infinity
@@ -160,6 +165,13 @@ export class Partition {
     return this.#entry.leader !== NO_LEADER && this.leaderEpoch === this.#refusedLeaderEpoch
   }
 
+  /** This replica is elected, and does not lead before {@link claimed}. */
+  get awaitsClaim(): boolean {
+    return (
+      this.#isElected && this.#entry.mustClaim === true && this.#claimedEpoch !== this.leaderEpoch && !this.isRegressed
+    )
+  }
+
   /** Where the log ends, if an election may have to compare it, and it does not move until then. */
   get logEnd(): ReplicaLogEnd | undefined {
     const { leader, isr, elr, topicId, leaderEpoch } = this.#entry
@@ -175,6 +187,7 @@ export class Partition {
       highWatermark,
       epochs: this.log.recentEpochs(REPORTED_EPOCHS),
       ...(this.isRegressed && { isRegressed: true }),
+      ...(this.#manifestEpoch !== undefined && { manifestEpoch: this.#manifestEpoch }),
     }
   }
 
@@ -242,12 +255,12 @@ export class Partition {
    * Removes what its leader does not have, from `offset` on, or, with `isFull`, everything, so that the log begins at
    * `offset`. The replica neither leads nor follows until it resolves; the caller then has its role decided anew.
    */
-  async truncate(offset: number, isFull: boolean): Promise<void> {
+  async truncate(offset: number, isFull: boolean, history?: RemoteHistory): Promise<void> {
     this.#isTruncating = true
     // What they wait for may be gone soon.
     this.#flushed.failAll(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     try {
-      if (isFull) await this.log.truncateFullyAndStartAt(offset)
+      if (isFull) await this.log.truncateFullyAndStartAt(offset, history)
       else await this.log.truncateTo(offset)
     } finally {
       this.#isTruncating = false
@@ -255,8 +268,24 @@ export class Partition {
   }
 
   /** Neither leads nor follows anybody in the present epoch. */
-  refuseLeader(): void {
+  refuseLeader(manifestEpoch = this.#manifestEpoch): void {
     this.#refusedLeaderEpoch = this.#entry.leaderEpoch
+    this.#manifestEpoch = manifestEpoch
+  }
+
+  /** The manifest is this epoch's, and the log has all that it lists. The caller has the role decided anew. */
+  claimed(): void {
+    this.#claimedEpoch = this.leaderEpoch
+  }
+
+  /** Has `mustClaim` cleared, if a leader has it set. */
+  confirmClaim(): void {
+    if (this.#mayPropose) this.#submit(this.#leader?.proposeClaimed())
+  }
+
+  /** Tiered records were downloaded. */
+  downloaded(): void {
+    this.#wake(this.#readers)
   }
 
   /** The leader told its high watermark. */
@@ -424,13 +453,17 @@ export class Partition {
     return isAcknowledged && this.isOnline && !this.#isTruncating && !this.#isStopped
   }
 
+  get #isElected(): boolean {
+    return this.#entry.leader === this.#dependencies.brokerId && this.#mayServe
+  }
+
   #takeRole(): void {
     const entry = this.#entry
-    const isElected = entry.leader === this.#dependencies.brokerId && this.#mayServe
+    const isElected = this.#isElected
     if (isElected && entry.leaderEpoch !== this.#ledEpoch && this.log.lastEpoch >= entry.leaderEpoch) {
       this.refuseLeader()
     }
-    const isLeader = isElected && entry.leaderEpoch !== this.#refusedLeaderEpoch
+    const isLeader = isElected && entry.leaderEpoch !== this.#refusedLeaderEpoch && !this.awaitsClaim
     const nowMs = this.#dependencies.clock.monotonicMs()
     const before = this.#leader
     if (before !== undefined && (!isLeader || before.leaderEpoch !== entry.leaderEpoch)) {

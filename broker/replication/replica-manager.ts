@@ -217,19 +217,19 @@ export class ReplicaManager {
     if (partition?.log === log) partition.logProgressed()
   }
 
-  /** The log of a replica was truncated: it may lead or follow again. */
-  logTruncated(partition: Partition): void {
+  /** After a truncation, a claim or a refusal: has a replica lead or follow as it now may. */
+  decideRole(partition: Partition): void {
     if (this.#partitions.get(partition.key) === partition) this.#update(partition, partition.entry)
   }
 
   /** A replica's leader lacks what the replica knows to be committed: it follows no more, until there is another one. */
-  partitionRegressed(partition: Partition, reason: string): void {
+  partitionRegressed(partition: Partition, reason: string, manifestEpoch?: number): void {
     const { key, leaderEpoch } = partition
     this.#dependencies.logger.error(
       { partition: key, leaderEpoch, reason },
       'metadata regressed: the leader lacks records',
     )
-    partition.refuseLeader()
+    partition.refuseLeader(manifestEpoch)
   }
 
   /** A log can't go on. */

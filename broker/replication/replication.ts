@@ -101,7 +101,7 @@ export class Replication {
       hasSpaceFor: (partition) =>
         hasSpaceToFollow(partition, this.#options.brokerId, this.#options.freeBytes(), floorBytes),
       throttle: this.#followerThrottle,
-      onTruncated: (partition) => replicas.logTruncated(partition),
+      onTruncated: (partition) => replicas.decideRole(partition),
       onRegressed: (partition, reason) => replicas.partitionRegressed(partition, reason),
     })
     this.#fetchers = fetchers

@@ -18,6 +18,7 @@ import { mainLoopProbe, type HealthProbe } from '../metadata/health-probe.ts'
 import { decodeResponse, encodeRequest } from '../protocol/frame.ts'
 import { createTopicsRequest, createTopicsResponse } from '../protocol/messages/19-create-topics.ts'
 import type { Decoded, Input, Message } from '../protocol/schema.ts'
+import type { ObjectStore } from '../storage/remote/object-store.ts'
 import { Broker, type BrokerOptions } from '../broker.ts'
 import { RequestMetrics } from '../network/request-metrics.ts'
 import { RequestProcessor } from '../network/request-processor.ts'
@@ -34,6 +35,7 @@ export interface TestClusterOptions {
   /** Of all brokers. */
   readonly config?: Readonly<Record<string, string>>
   readonly logger?: Logger
+  readonly objectStore?: ObjectStore
   readonly security?: BrokerOptions['security']
   /** The health probe of a broker, where the main loop is not enough. */
   readonly probeOf?: (brokerId: number) => HealthProbe
@@ -74,6 +76,7 @@ export class TestCluster {
     config = {},
     logger = silentLogger,
     security,
+    objectStore,
     probeOf = () => mainLoopProbe,
   }: TestClusterOptions = {}): Promise<TestCluster> {
     const timers = new TimingWheel(systemClock)
@@ -99,7 +102,7 @@ export class TestCluster {
           interBrokerListener: TEST_LISTENER,
           config: new BrokerConfig({ staticBroker: { 'broker.rack': `rack-${brokerId}`, ...config } }),
         },
-        { ...dependencies, store, peers: network, probe: probeOf(brokerId) },
+        { ...dependencies, store, objectStore, peers: network, probe: probeOf(brokerId) },
       )
       network.attach(host, broker.processor)
       await broker.join({ [TEST_LISTENER]: { host, port: 9092 } })

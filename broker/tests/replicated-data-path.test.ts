@@ -184,7 +184,7 @@ describe('the data path of replicated partitions', function () {
     assert.equal((await produce(['b'])).errorCode, ErrorCode.NONE)
     for (const broker of reached) assert.deepEqual(await valuesAt(broker), ['a', 'b'])
     lagging.replication.start(lagging.replicas, epoch)
-    lagging.replicas.logTruncated(replica(lagging))
+    lagging.replicas.decideRole(replica(lagging))
     await until('the ISR to be whole again', () => entry().isr.length === 3)
     assert.deepEqual(await valuesAt(lagging), ['a', 'b'])
     assert.equal(leader().replicas.isrExpands, 1)
@@ -291,7 +291,7 @@ describe('the data path of replicated partitions', function () {
       if (broker === before) continue
       const epoch = broker.metadata.brokers()[cluster.brokers.indexOf(broker)]?.brokerEpoch ?? -1
       broker.replication.start(broker.replicas, epoch)
-      broker.replicas.logTruncated(replica(broker))
+      broker.replicas.decideRole(replica(broker))
     }
     assert.equal((await produce(['b'], { broker: after })).errorCode, ErrorCode.NONE)
     for (const broker of cluster.brokers) assert.deepEqual(await valuesAt(broker), ['a', 'b'])
@@ -428,7 +428,7 @@ describe('the data path of replicated partitions', function () {
     await replica(leader()).log.deleteRecordsBefore(8)
     const brokerId = cluster.brokers.indexOf(late)
     late.replication.start(late.replicas, late.metadata.brokers()[brokerId]?.brokerEpoch ?? -1)
-    late.replicas.logTruncated(replica(late))
+    late.replicas.decideRole(replica(late))
     await until('the ISR to be whole again', () => entry().isr.length === 3)
     assert.equal(replica(late).log.logStartOffset, 8)
     assert.equal(replica(late).log.nextOffset, 10)
@@ -445,7 +445,7 @@ describe('the data path of replicated partitions', function () {
     await until('a smaller ISR', () => !entry().isr.includes(brokerId))
     await replica(leader()).log.deleteRecordsBefore(2)
     late.replication.start(late.replicas, late.metadata.brokers()[brokerId]?.brokerEpoch ?? -1)
-    late.replicas.logTruncated(replica(late))
+    late.replicas.decideRole(replica(late))
     await until('the ISR to be whole again', () => entry().isr.length === 3)
     assert.equal(replica(late).log.logStartOffset, 2)
     assert.deepEqual(await valuesAt(late), await valuesAt(leader()))
@@ -470,7 +470,7 @@ describe('the data path of replicated partitions', function () {
       await until('a smaller ISR', () => !entry().isr.includes(brokerId))
       const startedMs = performance.now()
       late.replication.start(late.replicas, late.metadata.brokers()[brokerId]?.brokerEpoch ?? -1)
-      late.replicas.logTruncated(replica(late))
+      late.replicas.decideRole(replica(late))
       await until('the ISR to be whole again', () => entry().isr.length === 3)
       const catchUpMs = performance.now() - startedMs
       // 600 kB, of which 200 kB and a batch may come at once.

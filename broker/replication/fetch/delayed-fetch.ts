@@ -108,7 +108,10 @@ export class DelayedFetch implements PassListener, SourceWaiter {
     if (!wanted.isAtEnd && this.#hasUrgentNews(replica, wanted)) return Infinity
     const params = this.#params
     const upperBoundOffset = upperBoundOf(replica, params)
-    const hasRecords = upperBoundOffset > wanted.fetchOffset && params.isHeldBack?.(replica) !== true
+    const hasRecords =
+      upperBoundOffset > wanted.fetchOffset &&
+      params.isHeldBack?.(replica) !== true &&
+      !replica.log.needsDownload(wanted.fetchOffset)
     if (hasRecords && this.#minBytes === 1) return 1
     if (params.follower !== undefined && replica.highWatermark !== wanted.highWatermark)
       this.#lingerTimer ??= this.#dependencies.timers.schedule(params.follower.lingerMs, this.#complete)

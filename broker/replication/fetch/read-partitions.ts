@@ -2,6 +2,7 @@
 import type { Releasable } from '../../../common/block-pool.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import type { ReadResult } from '../../storage/log/log-types.ts'
+import type { UnifiedLog } from '../../storage/log/unified-log.ts'
 import { failedResult, NO_REPLICA, resultOf, type FetchPartitionResult } from './fetch-result.ts'
 import type { FetchPartition } from './fetch-source.ts'
 import { upperBoundOf, type FetchParams } from './fetch-types.ts'
@@ -92,22 +93,23 @@ export class ReadPass {
         this.#take(request, resultOf(partition, records, read.sizeBytes, abortedTransactions))
       } else {
         partition.stats.failedFetchRequests++
-        this.#take(request, { ...resultOf(partition), errorCode: read.errorCode })
+        // A client that was told at once would ask again at once, for as long as the bucket is down.
+        this.#take(request, { ...resultOf(partition), errorCode: read.errorCode }, read.isRemote)
       }
       if (this.#isAtDisk) this.run()
     }
     const upperBoundOffset = upperBoundOf(partition, params)
-    const options = { maxBytes, minOneMessage, upperBoundOffset, acceptsRegion: params.acceptsRegions }
+    const options = { maxBytes, minOneMessage, upperBoundOffset, acceptsRegion: params.acceptsRegions, mayMiss: true }
     const { log } = partition
     if (params.isReadCommitted && params.follower === undefined) log.readCommitted(request.fetchOffset, options, onRead)
     else log.read(request.fetchOffset, options, onRead)
   }
 
-  #take(request: FetchPartition, result: FetchPartitionResult): void {
+  #take(request: FetchPartition, result: FetchPartitionResult, mayWait = false): void {
     this.results.push(result)
     this.sizeBytes += result.sizeBytes
     this.isUrgent ||=
-      result.errorCode !== ErrorCode.NONE ||
+      (result.errorCode !== ErrorCode.NONE && !mayWait) ||
       result.divergingEpoch !== undefined ||
       result.preferredReadReplica !== NO_REPLICA ||
       (this.#params.follower !== undefined && result.logStartOffset !== request.logStartOffset)
@@ -149,6 +151,9 @@ function resultWithoutRecords(
     : undefined
   if (preferredReadReplica !== undefined) return { ...resultOf(partition), preferredReadReplica }
   if (params.follower !== undefined) {
+    if (startsAtRemoteEnd(log, request)) {
+      return { ...resultOf(partition), errorCode: ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE }
+    }
     const { fetchOffset, followerLogStartOffset: logStartOffset } = request
     const { brokerId, order } = params.follower
     partition.followerFetched(brokerId, { flushedOffset: fetchOffset, logStartOffset, order })
@@ -160,6 +165,12 @@ function resultWithoutRecords(
     return failedResult(ErrorCode.NOT_LEADER_OR_FOLLOWER)
   request.isAtEnd = true
   return resultOf(partition)
+}
+
+/** A follower never copies from the bucket, and an empty one does not copy what the bucket has (B6). */
+function startsAtRemoteEnd(log: UnifiedLog, { fetchOffset, lastFetchedEpoch }: FetchPartition): boolean {
+  if (fetchOffset < log.localLogStartOffset) return true
+  return lastFetchedEpoch < 0 && log.config.tiering === 'uploading' && fetchOffset < (log.remote?.endOffset ?? -1)
 }
 
 function checkReadable(

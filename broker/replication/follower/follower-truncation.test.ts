@@ -7,6 +7,7 @@ function logOf(epochs: readonly number[], highWatermark: number, logStartOffset 
   const nextOffset = logStartOffset + epochs.length
   return {
     logStartOffset,
+    localLogStartOffset: logStartOffset,
     nextOffset,
     highWatermark,
     endOffsetForEpoch(wanted) {

@@ -6,10 +6,12 @@
  * cuts nothing, unless the entry says that the leader was elected uncleanly (docs/design/replication.md, R19, R20).
  */
 import type { EpochEndOffset } from '../../storage/log/log-types.ts'
+import type { RemoteHistory } from '../../storage/log/remote-tier.ts'
 
 /** What is asked of the follower's log. */
 export interface FollowerLog {
   readonly logStartOffset: number
+  readonly localLogStartOffset: number
   readonly nextOffset: number
   readonly highWatermark: number
   /** Where `leaderEpoch`, or the largest epoch below it, ends in this log; -1 and -1 if it has none. */
@@ -22,6 +24,8 @@ export type Truncation =
       /** Cut from here on; everything, so that the log begins here, if `isFull`. */
       readonly offset: number
       readonly isFull: boolean
+      /** With `isFull`: the log goes on at the end of this. */
+      readonly history?: RemoteHistory
     }
   | { readonly kind: 'regressed'; readonly reason: string }
 
@@ -41,7 +45,7 @@ export function truncationFor(
   }
   // Below the leader's start nothing counts, and its first batch may begin there: no log that ends in its middle could go on with it.
   // What was deleted here alone was committed, though: a member of the ISR must not go back behind it.
-  if (offset < log.logStartOffset || offset <= leaderLogStartOffset) {
+  if (offset < log.localLogStartOffset || offset <= leaderLogStartOffset) {
     return startAnew(log, leaderLogStartOffset, isUnclean, `parts from it at ${offset}`)
   }
   return { kind: 'cut', offset, isFull: false }

@@ -5,6 +5,7 @@
  * offset: the leader counts it for the high watermark (docs/design/replication.md, R16). A response is taken for a partition
  * only while the partition still follows the leader and epoch that it was asked under.
  */
+import { asError } from '../../../common/as-error.ts'
 import { backoffMs } from '../../../common/backoff.ts'
 import type { Logger } from '../../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../../common/timers.ts'
@@ -17,6 +18,7 @@ import {
   type SessionRequest,
 } from './fetch-session-client.ts'
 import { truncationFor, truncationOutOfRange, type Truncation } from './follower-truncation.ts'
+import type { RemoteTier } from '../../storage/log/remote-tier.ts'
 import type { Partition } from '../partition.ts'
 import type { PeerConnection, PeerOutcome } from '../../peers/peer-network.ts'
 import type { ReplicationThrottle } from '../replication-throttle.ts'
@@ -351,6 +353,10 @@ export class ReplicaFetcher {
       this.#truncate(state, truncationOutOfRange(log, data.logStartOffset, isUnclean))
       return
     }
+    if (data.errorCode === ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE && log.remote !== undefined) {
+      void this.#startAtRemoteEnd(state, log.remote, data.logStartOffset)
+      return
+    }
     if (data.errorCode !== ErrorCode.NONE) {
       this.#delay(state, errorInfo(data.errorCode).name)
       return
@@ -410,6 +416,20 @@ export class ReplicaFetcher {
     }
   }
 
+  /** Until the bucket has answered, the log stays as it is and the replica may take another role (B6). */
+  async #startAtRemoteEnd(state: FollowedPartition, remote: RemoteTier, leaderLogStartOffset: number): Promise<void> {
+    const { partition, leaderEpoch } = state
+    const { log } = partition
+    this.#setReady(state, false)
+    const history = await remote.historyFrom(log.nextOffset, leaderEpoch).catch(asError)
+    if (state.entry.state !== state) return
+    if (history instanceof Error) this.#delay(state, history.message)
+    else {
+      const offset = Math.max(log.logStartOffset, history.logStartOffset, leaderLogStartOffset)
+      this.#truncate(state, { kind: 'cut', offset, isFull: true, history })
+    }
+  }
+
   #truncate(state: FollowedPartition, truncation: Truncation): void {
     const { partition } = state
     const { listener, logger, leaderId } = this.#options
@@ -418,16 +438,17 @@ export class ReplicaFetcher {
       listener.regressed(partition, truncation.reason)
       return
     }
-    const { offset, isFull } = truncation
+    const { offset, isFull, history } = truncation
     const { nextOffset: from, highWatermark } = partition.log
     const fields = { partition: partition.key, leaderId, leaderEpoch: state.leaderEpoch, from, to: offset }
-    if (offset >= highWatermark || highWatermark === 0) logger.info(fields, 'truncating to what the leader has')
+    if (history !== undefined) logger.info({ ...fields, to: history.endOffset }, 'skipping what is in tiered storage')
+    else if (offset >= highWatermark || highWatermark === 0) logger.info(fields, 'truncating to what the leader has')
     else {
       const lost = highWatermark - offset
       logger.warn({ ...fields, highWatermark, lost }, 'committed records are lost: the leader was elected uncleanly')
     }
     const truncated = (): void => listener.truncated(partition)
-    partition.truncate(offset, isFull).then(truncated, (error: unknown) => {
+    partition.truncate(offset, isFull, history).then(truncated, (error: unknown) => {
       logger.error({ partition: partition.key, err: error }, 'a truncation failed')
       // A full disk may have room by then.
       this.#options.timers.schedule(this.#options.settings().backoffMs, truncated)

@@ -178,6 +178,8 @@ export class LogCleaner {
     for (const log of [...this.#host.logs()]) {
       if (!this.#isServing()) return undefined
       if (!log.config.cleanupPolicy.compact || log.failure !== undefined) continue
+      // A tombstone must outlive the records that it deletes, and those in the bucket cannot be compacted.
+      if (log.config.tiering === 'uploading' || log.logStartOffset < log.localLogStartOffset) continue
       const retryAtMs = this.#failures.get(log)?.retryAtMs ?? 0
       if (retryAtMs > clock.monotonicMs()) continue
       const target = await this.#examine(log, clock.wallMs())

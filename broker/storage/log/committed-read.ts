@@ -35,6 +35,10 @@ export function readCommitted(
       done(result)
       return
     }
+    if (result.remoteAborts !== undefined) {
+      done(result, result.remoteAborts)
+      return
+    }
     const finish = (aborted: AbortedTxn[] | Error): void => {
       if (core.cutCount !== cutCount || segments.removalCount !== removalCount || core.state === 'closed') {
         releaseAll(result.blocks)

@@ -31,6 +31,11 @@ export interface LogConfig extends ValidatorConfig {
   readonly maxCompactionLagMs: number
   readonly minCleanableDirtyRatio: number
   readonly deleteRetentionMs: number
+  /** `uploading`: tiering is on. `deleting`: it was turned off, and what is only in the bucket is to go. */
+  readonly tiering: 'off' | 'uploading' | 'deleting'
+  /** What stays on the volume while uploading; -1: no bound. */
+  readonly localRetentionMs: number
+  readonly localRetentionBytes: number
 }
 
 const compressionConfigTypes = ['producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'] as const
@@ -46,6 +51,8 @@ export function logConfigFrom(resolve: (key: string) => string): LogConfig {
     if (!/^-?\d+$/.test(text)) throw new TypeError(`${key} must be an integer, not "${text}"`)
     return Number(text)
   }
+  const isTrue = (key: string): boolean => resolve(key).trim() === 'true'
+  const local = (key: string): number => (integer(`local.${key}`) === -2 ? integer(key) : integer(`local.${key}`))
   const policies = resolve('cleanup.policy')
     .split(',')
     .map((policy) => policy.trim())
@@ -78,12 +85,20 @@ export function logConfigFrom(resolve: (key: string) => string): LogConfig {
     },
     fileDeleteDelayMs: integer('file.delete.delay.ms'),
     minInSyncReplicas: integer('min.insync.replicas'),
-    uncleanLeaderElectionEnable: resolve('unclean.leader.election.enable').trim() === 'true',
+    uncleanLeaderElectionEnable: isTrue('unclean.leader.election.enable'),
     minCompactionLagMs: integer('min.compaction.lag.ms'),
     maxCompactionLagMs: integer('max.compaction.lag.ms'),
     minCleanableDirtyRatio: Number(resolve('min.cleanable.dirty.ratio')),
     deleteRetentionMs: integer('delete.retention.ms'),
+    tiering: tieringFrom(isTrue),
+    localRetentionMs: local('retention.ms'),
+    localRetentionBytes: local('retention.bytes'),
   }
+}
+
+function tieringFrom(isTrue: (key: string) => boolean): LogConfig['tiering'] {
+  if (isTrue('remote.storage.enable')) return isTrue('remote.log.copy.disable') ? 'off' : 'uploading'
+  return isTrue('remote.log.delete.on.disable') ? 'deleting' : 'off'
 }
 
 function compressionTypeFrom(name: string): CompressionConfig['type'] {

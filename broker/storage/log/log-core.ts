@@ -3,6 +3,7 @@ import type { LogConfig } from './log-config.ts'
 import type { LogDependencies, LogHost, LogParts } from './log-parts.ts'
 import type { LogReadPath } from './log-read-path.ts'
 import type { LogWriter } from '../write/log-writer.ts'
+import type { RemoteTier } from './remote-tier.ts'
 import type { RollPolicy } from './roll-policy.ts'
 
 /**
@@ -21,6 +22,9 @@ export interface LogCore {
   readonly requestCheckpoint: () => void
   config: LogConfig
   state: 'open' | 'truncating' | 'closed'
+  remote: RemoteTier | undefined
+  /** Whether the folder has the `TIERED_MARK`. */
+  isMarkedTiered: boolean
   logStartOffset: number
   nextOffset: number
   highWatermark: number

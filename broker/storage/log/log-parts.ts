@@ -62,6 +62,8 @@ export interface LogState extends LogParts {
   readonly partitionIndex: number
   readonly topicId: string
   readonly config: LogConfig
+  /** Whether the folder has the `TIERED_MARK`. */
+  readonly isMarkedTiered: boolean
   readonly logStartOffset: number
   readonly logEndOffset: number
   readonly highWatermark: number

@@ -15,6 +15,7 @@ import type { LogSegment } from '../segment/log-segment.ts'
 import type { LogSegments } from '../segment/log-segments.ts'
 import type { ReadOptions, ReadResult, TimestampAndOffset } from './log-types.ts'
 import type { LogWriter } from '../write/log-writer.ts'
+import type { RemoteTier } from './remote-tier.ts'
 import { RegionReader } from '../read/region-reader.ts'
 import type { LogTail } from '../write/log-tail.ts'
 import { findByTimestamp, findMaxTimestamp, type TimeSearchRange } from './time-search.ts'
@@ -25,6 +26,8 @@ export interface ReadableLog {
   readonly topicPartition: string
   readonly config: LogConfig
   readonly logStartOffset: number
+  readonly localLogStartOffset: number
+  readonly remote: RemoteTier | undefined
   readonly logEndOffset: number
   readonly failure: Error | undefined
 }
@@ -108,6 +111,14 @@ export class LogReadPath {
       done({ ok: true, buffers: NOTHING, blocks: NO_BLOCKS, sizeBytes: 0, nextOffset: startOffset })
       return
     }
+    const { localLogStartOffset, remote } = this.#log
+    if (startOffset < localLogStartOffset) {
+      const bounded = { ...options, upperBoundOffset: Math.min(upperBoundOffset, localLogStartOffset) }
+      if (remote === undefined)
+        done({ ok: false, errorCode: ErrorCode.KAFKA_STORAGE_ERROR, message: NO_BUCKET, isRemote: true })
+      else remote.read(startOffset, bounded, done)
+      return
+    }
     if (this.#tail.holds(startOffset)) {
       const buffers: Buffer[] = []
       const { maxBytes, minOneMessage } = options
@@ -126,6 +137,7 @@ export class LogReadPath {
     const start = Math.max(startOffset, this.#log.logStartOffset)
     const end = Math.min(endOffset, this.#log.logEndOffset)
     if (start >= end) return 0
+    if (start < this.#log.localLogStartOffset) return Infinity
     if (this.#tail.holds(start)) return this.#tail.bytesBetween(start, end)
     const { segmentEndOffset, unwrittenBytes } = this.#writer
     const bytes = estimateSegmentBytes(
@@ -237,10 +249,14 @@ export class LogReadPath {
     for (;;) {
       const changes = this.#changes
       const segments = this.#segments.from(this.#log.logStartOffset)
+      const { logStartOffset, localLogStartOffset, remote } = this.#log
+      const hasRemotePart = logStartOffset < localLogStartOffset
+      if (hasRemotePart && remote === undefined) throw new Error(NO_BUCKET)
       try {
         const found = await find({
           segments,
-          logStartOffset: this.#log.logStartOffset,
+          remote: hasRemotePart ? remote : undefined,
+          logStartOffset: localLogStartOffset,
           whenWritten: () => this.#writer.whenWritten(),
           indexIntervalBytes: this.#log.config.indexIntervalBytes,
           onIndexUse: (segment) => this.noteIndexUse(segment),
@@ -260,6 +276,7 @@ export class LogReadPath {
   }
 }
 
+const NO_BUCKET = 'the records are in tiered storage, which is not configured on this broker'
 const NOTHING: readonly Buffer[] = []
 const NO_BLOCKS: readonly Block[] = []
 

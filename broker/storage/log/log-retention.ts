@@ -1,11 +1,20 @@
 /** Which segments of a log retention deletes, and how. */
+import { asError } from '../../../common/as-error.ts'
 import { isNoSpace } from '../../../common/disk.ts'
 import { roll } from './log-append.ts'
 import type { LogCore } from './log-core.ts'
 import type { FilePool } from '../segment/file-pool.ts'
-import type { LogConfig } from './log-config.ts'
 import type { LogParts } from './log-parts.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
+import { TIERED_MARK } from './remote-tier.ts'
+
+/** The bounds on what stays on the volume; -1: none. */
+interface Retention {
+  readonly ms: number
+  readonly bytes: number
+  /** Set where segments leave only the volume and their records stay in the log: no segment goes that ends above it. */
+  readonly tieredEndOffset: number | undefined
+}
 
 /** Runs as a maintenance task of the log. Returns how many segments were removed. */
 export async function deleteOldSegments(log: LogCore): Promise<number> {
@@ -13,17 +22,39 @@ export async function deleteOldSegments(log: LogCore): Promise<number> {
   const { segments, producers } = log.parts
   const nowMs = log.dependencies.clock.wallMs()
   producers.removeExpiredProducers()
-  await loadTimestampsForRetention(segments.all(), log.config, nowMs, (segment) => log.reads.noteIndexUse(segment))
-  if (log.rolls.isOldEnough(segments.active, nowMs)) roll(log)
-  const count = deletableSegments(segments.all(), log, nowMs)
+  // Early, because there may be no room for it once it is needed.
+  if (log.remote !== undefined) await markTiered(log)
+  await loadTimestampsForRetention(log, retentionOf(log).ms, nowMs)
+  const retention = retentionOf(log)
+  const isTiered = retention.tieredEndOffset !== undefined
+  // The roll has the segment uploaded, which its deletion waits for.
+  const awaitsUpload = isTiered && retention.ms >= 0 && ageMs(segments.active, nowMs) > retention.ms
+  if (awaitsUpload || log.rolls.isOldEnough(segments.active, nowMs)) roll(log)
+  const count = deletableSegments(segments.all(), log, retention, nowMs)
   if (count === 0) return 0
   // The active segment goes only after a new one, whose name keeps the log end offset, is there durably.
   if (count === segments.count) roll(log)
   await log.writer.flushTo(log.nextOffset)
   await log.writer.whenCreated(segments.active)
   await log.dependencies.pool.disk.syncFolder(log.parts.folder)
-  await removeFirstSegments(log, count)
+  await (isTiered ? removeTieredSegments(log, count) : removeFirstSegments(log, count))
   return count
+}
+
+export async function markTiered(log: LogCore): Promise<void> {
+  if (log.isMarkedTiered) return
+  await log.dependencies.pool.disk.replaceFile(`${log.parts.folder}/${TIERED_MARK}`, '')
+  log.isMarkedTiered = true
+}
+
+/** While a log uploads, its leader applies total retention to the objects (B7), and each replica local retention (B4). */
+function retentionOf({ config, remote, isMarkedTiered, checkpointer }: LogCore): Retention {
+  if (!config.cleanupPolicy.delete) return { ms: -1, bytes: -1, tieredEndOffset: undefined }
+  if (remote === undefined || config.tiering !== 'uploading') {
+    return { ms: config.retentionMs, bytes: config.retentionBytes, tieredEndOffset: undefined }
+  }
+  const tieredEndOffset = isMarkedTiered ? Math.min(remote.endOffset, checkpointer.recoveryPoint) : -1
+  return { ms: config.localRetentionMs, bytes: config.localRetentionBytes, tieredEndOffset }
 }
 
 /**
@@ -34,11 +65,10 @@ export async function deleteOldSegments(log: LogCore): Promise<number> {
  * A segment is as old as its largest timestamp says. Only where that lies in the future its last write counts: a client that
  * writes such timestamps must not pin data for ever. And a clock that was behind at the write must not make data old.
  */
-function deletableSegments(segments: readonly LogSegment[], log: LogCore, nowMs: number): number {
-  const { config } = log
+function deletableSegments(segments: readonly LogSegment[], log: LogCore, retention: Retention, nowMs: number): number {
   let excessBytes = -Infinity
-  if (config.cleanupPolicy.delete && config.retentionBytes >= 0) {
-    excessBytes = -config.retentionBytes
+  if (retention.bytes >= 0) {
+    excessBytes = -retention.bytes
     for (const segment of segments) excessBytes += segment.sizeBytes
   }
   let count = 0
@@ -47,8 +77,8 @@ function deletableSegments(segments: readonly LogSegment[], log: LogCore, nowMs:
     const endOffset = segments[i + 1]?.baseOffset ?? log.nextOffset
     if (endOffset > log.highWatermark || (isActive && segment.sizeBytes === 0)) break
     const isBelowStart = !isActive && endOffset <= log.logStartOffset
-    const isTooOld =
-      config.cleanupPolicy.delete && config.retentionMs >= 0 && ageMs(segment, nowMs) > config.retentionMs
+    if (!isBelowStart && endOffset > (retention.tieredEndOffset ?? Infinity)) break
+    const isTooOld = retention.ms >= 0 && ageMs(segment, nowMs) > retention.ms
     const isExcess = !isActive && excessBytes >= segment.sizeBytes
     if (!isBelowStart && !isTooOld && !isExcess) break
     excessBytes -= segment.sizeBytes
@@ -57,7 +87,7 @@ function deletableSegments(segments: readonly LogSegment[], log: LogCore, nowMs:
   return count
 }
 
-function ageMs(segment: LogSegment, nowMs: number): number {
+export function ageMs(segment: Pick<LogSegment, 'maxTimestamp' | 'lastModifiedMs'>, nowMs: number): number {
   const { maxTimestamp, lastModifiedMs } = segment
   const isTime = maxTimestamp !== undefined && maxTimestamp >= 0 && maxTimestamp <= nowMs
   return nowMs - (isTime ? maxTimestamp : lastModifiedMs)
@@ -83,19 +113,32 @@ async function removeFirstSegments(log: LogCore, count: number): Promise<void> {
   await deleteSegmentFiles(log.parts, removed, log.logStartOffset, pool)
 }
 
+/** The log start stays, so nothing tells a start that a segment is a leftover: each removal is durable before the next. */
+async function removeTieredSegments(log: LogCore, count: number): Promise<void> {
+  const { segments, folder } = log.parts
+  const { pool } = log.dependencies
+  const removed = segments.removeFirst(count)
+  log.sizeBytes = segments.sizeBytes
+  try {
+    for (const segment of removed) {
+      await segment.remove()
+      await pool.disk.syncFolder(folder)
+    }
+  } catch (error) {
+    log.writer.fail(asError(error))
+    throw error
+  }
+  await deleteSegmentFiles(log.parts, [], log.logStartOffset, pool)
+}
+
 /** Retention by time needs the largest timestamp of the oldest segments: as far as a look at them goes. */
-async function loadTimestampsForRetention(
-  segments: readonly LogSegment[],
-  config: LogConfig,
-  nowMs: number,
-  onIndexUse: (segment: LogSegment) => void,
-): Promise<void> {
-  if (config.retentionMs < 0 || !config.cleanupPolicy.delete) return
-  const oldest = nowMs - config.retentionMs
-  for (const segment of [...segments]) {
+async function loadTimestampsForRetention(log: LogCore, retentionMs: number, nowMs: number): Promise<void> {
+  if (retentionMs < 0) return
+  const oldest = nowMs - retentionMs
+  for (const segment of [...log.parts.segments.all()]) {
     if (segment.maxTimestamp === undefined) {
-      await segment.loadIndexes(config.indexIntervalBytes)
-      onIndexUse(segment)
+      await segment.loadIndexes(log.config.indexIntervalBytes)
+      log.reads.noteIndexUse(segment)
     }
     if (Math.min(segment.maxTimestamp ?? Infinity, segment.lastModifiedMs) >= oldest) break
   }

@@ -6,11 +6,14 @@ import { asError } from '../../../common/as-error.ts'
 import { isNoSpace } from '../../../common/disk.ts'
 import type { LogCore } from './log-core.ts'
 import { batchBoundaryBefore, cutLogAt, startLogAnewAt } from './log-truncation.ts'
+import type { RemoteHistory } from './remote-tier.ts'
+import { markTiered } from './log-retention.ts'
 
 export async function truncateTo(log: LogCore, offset: number): Promise<void> {
   if (offset >= log.nextOffset) return
   if (offset < log.parts.segments.first.baseOffset) {
-    await startAnewAt(log, offset)
+    // Starting at `offset` would delete the tiered records below it (B4).
+    await startAnewAt(log, Math.min(offset, log.logStartOffset))
     return
   }
   const { indexIntervalBytes } = log.config
@@ -90,17 +93,19 @@ async function lowerCheckpointsTo(log: LogCore, offset: number): Promise<void> {
   }
 }
 
-export async function startAnewAt(log: LogCore, offset: number): Promise<void> {
+export async function startAnewAt(log: LogCore, offset: number, remote?: RemoteHistory): Promise<void> {
   const { pool, clock, host } = log.dependencies
+  const history = remote !== undefined && remote.endOffset > offset ? remote : undefined
+  const endOffset = history?.endOffset ?? offset
   const before = log.logStartOffset
   let isBegun = false
   const cut = async (): Promise<void> => {
     isBegun = true
-    await startLogAnewAt(log.parts, offset, clock.wallMs(), pool)
-    endAt(log, offset)
+    await startLogAnewAt(log.parts, offset, clock.wallMs(), pool, history)
+    endAt(log, endOffset)
     log.logStartOffset = offset
-    log.highWatermark = offset
-    log.checkpointer.startAt(offset)
+    log.highWatermark = endOffset
+    log.checkpointer.startAt(endOffset)
     await host.persistLogStartOffsets()
     await host.persistRecoveryPoints()
   }
@@ -109,6 +114,7 @@ export async function startAnewAt(log: LogCore, offset: number): Promise<void> {
     log.logStartOffset = Math.max(before, offset)
     // Where there is no room for it now, there is none in the end either. An empty log has no checkpoint to lower.
     await host.persistLogStartOffsets()
+    if (history !== undefined) await markTiered(log)
     return offset
   }
   try {

@@ -10,6 +10,7 @@ import type { FilePool } from '../segment/file-pool.ts'
 import type { LogParts } from './log-parts.ts'
 import { LogSegment } from '../segment/log-segment.ts'
 import type { LogSegments } from '../segment/log-segments.ts'
+import type { RemoteHistory } from './remote-tier.ts'
 import { replayProducers } from '../producer/replay-producers.ts'
 import { scanSegment } from '../segment/segment-scan.ts'
 
@@ -87,13 +88,18 @@ export async function cutLogAt(
   return logEndOffset
 }
 
-/** Removes everything and begins a segment at `offset`. */
+/**
+ * Removes everything and begins a segment at `offset`, or at the end of `history`. The segment comes last: without it, a start
+ * discards the history and finds an empty log (B6).
+ */
 export async function startLogAnewAt(
   { folder, segments, producers, epochs }: LogParts,
   offset: number,
   nowMs: number,
   pool: FilePool,
+  history?: RemoteHistory,
 ): Promise<void> {
+  const baseOffset = history?.endOffset ?? offset
   while (segments.count > 1) {
     const { active } = segments
     segments.removeActive()
@@ -102,10 +108,11 @@ export async function startLogAnewAt(
   }
   await segments.first.remove()
   await pool.disk.syncFolder(folder)
-  await producers.truncateFullyAndStartAt(offset)
+  await producers.truncateFullyAndStartAt(baseOffset, history?.producerSnapshot)
   epochs.clear()
+  for (const { epoch, startOffset } of history?.epochs ?? []) epochs.assign(epoch, startOffset)
   await epochs.flush()
-  segments.replaceAll(await beginSegmentFile(folder, offset, nowMs, pool))
+  segments.replaceAll(await beginSegmentFile(folder, baseOffset, nowMs, pool))
 }
 
 /** A new segment whose file is there, durably. */

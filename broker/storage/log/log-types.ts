@@ -1,6 +1,7 @@
 /** The values that go into and come out of a log. */
 import type { Releasable } from '../../../common/block-pool.ts'
 import type { FileRegion } from '../../../common/file-region.ts'
+import type { AbortedTxn } from '../segment/transaction-index.ts'
 import type { AppendOrigin, RecordError, Validation } from '../validation/log-validator.ts'
 
 export type { AppendOrigin } from '../validation/log-validator.ts'
@@ -42,6 +43,8 @@ export interface ReadOptions {
   /** No batch that reaches this offset is returned: high watermark, last stable offset or log end. */
   readonly upperBoundOffset: number
   readonly acceptsRegion?: boolean | undefined
+  /** A read of tiered records starts their download and returns nothing, rather than wait for it. */
+  readonly mayMiss?: boolean
 }
 
 export type ReadResult =
@@ -56,12 +59,16 @@ export type ReadResult =
       readonly sizeBytes: number
       /** The offset after the last batch; the offset asked for when there is none. */
       readonly nextOffset: number
+      /** Set if the batches are from the bucket: the aborted transactions that overlap them. */
+      readonly remoteAborts?: readonly AbortedTxn[]
     }
   | {
       readonly ok: false
       /** OFFSET_OUT_OF_RANGE or KAFKA_STORAGE_ERROR. */
       readonly errorCode: number
       readonly message: string
+      /** The last download failed. Another may succeed, so it is worth waiting. */
+      readonly isRemote?: boolean
     }
 
 export interface TimestampAndOffset {

@@ -3,11 +3,14 @@ import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { RecordCursor } from '../../protocol/records/record.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type { TimestampAndOffset } from './log-types.ts'
+import type { RemoteTier } from './remote-tier.ts'
 import { scanSegment } from '../segment/segment-scan.ts'
 import type { Int64 } from '../../protocol/wire/int64.ts'
 
 export interface TimeSearchRange {
   readonly segments: readonly LogSegment[]
+  /** Has the records below `logStartOffset`, which is then the local start. */
+  readonly remote: RemoteTier | undefined
   readonly logStartOffset: number
   /** Resolves once the segment files hold all appends so far. */
   readonly whenWritten: () => Promise<void>
@@ -21,6 +24,8 @@ export async function findByTimestamp(
   range: TimeSearchRange,
   timestamp: Int64,
 ): Promise<TimestampAndOffset | undefined> {
+  const tiered = await range.remote?.offsetForTimestamp(timestamp, range.logStartOffset)
+  if (tiered !== undefined) return tiered
   // Indexes hold the nearest numbers. Rounding keeps the order, so no match is skipped.
   const rounded = Number(timestamp)
   for (const segment of range.segments) {
@@ -37,16 +42,15 @@ export async function findByTimestamp(
 
 /** The first record that has the largest timestamp in the range (KIP-734). */
 export async function findMaxTimestamp(range: TimeSearchRange): Promise<TimestampAndOffset | undefined> {
-  let best: LogSegment | undefined
+  let largest = (await range.remote?.maxTimestamp(range.logStartOffset)) ?? -1
   for (const segment of range.segments) {
     if (segment.maxTimestamp === undefined) {
       await segment.loadIndexes(range.indexIntervalBytes)
       range.onIndexUse(segment)
     }
-    if ((segment.maxTimestamp ?? -1) > (best?.maxTimestamp ?? -1)) best = segment
+    largest = Math.max(largest, segment.maxTimestamp ?? -1)
   }
-  const largest = best?.maxTimestamp
-  if (largest === undefined) return undefined
+  if (largest < 0) return undefined
   if (Number.isSafeInteger(largest)) return await findByTimestamp(range, largest)
   // Rounding moved it by at most 512: bisect for the exact value.
   let found = await findByTimestamp(range, BigInt(largest) - 512n)
@@ -70,10 +74,7 @@ async function findInSegment(
       endPosition: segment.writtenBytes,
       verifyCrc: false,
       visit: (buffer, position) => {
-        const isCandidate =
-          recordBatch.maxTimestamp(buffer, position) >= Number(timestamp) &&
-          recordBatch.lastOffset(buffer, position) >= range.logStartOffset
-        if (isCandidate) found = findInBatch(buffer, position, range.logStartOffset, timestamp)
+        found = findInBatch(buffer, position, range.logStartOffset, timestamp)
         return found === undefined
       },
     }),
@@ -81,12 +82,16 @@ async function findInSegment(
   return found
 }
 
-function findInBatch(
+export function findInBatch(
   buffer: Buffer,
   position: number,
   logStartOffset: number,
   timestamp: Int64,
 ): TimestampAndOffset | undefined {
+  const isCandidate =
+    recordBatch.maxTimestamp(buffer, position) >= Number(timestamp) &&
+    recordBatch.lastOffset(buffer, position) >= logStartOffset
+  if (!isCandidate) return undefined
   const cursor = RecordCursor.of(buffer, position)
   while (cursor.next()) {
     if (cursor.exactTimestamp < timestamp || cursor.offset < logStartOffset) continue

@@ -4,6 +4,7 @@
  * Offsets, and who moves them:
  * - `logStartOffset`: where readers may begin. Moved by retention and `deleteRecordsBefore`; durable before anything
  *   below it is deleted.
+ * - `localLogStartOffset`: where the segments begin, if that is higher. What lies between the two is in the bucket.
  * - `logEndOffset` (exclusive): readers see nothing past it. Moved by the writer.
  * - `writtenOffset`: the end of what is in the segment files or the journal, and so survives the process.
  * - `nextOffset`: what the next append gets; what lies between is readable a microtask later. An offset is never given twice in one
@@ -50,6 +51,8 @@ import type {
 import { LogWriter } from '../write/log-writer.ts'
 import { journalKey } from '../write/journal/journal-frame.ts'
 import type { ProducerStateEntry, LastRecord } from '../producer/producer-state.ts'
+import type { ProducerStateManager } from '../producer/producer-state-manager.ts'
+import type { RemoteHistory, RemoteTier } from './remote-tier.ts'
 import { RollPolicy } from './roll-policy.ts'
 import { replaceSegments } from './segment-replacement.ts'
 import type { Int64 } from '../../protocol/wire/int64.ts'
@@ -121,6 +124,8 @@ export class UnifiedLog {
       requestCheckpoint: () => this.#requestCheckpoint(),
       config: state.config,
       state: 'open',
+      remote: undefined,
+      isMarkedTiered: state.isMarkedTiered,
       logStartOffset: state.logStartOffset,
       nextOffset: state.logEndOffset,
       highWatermark: Math.min(Math.max(state.highWatermark, state.logStartOffset), state.logEndOffset),
@@ -143,6 +148,25 @@ export class UnifiedLog {
   /** First offset that readers may ask for. */
   get logStartOffset(): number {
     return this.#core.logStartOffset
+  }
+
+  /** First offset that can be read without the bucket. */
+  get localLogStartOffset(): number {
+    return Math.max(this.#core.logStartOffset, this.#core.parts.segments.first.baseOffset)
+  }
+
+  /** Where the active segment begins. */
+  get activeBaseOffset(): number {
+    return this.#core.parts.segments.active.baseOffset
+  }
+
+  /** Set by the owner while the partition is tiered. */
+  get remote(): RemoteTier | undefined {
+    return this.#core.remote
+  }
+
+  set remote(remote: RemoteTier | undefined) {
+    this.#core.remote = remote
   }
 
   /** The offset after the last batch that readers see. */
@@ -245,6 +269,11 @@ export class UnifiedLog {
     return this.#core.parts.producers.lastEntry(producerId)
   }
 
+  /** A separate producer state, in memory, that starts from a snapshot or empty. */
+  forkProducers(snapshot: Buffer | undefined): ProducerStateManager {
+    return this.#core.parts.producers.fork(snapshot)
+  }
+
   /** Whether a transaction has outlived `transaction.max.timeout.ms` by five minutes. */
   hasLateTransaction(maxTransactionTimeoutMs: number): boolean {
     return this.#core.parts.producers.hasLateTransaction(maxTransactionTimeoutMs)
@@ -289,6 +318,14 @@ export class UnifiedLog {
    */
   read(startOffset: number, options: ReadOptions, done: (result: ReadResult) => void): void {
     this.#core.reads.read(startOffset, options, done)
+  }
+
+  /** Whether a read from `offset` would have to wait for the bucket. */
+  needsDownload(offset: number): boolean {
+    const { remote, logStartOffset } = this.#core
+    return (
+      remote !== undefined && offset >= logStartOffset && offset < this.localLogStartOffset && !remote.isLoaded(offset)
+    )
   }
 
   /** As {@link read}, below the last stable offset, with the aborted transactions that overlap the batches. */
@@ -381,9 +418,9 @@ export class UnifiedLog {
     await this.#exclusive(() => truncateTo(this.#core, offset))
   }
 
-  /** Removes everything; the log starts at `offset`. Durable when it resolves. */
-  async truncateFullyAndStartAt(offset: number): Promise<void> {
-    await this.#exclusive(() => startAnewAt(this.#core, offset))
+  /** Removes everything; the log starts at `offset`, and goes on at the end of `history`. Durable when it resolves. */
+  async truncateFullyAndStartAt(offset: number, history?: RemoteHistory): Promise<void> {
+    await this.#exclusive(() => startAnewAt(this.#core, offset, history))
   }
 
   /**

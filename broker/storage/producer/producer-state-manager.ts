@@ -282,14 +282,24 @@ export class ProducerStateManager {
     await this.#loadNewestSnapshot(logStartOffset)
   }
 
-  /** The log was emptied and starts at `offset`: forgets everything and deletes all snapshots. */
-  async truncateFullyAndStartAt(offset: number): Promise<void> {
+  /** The log was emptied and goes on at `offset`: forgets everything and deletes all snapshots. `snapshot` takes their place. */
+  async truncateFullyAndStartAt(offset: number, snapshot?: Buffer): Promise<void> {
     this.#clear()
     await this.#deleteSnapshots(() => true)
     if (this.#lacksSnapshot) await this.#options.disk.remove(`${this.#folder}/${LOST_SNAPSHOT}`)
     this.#lacksSnapshot = false
     this.#lastSnapOffset = 0
     this.#lastMapOffset = offset
+    if (snapshot === undefined) return
+    this.#load(decodeSnapshot(snapshot))
+    await this.takeSnapshot()
+  }
+
+  /** Another state of the same log, to replay batches onto. It must not be asked to touch files. */
+  fork(snapshot: Buffer | undefined): ProducerStateManager {
+    const fork = new ProducerStateManager(this.#options)
+    if (snapshot !== undefined) fork.#load(decodeSnapshot(snapshot))
+    return fork
   }
 
   /** Records before `logStartOffset` are gone. Producers stay known until they expire. */

@@ -16,6 +16,7 @@ import { replayProducers } from '../producer/replay-producers.ts'
 import { scanSegment } from '../segment/segment-scan.ts'
 import { recoverSwaps } from '../segment/segment-swap.ts'
 import type { OffsetRange } from '../log/log-parts.ts'
+import { TIERED_MARK } from '../log/remote-tier.ts'
 import { loadTransactionIndexes } from './transaction-indexes.ts'
 import { UnifiedLog, type UnifiedLogDependencies } from '../log/unified-log.ts'
 
@@ -59,12 +60,16 @@ export async function loadLog(input: LoadInput, dependencies: UnifiedLogDependen
   const names = new Set(entries.map((entry) => entry.name))
   await removeLeftovers(folder, entries, names, dependencies)
   const found = await findSegments(folder, entries, names, dependencies)
-  const logStartOffset = Math.max(input.logStartOffset, found[0]?.baseOffset ?? 0)
+  const isMarkedTiered = names.has(TIERED_MARK)
+  const firstBaseOffset = found[0]?.baseOffset ?? 0
+  const logStartOffset = isMarkedTiered ? input.logStartOffset : Math.max(input.logStartOffset, firstBaseOffset)
+  // The epochs of tiered records are in no segment, and were durable before the first one was.
+  const recoveryPoint = isMarkedTiered ? Math.max(input.recoveryPoint, firstBaseOffset) : input.recoveryPoint
   const present = await dropSegmentsBelow(folder, found, logStartOffset, dependencies)
   const epochs = await openEpochs(folder, names, present, dependencies)
   const knownEpochs = epochs.entries()
   const clean = input.isClean ? await readEnd(present, config) : undefined
-  const end = clean ?? (await recover(input, present, epochs, dependencies))
+  const end = clean ?? (await recover({ ...input, recoveryPoint }, present, epochs, dependencies))
 
   const lostBelowRecoveryPoint = lossOf(input, logStartOffset, end)
   if (lostBelowRecoveryPoint !== undefined) {
@@ -86,7 +91,7 @@ export async function loadLog(input: LoadInput, dependencies: UnifiedLogDependen
   }
   const list = new LogSegments(segments)
   // Deleted records tell of producers for as long as they are there.
-  const producersFrom = Math.min(logStartOffset, list.first.baseOffset)
+  const producersFrom = list.first.baseOffset
   const trustedEnd =
     clean === undefined ? Math.min(Math.max(input.recoveryPoint, producersFrom), logEndOffset) : logEndOffset
   await loadTransactionIndexes(segments, names, { trustedEnd, isClean: clean !== undefined }, dependencies)
@@ -102,6 +107,7 @@ export async function loadLog(input: LoadInput, dependencies: UnifiedLogDependen
       segments: list,
       producers,
       epochs,
+      isMarkedTiered,
       logStartOffset,
       logEndOffset,
       highWatermark: input.highWatermark,
@@ -145,6 +151,7 @@ export async function newLog(
       segments: new LogSegments([segment]),
       producers: await ProducerStateManager.open(producerStateOptions(input, dependencies), []),
       epochs: new LeaderEpochFileCache(pool.disk, folder),
+      isMarkedTiered: false,
       logStartOffset: 0,
       logEndOffset: 0,
       highWatermark: 0,

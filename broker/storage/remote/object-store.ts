@@ -12,6 +12,8 @@ export type ObjectStoreErrorReason =
   | 'AccessDenied'
   | 'CertificateRejected'
   | 'NoConditionalWrites'
+  /** Another cluster was restored from the prefix, and owns it. */
+  | 'Fenced'
   | 'Throttled'
   /** No answer in time, or one that says nothing. A write may still take effect, even minutes later. */
   | 'Unavailable'

@@ -37,6 +37,9 @@ export const logConfig: LogConfig = {
   maxCompactionLagMs: Number.MAX_SAFE_INTEGER,
   minCleanableDirtyRatio: 0.5,
   deleteRetentionMs: 24 * 3600 * 1000,
+  tiering: 'off',
+  localRetentionMs: -1,
+  localRetentionBytes: -1,
 }
 
 /** Time that moves when a test says so. */

@@ -1,0 +1,87 @@
+/** What the bucket holds of one partition (docs/design/tiered-storage.md, "Layout"). */
+import type { EpochEntry } from '../log/leader-epoch-cache.ts'
+import type { UnifiedLog } from '../log/unified-log.ts'
+import type { AbortedTxn } from '../segment/transaction-index.ts'
+
+/** Something stored under `name` that covers the offsets from `baseOffset` up to `endOffset`. */
+export interface Extent {
+  readonly name: string
+  readonly baseOffset: number
+  readonly endOffset: number
+  readonly maxTimestamp: number
+}
+
+/** Batches, followed by a {@link Trailer}. */
+export interface RemoteObject extends Extent {
+  /** Of the batches. */
+  readonly sizeBytes: number
+  readonly trailerBytes: number
+  /** By the wall clock. */
+  readonly uploadedMs: number
+}
+
+export interface Manifest {
+  /** Raised by each write. */
+  readonly revision: number
+  /** The leader epoch of the last write. */
+  readonly writerEpoch: number
+  /** The leader epoch of the last write that was more than a claim. */
+  readonly dataEpoch: number
+  /** May be above `endOffset`. Objects that end at or below it are deleted, even if a page still names them. */
+  readonly logStartOffset: number
+  /** The remote end. */
+  readonly endOffset: number
+  /** The leader epoch of the record before `endOffset`. */
+  readonly lastEpoch: number
+  readonly sizeBytes: number
+  readonly objectCount: number
+  /** Immutable lists of the older objects, ascending. */
+  readonly pages: readonly Extent[]
+  /** The newer objects, ascending and without gaps. */
+  readonly objects: readonly RemoteObject[]
+}
+
+export interface Trailer {
+  /** The batches in runs of about 1 MiB: the offset and position after each, and its largest timestamp. */
+  readonly ranges: readonly (readonly [endOffset: number, endPosition: number, maxTimestamp: number])[]
+  /** From the log start to the object's end. */
+  readonly epochs: readonly EpochEntry[]
+  /** The producer state at the object's end: a snapshot file in base64. */
+  readonly producers: string
+  /** Those that overlap the object, even if their markers follow it. */
+  readonly aborts: readonly AbortedTxn[]
+}
+
+/** Stands for a manifest that does not exist. */
+export const NO_MANIFEST: Manifest = {
+  revision: 0,
+  writerEpoch: -1,
+  dataEpoch: -1,
+  logStartOffset: 0,
+  endOffset: 0,
+  lastEpoch: -1,
+  sizeBytes: 0,
+  objectCount: 0,
+  pages: [],
+  objects: [],
+}
+
+export const MANIFEST_NAME = 'manifest'
+
+/** The name of an object or page that only the write after `revision` may list. */
+export function extentName(baseOffset: number, revision: number, uuid: string, kind: 'log' | 'page'): string {
+  return `${String(baseOffset).padStart(20, '0')}-${revision}-${uuid}.${kind}`
+}
+
+/** Undefined for other names. */
+export function revisionOf(name: string): number | undefined {
+  const digits = /^\d{20}-(\d{1,15})-[\w-]+\.(?:log|page)$/.exec(name)?.[1]
+  return digits === undefined ? undefined : Number(digits)
+}
+
+/** Whether a log has come as far as the manifest, with the same records. */
+export function matches(log: UnifiedLog, { logStartOffset, endOffset, lastEpoch }: Manifest): boolean {
+  if (log.nextOffset < Math.max(logStartOffset, endOffset)) return false
+  // What is below the local start was deleted, or compared before it left the volume.
+  return endOffset <= log.localLogStartOffset || (log.epochForOffset(endOffset - 1) ?? -1) === lastEpoch
+}

@@ -1,0 +1,113 @@
+/** Makes one object from the stable records of a log (B3). */
+import { releaseAll } from '../../../common/block-pool.ts'
+import * as recordBatch from '../../protocol/records/record-batch.ts'
+import type { ReadResult } from '../log/log-types.ts'
+import type { UnifiedLog } from '../log/unified-log.ts'
+import { encodeSnapshot } from '../producer/producer-snapshot.ts'
+import type { ProducerStateManager } from '../producer/producer-state-manager.ts'
+import { NO_TXN, type ProducerStateEntry } from '../producer/producer-state.ts'
+import { encodeDocument } from './document.ts'
+import type { Trailer } from './manifest.ts'
+import { MAX_DOCUMENT_BYTES } from './remote-folder.ts'
+
+export const MAX_OBJECT_BYTES = 256 * 1024 * 1024
+const RANGE_BYTES = 1024 * 1024
+/** An object ends early after this many, to keep its trailer small. */
+const MAX_ABORTS = 10_000
+
+export class ObjectBuilder {
+  /** These four describe the object once all chunks are taken. */
+  endOffset: number
+  sizeBytes = 0
+  trailerBytes = 0
+  maxTimestamp = -1
+  /** Whether stable records were left for the next object. */
+  isFull = false
+  readonly #log: UnifiedLog
+  readonly #baseOffset: number
+  readonly #producers: ProducerStateManager
+  readonly #ranges: [endOffset: number, endPosition: number, maxTimestamp: number][] = []
+  #rangeStart = 0
+  #abortCount = 0
+
+  /** `previous`: the trailer of the object that ends at `baseOffset`, if there is one. */
+  constructor(log: UnifiedLog, baseOffset: number, previous: Trailer | undefined) {
+    this.#log = log
+    this.#baseOffset = this.endOffset = baseOffset
+    this.#producers = log.forkProducers(previous && Buffer.from(previous.producers, 'base64'))
+  }
+
+  /** The object's bytes. `pace` runs before each chunk, and may throw to end the upload. */
+  async *chunks(pace: (bytes: number) => Promise<void>): AsyncGenerator<Buffer> {
+    const log = this.#log
+    const { cutCount, lastStableOffset: upperBoundOffset } = log
+    // Retention deletes whole objects, so they are no larger than the topic's segments.
+    const maxBytes = Math.min(MAX_OBJECT_BYTES, log.config.segmentBytes)
+    while (this.endOffset < upperBoundOffset && this.sizeBytes < maxBytes && this.#abortCount < MAX_ABORTS) {
+      const minOneMessage = this.sizeBytes + RANGE_BYTES <= maxBytes || this.sizeBytes === 0
+      const options = { maxBytes: Math.min(RANGE_BYTES, maxBytes - this.sizeBytes), minOneMessage, upperBoundOffset }
+      const result = await new Promise<ReadResult>((resolve) => log.read(this.endOffset, options, resolve))
+      if (!result.ok) throw new Error(result.message)
+      try {
+        if (result.sizeBytes === 0) break
+        await pace(result.sizeBytes)
+        for (const buffer of result.buffers) {
+          for (const position of recordBatch.batchPositions(buffer)) this.#add(buffer, position)
+          yield buffer
+        }
+      } finally {
+        releaseAll(result.blocks)
+      }
+    }
+    this.isFull = this.endOffset < upperBoundOffset
+    const trailer = encodeDocument(await this.#trailer())
+    if (log.cutCount !== cutCount || this.sizeBytes === 0)
+      throw new Error(`${log.topicPartition} changed during an upload`)
+    if (trailer.length > MAX_DOCUMENT_BYTES)
+      throw new Error(`${log.topicPartition} has too many producers to be tiered`)
+    this.trailerBytes = trailer.length
+    yield trailer
+  }
+
+  #add(buffer: Buffer, position: number): void {
+    if (!recordBatch.isValid(buffer, position)) {
+      throw new Error(
+        `${this.#log.topicPartition} has a damaged batch on this broker's volume at offset ${this.endOffset}`,
+      )
+    }
+    const txn = this.#producers.apply(buffer, position)
+    const endPosition = this.sizeBytes + recordBatch.sizeInBytes(buffer, position)
+    const endOffset = recordBatch.nextOffset(buffer, position)
+    const timestamp = recordBatch.maxTimestamp(buffer, position)
+    if (txn !== undefined) {
+      if (txn.isAborted) this.#abortCount++
+      this.#producers.completeTxn(txn)
+      this.#producers.onHighWatermarkUpdated(endOffset)
+    }
+    let range = this.#ranges.at(-1)
+    if (range === undefined || endPosition - this.#rangeStart > RANGE_BYTES) {
+      this.#ranges.push((range = [0, 0, -1]))
+      this.#rangeStart = this.sizeBytes
+    }
+    range[0] = this.endOffset = endOffset
+    range[1] = this.sizeBytes = endPosition
+    range[2] = Math.max(range[2], timestamp)
+    this.maxTimestamp = Math.max(this.maxTimestamp, timestamp)
+  }
+
+  async #trailer(): Promise<Trailer> {
+    const log = this.#log
+    const aborts = await log.abortedTransactions(this.#baseOffset, this.endOffset)
+    const producers = new Map<number, ProducerStateEntry>()
+    for (const entry of this.#producers.activeProducers()) {
+      const isExpired = entry.currentTxnFirstOffset === NO_TXN && log.producerEntry(entry.producerId) === undefined
+      if (!isExpired) producers.set(entry.producerId, entry as ProducerStateEntry)
+    }
+    return {
+      ranges: this.#ranges,
+      epochs: log.recentEpochs(Infinity).filter(({ startOffset }) => startOffset < this.endOffset),
+      producers: encodeSnapshot(producers).toString('base64'),
+      aborts,
+    }
+  }
+}

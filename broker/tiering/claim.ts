@@ -1,0 +1,60 @@
+/** What a leader does first if it may lack records that are in the bucket (B5). */
+import { encodeEndTransactionMarker } from '../protocol/records/control-record.ts'
+import type { Partition } from '../replication/partition.ts'
+import { NO_TXN } from '../storage/producer/producer-state.ts'
+import { matches, type Manifest, type Trailer } from '../storage/remote/manifest.ts'
+import { historyOf, type RemoteLog } from '../storage/remote/remote-log.ts'
+import type { ManifestWriter } from './manifest-writer.ts'
+import type { TieringContext } from './tiering-context.ts'
+
+/** When it resolves, the replica leads. */
+export async function claim(
+  partition: Partition,
+  remote: RemoteLog,
+  writer: ManifestWriter,
+  { replicas, clock, logger }: TieringContext,
+): Promise<void> {
+  const { log } = partition
+  const manifest = await writer.write(await remote.folder.refresh())
+  const trailer = await remote.lastTrailer(manifest)
+  writer.checkElected()
+  // A log of a later epoch that does not match has left the bucket's history. It is kept, and the mismatch is reported.
+  if (!matches(log, manifest) && log.lastEpoch <= manifest.dataEpoch) {
+    const fields = { partition: partition.key, from: log.nextOffset, to: manifest.endOffset }
+    logger.warn(fields, 'the log goes on at the end of what is in tiered storage')
+    try {
+      const logStartOffset = Math.max(log.logStartOffset, manifest.logStartOffset)
+      await partition.truncate(logStartOffset, true, trailer && historyOf(manifest, trailer))
+    } finally {
+      replicas.decideRole(partition)
+    }
+  }
+  await remote.followLogStart(manifest)
+  writer.checkElected()
+  // The markers are appended in the turn in which the replica becomes leader, ahead of any client's batch.
+  partition.claimed()
+  replicas.decideRole(partition)
+  writer.checkElected()
+  if (trailer !== undefined && matches(log, manifest))
+    endTieredTransactions(partition, manifest, trailer, clock.wallMs())
+}
+
+/** Only stable records are uploaded, so a transaction that began below the remote end has had its marker. */
+function endTieredTransactions(
+  partition: Partition,
+  { endOffset }: Manifest,
+  { aborts }: Trailer,
+  timestamp: number,
+): void {
+  for (const { producerId, producerEpoch, coordinatorEpoch, currentTxnFirstOffset } of [
+    ...partition.log.activeProducers(),
+  ]) {
+    if (currentTxnFirstOffset === NO_TXN || currentTxnFirstOffset >= endOffset) continue
+    const isAborted = aborts.some((txn) => txn.producerId === producerId && txn.lastOffset >= endOffset)
+    const marker = { type: isAborted ? 'ABORT' : 'COMMIT', coordinatorEpoch } as const
+    const batch = encodeEndTransactionMarker({ marker, producerId, producerEpoch, timestamp })
+    const outcome = partition.appendAsLeader(batch, 1, { origin: 'coordinator' })
+    if (!outcome.ok)
+      throw new Error(`a transaction in ${partition.key} could not be ended: ${outcome.message ?? outcome.errorCode}`)
+  }
+}

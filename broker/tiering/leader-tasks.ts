@@ -1,0 +1,84 @@
+/** What an elected replica does with the bucket in one leader epoch, one step at a time. */
+import type { Partition } from '../replication/partition.ts'
+import { matches, type Manifest } from '../storage/remote/manifest.ts'
+import type { RemoteLog } from '../storage/remote/remote-log.ts'
+import { claim } from './claim.ts'
+import { ManifestWriter } from './manifest-writer.ts'
+import { TieringError } from './problems.ts'
+import { RemoteRetention } from './remote-retention.ts'
+import type { TieringContext } from './tiering-context.ts'
+import { Uploader } from './uploader.ts'
+
+export class LeaderTasks {
+  readonly writer: ManifestWriter
+  readonly #partition: Partition
+  readonly #remote: RemoteLog
+  readonly #context: TieringContext
+  readonly #uploader: Uploader
+  readonly #retention: RemoteRetention
+  /** False at first and after a failure: another write may have taken effect. */
+  #knowsManifest = false
+  /** The claim is complete once the records below this are committed. */
+  #claimEndOffset: number | undefined
+
+  constructor(partition: Partition, remote: RemoteLog, context: TieringContext) {
+    this.#partition = partition
+    this.#remote = remote
+    this.#context = context
+    this.writer = new ManifestWriter(partition, remote.folder, context)
+    this.#uploader = new Uploader(partition.log, remote, this.writer, context)
+    this.#retention = new RemoteRetention(partition, remote.folder, this.writer, context)
+  }
+
+  /** Whether the next step should not wait for the task interval. */
+  get isInHurry(): boolean {
+    return this.#partition.entry.mustClaim === true
+  }
+
+  /** Returns whether another upload is due. */
+  async step(): Promise<boolean> {
+    try {
+      return await this.#step()
+    } catch (error) {
+      this.#knowsManifest = false
+      this.#retention.expectGarbage()
+      throw error
+    }
+  }
+
+  async #step(): Promise<boolean> {
+    const partition = this.#partition
+    const remote = this.#remote
+    if (partition.awaitsClaim) await claim(partition, remote, this.writer, this.#context)
+    this.writer.checkElected()
+    this.#claimEndOffset ??= partition.log.nextOffset
+    if (partition.highWatermark >= this.#claimEndOffset) partition.confirmClaim()
+    this.#uploader.notePending()
+    const known = this.#knowsManifest ? remote.folder.manifest : undefined
+    let manifest = known ?? (await remote.folder.refresh())
+    this.#knowsManifest = true
+    await this.writer.checkEpoch(manifest)
+    this.writer.checkElected()
+    this.#checkMatch(manifest)
+    await remote.followLogStart(manifest)
+    await this.#retention.expire(manifest)
+    manifest = await this.#retention.dropDeleted(manifest)
+    this.#uploader.notePending()
+    if (this.#uploader.isDue) await this.#uploader.upload(manifest)
+    await this.#retention.deleteGarbage(remote.folder.manifest ?? manifest)
+    return this.#uploader.isDue
+  }
+
+  #checkMatch(manifest: Manifest): void {
+    const { log, key } = this.#partition
+    const { logStartOffset, localLogStartOffset, nextOffset } = log
+    const hasGap = Math.max(logStartOffset, manifest.logStartOffset, manifest.endOffset) < localLogStartOffset
+    if (!hasGap && matches(log, manifest)) return
+    throw new TieringError(
+      'LogMismatch',
+      hasGap
+        ? `offsets ${Math.max(logStartOffset, manifest.endOffset)} to ${localLogStartOffset - 1} of ${key} are neither on the volume nor in the manifest`
+        : `the bucket has ${key} up to offset ${manifest.endOffset} in epoch ${manifest.lastEpoch}, which the leader's log (ending at ${nextOffset}) lacks`,
+    )
+  }
+}

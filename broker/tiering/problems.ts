@@ -1,0 +1,80 @@
+/** What keeps tiered storage from working on this broker, for the log, the metrics and the Broker's status. */
+import { asError } from '../../common/as-error.ts'
+import type { Logger } from '../../common/logger.ts'
+import { ObjectStoreError, type ObjectStoreErrorReason } from '../storage/remote/object-store.ts'
+
+/** `LogMismatch`: a log and its manifest disagree. `Failed`: anything else. */
+export type TieringReason = ObjectStoreErrorReason | 'LogMismatch' | 'Failed'
+
+export interface TieringProblem {
+  readonly reason: TieringReason
+  readonly message: string
+}
+
+export class TieringError extends Error {
+  override readonly name = 'TieringError'
+  readonly reason: TieringReason
+
+  constructor(reason: TieringReason, message: string) {
+    super(message)
+    this.reason = reason
+  }
+}
+
+export class Problems {
+  readonly #logger: Logger
+  /** By what has failed, oldest first. */
+  readonly #problems = new Map<string, TieringProblem>()
+  readonly #listeners = new Set<() => void>()
+  #isClosed = false
+
+  constructor(logger: Logger) {
+    this.#logger = logger
+  }
+
+  /** The oldest, so that it changes seldom. */
+  get first(): TieringProblem | undefined {
+    const [first] = this.#problems.values()
+    return first
+  }
+
+  /** Calls `listener` when {@link first} changes; returns what ends that. */
+  subscribe(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  /** Notes why `task` has failed, or with undefined that it works. */
+  set(task: string, failure: unknown): void {
+    if (this.#isClosed) return
+    const before = this.first
+    if (failure === undefined) this.#problems.delete(task)
+    else {
+      const error = asError(failure)
+      const reason = error instanceof ObjectStoreError || error instanceof TieringError ? error.reason : 'Failed'
+      if (this.#problems.get(task)?.reason === reason) return
+      this.#problems.set(task, { reason, message: error.message })
+      this.#logger.warn({ task, reason, err: error }, 'a task of tiered storage failed; it is tried again')
+    }
+    if (this.first === before) return
+    if (this.first === undefined) this.#logger.info({}, 'tiered storage works again')
+    for (const listener of this.#listeners) listener()
+  }
+
+  /** What fails from now on does so because the broker stops. */
+  close(): void {
+    this.#isClosed = true
+  }
+
+  /** Runs `work` and notes its outcome, which is passed on. */
+  async watch<T>(task: string, work: () => Promise<T>): Promise<T> {
+    try {
+      const result = await work()
+      this.set(task, undefined)
+      return result
+    } catch (error) {
+      this.set(task, error)
+      throw error
+    }
+  }
+}

@@ -1,0 +1,115 @@
+/** Applies total retention to a partition in one leader epoch, and deletes the objects that its manifest does not list (B7). */
+import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
+import type { Partition } from '../replication/partition.ts'
+import { ageMs } from '../storage/log/log-retention.ts'
+import { revisionOf, type Extent, type Manifest } from '../storage/remote/manifest.ts'
+import type { RemoteFolder, StoredManifest } from '../storage/remote/remote-folder.ts'
+import type { ManifestWriter } from './manifest-writer.ts'
+import type { TieringContext } from './tiering-context.ts'
+
+/** An upload that was given up may still arrive, so sweeps recur: daily with the default delay. */
+const DELAYS_PER_SWEEP = 144
+const MIN_SWEEP_INTERVAL_MS = 60_000
+const CONCURRENT_DELETES = 8
+
+export class RemoteRetention {
+  readonly #partition: Partition
+  readonly #folder: RemoteFolder
+  readonly #writer: ManifestWriter
+  readonly #context: TieringContext
+  /** Names that left the manifest, with when they are to be deleted. The next leader's sweep finds what is left here. */
+  readonly #dropped = new Map<string, number>()
+  #sweepAtMs = Infinity
+
+  constructor(partition: Partition, folder: RemoteFolder, writer: ManifestWriter, context: TieringContext) {
+    this.#partition = partition
+    this.#folder = folder
+    this.#writer = writer
+    this.#context = context
+    this.expectGarbage()
+  }
+
+  /** A write has failed, or another leader's may have. */
+  expectGarbage(): void {
+    this.#sweepAtMs = Math.min(this.#sweepAtMs, this.#dueMs(1))
+  }
+
+  /** Advances the log start past the objects that are too old or too many. */
+  async expire(manifest: Manifest): Promise<void> {
+    const { log } = this.#partition
+    const { config } = log
+    if (!config.cleanupPolicy.delete) return
+    const nowMs = this.#context.clock.wallMs()
+    const pendingBytes = log.estimateBytesBetween(
+      Math.max(manifest.endOffset, log.localLogStartOffset),
+      log.highWatermark,
+    )
+    let excessBytes = config.retentionBytes < 0 ? -1 : manifest.sizeBytes + pendingBytes - config.retentionBytes
+    let startOffset = config.tiering === 'deleting' ? log.localLogStartOffset : log.logStartOffset
+    for await (const { endOffset, sizeBytes, maxTimestamp, uploadedMs } of this.#folder.objects(manifest, 0)) {
+      const isTooOld =
+        config.retentionMs >= 0 && ageMs({ maxTimestamp, lastModifiedMs: uploadedMs }, nowMs) > config.retentionMs
+      if (endOffset > startOffset && !isTooOld && excessBytes < sizeBytes) break
+      excessBytes -= sizeBytes
+      startOffset = Math.max(startOffset, endOffset)
+    }
+    if (startOffset <= log.logStartOffset || !(await this.#context.isCurrent(this.#partition))) return
+    this.#writer.checkElected()
+    if (log.config === config) await log.deleteRecordsBefore(startOffset)
+  }
+
+  /** Brings the log start into the manifest, whatever has moved it. */
+  async dropDeleted(base: StoredManifest): Promise<StoredManifest> {
+    const { logStartOffset } = this.#partition.log
+    if (logStartOffset <= base.logStartOffset) return base
+    const isKept = ({ endOffset }: Extent): boolean => endOffset > logStartOffset
+    const names = base.pages.filter((page) => !isKept(page)).map(({ name }) => name)
+    let { sizeBytes, objectCount } = base
+    for await (const object of this.#folder.objects(base, 0)) {
+      if (isKept(object)) break
+      names.push(object.name)
+      sizeBytes -= object.sizeBytes
+      objectCount--
+    }
+    const kept = { pages: base.pages.filter(isKept), objects: base.objects.filter(isKept) }
+    const written = await this.#writer.write(base, { ...kept, logStartOffset, sizeBytes, objectCount })
+    for (const name of names) this.#dropped.set(name, this.#dueMs(1))
+    return written
+  }
+
+  async deleteGarbage(manifest: Manifest): Promise<void> {
+    const { clock, sweepSlots, checkWritable } = this.#context
+    if (clock.monotonicMs() >= this.#sweepAtMs) await sweepSlots(() => this.#sweep(manifest))
+    const nowMs = clock.monotonicMs()
+    const due = [...this.#dropped].flatMap(([name, dueMs]) => (dueMs <= nowMs ? [name] : []))
+    if (due.length === 0) return
+    await checkWritable()
+    await forEachConcurrently(due, CONCURRENT_DELETES, async (name) => {
+      this.#writer.checkElected()
+      await this.#folder.store.delete(this.#folder.prefix + name)
+      this.#dropped.delete(name)
+    })
+  }
+
+  /** Only the write after the revision in its name can list an object. If that write did not, none ever will. */
+  async #sweep(manifest: Manifest): Promise<void> {
+    this.#writer.checkElected()
+    const { store, prefix } = this.#folder
+    const listed = new Set(manifest.pages.map(({ name }) => name))
+    for await (const { name } of this.#folder.objects(manifest, 0)) listed.add(name)
+    let isUndecided = false
+    for await (const key of store.list(prefix)) {
+      const name = key.slice(prefix.length)
+      const revision = revisionOf(name)
+      if (revision === undefined || listed.has(name) || this.#dropped.has(name)) continue
+      if (revision < manifest.revision) this.#dropped.set(name, 0)
+      else isUndecided = true
+    }
+    const soonestMs = this.#context.clock.monotonicMs() + MIN_SWEEP_INTERVAL_MS
+    this.#sweepAtMs = isUndecided ? this.#dueMs(1) : Math.max(soonestMs, this.#dueMs(DELAYS_PER_SWEEP))
+  }
+
+  #dueMs(delays: number): number {
+    return this.#context.clock.monotonicMs() + delays * this.#context.config().get('ottla.remote.delete.delay.ms')
+  }
+}

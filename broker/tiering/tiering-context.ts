@@ -1,0 +1,31 @@
+/** What the tasks of all tiered partitions of a broker share. */
+import type { Clock } from '../../common/clock.ts'
+import type { Logger } from '../../common/logger.ts'
+import type { Random } from '../../common/random.ts'
+import type { BrokerConfig } from '../../config/resolve.ts'
+import type { Partition } from '../replication/partition.ts'
+import type { ReplicaManager } from '../replication/replica-manager.ts'
+
+/** Runs `work` once fewer than some number of others are running. */
+export type LimitFunction = <T>(work: () => Promise<T>) => Promise<T>
+
+export interface TieringContext {
+  readonly replicas: ReplicaManager
+  readonly config: () => BrokerConfig
+  readonly clock: Clock
+  readonly random: Random
+  readonly logger: Logger
+  readonly uploadSlots: LimitFunction
+  readonly sweepSlots: LimitFunction
+  /** Resolves when `bytes` more may be uploaded. */
+  readonly throttleUpload: (bytes: number, checkAborted: () => void) => Promise<void>
+  /** Throws unless the store has conditional writes and this cluster owns the prefix. Call before each change of the bucket. */
+  readonly checkWritable: () => Promise<void>
+  /** Whether a consistent read shows the replica's leadership and its topic's configs as this broker knows them (R7). */
+  readonly isCurrent: (partition: Partition) => Promise<boolean>
+}
+
+/** The role in which a task began has ended. That is no failure. */
+export class RoleEndedError extends Error {
+  override readonly name = 'RoleEndedError'
+}

@@ -1,0 +1,167 @@
+/** Tiered storage of one broker (docs/design/tiered-storage.md). It is loaded only where a store is configured. */
+import pLimit from 'p-limit'
+import { ByteBudget } from '../storage/log-cleaner/byte-budget.ts'
+import type { Clock } from '../../common/clock.ts'
+import type { Logger } from '../../common/logger.ts'
+import type { Random } from '../../common/random.ts'
+import type { TimerHandle, Timers } from '../../common/timers.ts'
+import type { BrokerConfig } from '../../config/resolve.ts'
+import { clusterStateRef } from '../../crds/types/cluster-state.ts'
+import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
+import type { MetadataCache } from '../metadata/metadata-cache.ts'
+import type { Partition } from '../replication/partition.ts'
+import type { ReplicaManager } from '../replication/replica-manager.ts'
+import { DownloadCache } from '../storage/remote/download-cache.ts'
+import type { ObjectStore } from '../storage/remote/object-store.ts'
+import { probeConditionalWrites } from '../storage/remote/probe.ts'
+import { Bucket, type TieringStats } from './bucket.ts'
+import { Problems, type TieringProblem } from './problems.ts'
+import { TieredReplica, type TieredReplicaDependencies } from './tiered-replica.ts'
+import { RoleEndedError } from './tiering-context.ts'
+
+export interface TieringOptions {
+  readonly clusterId: string
+  readonly brokerId: number
+  readonly objectStore: ObjectStore
+  readonly store: ResourceStore
+  readonly metadata: MetadataCache
+  readonly replicas: ReplicaManager
+  readonly readEntry: (key: string) => Promise<Partition['entry'] | undefined>
+  readonly config: () => BrokerConfig
+  /** Throws if another cluster owns the prefix. */
+  readonly checkOwner?: () => Promise<void>
+  /** Of downloads. */
+  readonly cacheBytes: number
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly random: Random
+  /** Rate-limited. */
+  readonly logger: Logger
+}
+
+const CONCURRENT_UPLOADS = 2
+const CONCURRENT_SWEEPS = 4
+const HOUSEKEEPING_MS = 5000
+
+export class Tiering {
+  readonly bucket: Bucket
+  readonly problems: Problems
+  readonly #options: TieringOptions
+  readonly #shared: TieredReplicaDependencies
+  readonly #replicas = new Map<Partition, TieredReplica>()
+  readonly #unsubscribe: () => void
+  /** Undefined after a failure. */
+  #probe: Promise<void> | undefined
+  #timer: TimerHandle | undefined
+  #isClosed = false
+
+  /** Call before the replicas are opened. */
+  constructor(options: TieringOptions) {
+    const { clock, timers, config } = options
+    this.#options = options
+    this.bucket = new Bucket(options.objectStore)
+    this.problems = new Problems(options.logger)
+    const uploads = new ByteBudget(clock, timers, () => config().get('remote.log.manager.copy.max.bytes.per.second'))
+    const downloads = new ByteBudget(clock, timers, () => config().get('remote.log.manager.fetch.max.bytes.per.second'))
+    this.#shared = {
+      ...options,
+      bucket: this.bucket,
+      problems: this.problems,
+      cache: new DownloadCache(options.cacheBytes, clock, timers),
+      uploadSlots: pLimit(CONCURRENT_UPLOADS),
+      sweepSlots: pLimit(CONCURRENT_SWEEPS),
+      throttleUpload: (bytes, checkAborted) => uploads.spend(bytes, checkAborted),
+      throttle: (bytes) => downloads.spend(bytes, () => this.#checkOpen()),
+      checkWritable: () => this.checkWritable(),
+      isCurrent: (partition) => this.#isCurrent(partition),
+    }
+    this.#unsubscribe = options.replicas.subscribe((partition) => this.#partitionChanged(partition))
+    this.#keepHouse()
+  }
+
+  get problem(): TieringProblem | undefined {
+    return this.problems.first
+  }
+
+  get stats(): Readonly<TieringStats> {
+    return this.bucket.stats
+  }
+
+  /** Calls `listener` when {@link problem} changes; returns what ends that. */
+  subscribe(listener: () => void): () => void {
+    return this.problems.subscribe(listener)
+  }
+
+  /** See `TieringContext.checkWritable`. */
+  async checkWritable(): Promise<void> {
+    this.#checkOpen()
+    await this.#probeOnce()
+    await this.#options.checkOwner?.()
+  }
+
+  /** What is under way fails, and is not reported. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    this.#unsubscribe()
+    this.#timer?.cancel()
+    this.problems.close()
+    for (const replica of this.#replicas.values()) replica.close()
+    this.#shared.cache.close()
+    await this.bucket.close()
+  }
+
+  #checkOpen(): void {
+    if (this.#isClosed) throw new RoleEndedError('the broker is stopping')
+  }
+
+  #partitionChanged(partition: Partition): void {
+    const replica = this.#replicas.get(partition)
+    if (this.#options.replicas.partitionOf(partition.key) !== partition || !partition.isOnline) {
+      replica?.close()
+      this.#replicas.delete(partition)
+    } else if (replica !== undefined) replica.changed()
+    else if (partition.entry.tiered === true) {
+      const prefix = `${this.#options.clusterId}/${partition.topicId}/${partition.partition}/`
+      this.#replicas.set(partition, new TieredReplica(partition, prefix, this.#shared))
+    }
+  }
+
+  /** The probe also finds a wrong bucket or key before any topic is tiered. */
+  #keepHouse(): void {
+    void Promise.allSettled([this.#probeOnce()])
+    this.#shared.cache.trim()
+    this.#timer = this.#options.timers.schedule(HOUSEKEEPING_MS, () => this.#keepHouse())
+  }
+
+  #probeOnce(): Promise<void> {
+    const { clusterId, brokerId } = this.#options
+    return (this.#probe ??= this.problems
+      .watch('probe', () => probeConditionalWrites(this.bucket, `${clusterId}/probe/${brokerId}-`))
+      .catch((error: unknown) => {
+        this.#probe = undefined
+        throw error
+      }))
+  }
+
+  async #isCurrent({ key, topicName, entry }: Partition): Promise<boolean> {
+    const { store, metadata, readEntry, logger } = this.#options
+    const { cluster } = metadata
+    const topic = metadata.topicResource(topicName)
+    if (topic === undefined) return false
+    try {
+      const stored = await readEntry(key)
+      const storedTopic = await store.get('Topic', topic.metadata)
+      const storedCluster = await store.get('ClusterState', clusterStateRef(store.namespace))
+      return (
+        stored?.topicId === entry.topicId &&
+        stored.leaderEpoch === entry.leaderEpoch &&
+        storedTopic?.metadata.resourceVersion === topic.metadata.resourceVersion &&
+        storedCluster?.metadata.resourceVersion === cluster?.metadata.resourceVersion
+      )
+    } catch (error) {
+      if (!(error instanceof StoreError)) throw error
+      logger.warn({ partition: key, err: error }, 'retention in the bucket waits for the metadata store')
+      return false
+    }
+  }
+}

@@ -1,0 +1,98 @@
+/** Uploads the stable records of a partition in one leader epoch (B3). */
+import { randomUuid } from '../../common/random.ts'
+import type { UnifiedLog } from '../storage/log/unified-log.ts'
+import { encodeDocument } from '../storage/remote/document.ts'
+import { extentName, type Manifest, type RemoteObject } from '../storage/remote/manifest.ts'
+import { MAX_OBJECT_BYTES, ObjectBuilder } from '../storage/remote/object-builder.ts'
+import type { StoredManifest } from '../storage/remote/remote-folder.ts'
+import type { RemoteLog } from '../storage/remote/remote-log.ts'
+import type { ManifestWriter } from './manifest-writer.ts'
+import { RoleEndedError, type TieringContext } from './tiering-context.ts'
+
+/** A manifest lists twice as many objects at most. */
+const PAGE_OBJECTS = 128
+
+export class Uploader {
+  readonly #log: UnifiedLog
+  readonly #remote: RemoteLog
+  readonly #writer: ManifestWriter
+  readonly #context: TieringContext
+
+  constructor(log: UnifiedLog, remote: RemoteLog, writer: ManifestWriter, context: TieringContext) {
+    this.#log = log
+    this.#remote = remote
+    this.#writer = writer
+    this.#context = context
+  }
+
+  /** Starts or stops the clock of the records that wait. */
+  notePending(): void {
+    const remote = this.#remote
+    const isPending = this.#log.config.tiering === 'uploading' && remote.pendingOffset < this.#log.highWatermark
+    remote.pendingSinceMs = isPending ? (remote.pendingSinceMs ?? this.#context.clock.monotonicMs()) : undefined
+  }
+
+  get isDue(): boolean {
+    const { pendingOffset, pendingBytes, pendingSinceMs } = this.#remote
+    const { clock, config } = this.#context
+    if (pendingSinceMs === undefined || pendingOffset >= this.#log.lastStableOffset) return false
+    return (
+      pendingOffset < this.#log.activeBaseOffset ||
+      pendingBytes >= MAX_OBJECT_BYTES ||
+      clock.monotonicMs() - pendingSinceMs >= config().get('ottla.remote.upload.interval.ms')
+    )
+  }
+
+  /** Uploads one object, and then lists it. `base` has the log's start. */
+  async upload(base: StoredManifest): Promise<void> {
+    const { uploadSlots, checkWritable, throttleUpload, clock, random } = this.#context
+    const { checkElected } = this.#writer
+    const log = this.#log
+    const { store, prefix } = this.#remote.folder
+    const baseOffset = Math.max(base.endOffset, base.logStartOffset)
+    const name = extentName(baseOffset, base.revision, randomUuid(random), 'log')
+    const builder = new ObjectBuilder(log, baseOffset, await this.#remote.lastTrailer(base))
+    await checkWritable()
+    try {
+      await uploadSlots(() => {
+        checkElected()
+        const pace = async (bytes: number): Promise<void> => {
+          await throttleUpload(bytes, checkElected)
+          checkElected()
+        }
+        return store.upload(prefix + name, builder.chunks(pace))
+      })
+    } catch (error) {
+      // DeleteRecords has overtaken the upload.
+      throw log.logStartOffset > builder.endOffset ? new RoleEndedError() : error
+    }
+    const { endOffset, sizeBytes, trailerBytes, maxTimestamp } = builder
+    const object = { name, baseOffset, endOffset, maxTimestamp, sizeBytes, trailerBytes, uploadedMs: clock.wallMs() }
+    await this.#writer.write(base, {
+      ...(await this.#listWith(base, object)),
+      endOffset,
+      lastEpoch: log.epochForOffset(endOffset - 1) ?? -1,
+      sizeBytes: base.sizeBytes + sizeBytes,
+      objectCount: base.objectCount + 1,
+    })
+    // What is left arrived during the upload, unless the object was full.
+    if (!builder.isFull) this.#remote.pendingSinceMs = undefined
+    this.notePending()
+  }
+
+  async #listWith(base: Manifest, object: RemoteObject): Promise<Pick<Manifest, 'pages' | 'objects'>> {
+    const objects = [...base.objects, object]
+    if (objects.length <= 2 * PAGE_OBJECTS) return { pages: base.pages, objects }
+    const paged = objects.splice(0, PAGE_OBJECTS)
+    const baseOffset = Math.min(...paged.map((each) => each.baseOffset))
+    const page = {
+      name: extentName(baseOffset, base.revision, randomUuid(this.#context.random), 'page'),
+      baseOffset,
+      endOffset: Math.max(...paged.map((each) => each.endOffset)),
+      maxTimestamp: Math.max(...paged.map((each) => each.maxTimestamp)),
+    }
+    const { store, prefix } = this.#remote.folder
+    await store.upload(prefix + page.name, [encodeDocument(paged)])
+    return { pages: [...base.pages, page], objects }
+  }
+}
