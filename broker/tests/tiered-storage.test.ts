@@ -1,0 +1,203 @@
+import assert from 'node:assert/strict'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { MemoryDisk } from '../../common/testing/memory-disk.ts'
+import { ErrorCode } from '../protocol/error-codes.ts'
+import { fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts'
+import { listOffsetsRequest, listOffsetsResponse } from '../protocol/messages/02-list-offsets.ts'
+import { encodeBatch } from '../protocol/records/encode-batch.ts'
+import type { UnifiedLog } from '../storage/log/unified-log.ts'
+import { ObjectStoreError } from '../storage/remote/object-store.ts'
+import { MemoryObjectStore } from '../storage/remote/testing/memory-object-store.ts'
+import { read, readAll } from '../storage/testing/log-fixture.ts'
+import { consume, write } from '../storage/testing/transaction-fixture.ts'
+import { TestCluster } from '../testing/test-cluster.ts'
+
+const CONFIG = {
+  'remote.log.manager.task.interval.ms': '10',
+  'ottla.remote.delete.delay.ms': '20',
+  'log.retention.check.interval.ms': '50',
+}
+const TIERED = {
+  'remote.storage.enable': 'true',
+  'segment.bytes': '1048576',
+  'local.retention.bytes': '1',
+  'retention.ms': '-1',
+}
+const TIMESTAMP = 1_700_000_000_000
+
+describe('tiered storage', function () {
+  this.timeout(60_000)
+  let cluster: TestCluster
+  let disk: MemoryDisk
+  let objectStore: MemoryObjectStore
+  let log: UnifiedLog
+
+  afterEach(() => cluster.close())
+
+  async function until(condition: () => boolean): Promise<void> {
+    for (const end = performance.now() + 30_000; !condition(); await sleep(2)) {
+      assert.ok(performance.now() < end, `${condition.toString()}: ${JSON.stringify(cluster.broker.tiering?.problem)}`)
+    }
+  }
+
+  async function open(config = {}): Promise<void> {
+    cluster = await TestCluster.start({ disk, objectStore, config: { ...CONFIG, ...config } })
+  }
+
+  async function findLog(): Promise<void> {
+    await until(() => cluster.broker.replicas.partition('t', 0)?.log.remote !== undefined)
+    await until(() => cluster.broker.replicas.partition('t', 0)?.isLeader === true)
+    log = cluster.broker.logs.getLog('t', 0) as UnifiedLog
+  }
+
+  async function start(configs = {}, config = {}): Promise<void> {
+    disk = new MemoryDisk()
+    objectStore = new MemoryObjectStore()
+    await open(config)
+    await until(() => 'tiered.storage.version' in cluster.broker.features.levels)
+    await cluster.createTopic('t', { configs: { ...TIERED, ...configs } })
+    await findLog()
+  }
+
+  /** Appends batches of one record, whose timestamps follow their offsets. Returns their bytes. */
+  async function produce(count: number, valueBytes = 300_000): Promise<Buffer> {
+    const batches = Array.from({ length: count }, () => {
+      const batch = encodeBatch({
+        records: [
+          { timestamp: TIMESTAMP + log.nextOffset, key: null, value: Buffer.alloc(valueBytes, log.nextOffset) },
+        ],
+      })
+      assert.ok(cluster.broker.replicas.partition('t', 0)?.appendAsLeader(batch, -1, {}).ok)
+      return batch
+    })
+    await until(() => log.highWatermark === log.nextOffset)
+    return Buffer.concat(batches)
+  }
+
+  const whenOffloaded = () => until(() => log.localLogStartOffset === log.activeBaseOffset && log.activeBaseOffset > 0)
+  const objectKeys = () => [...objectStore.objects.keys()].filter((key) => /\.(log|page)$/.test(key))
+
+  async function fetch(fetchOffset: number, maxWaitMs: number) {
+    const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: 1_000_000 }]
+    const body = { maxWaitMs, minBytes: 1, topics: [{ topic: 't', partitions }] }
+    const { responses } = await cluster.call([fetchRequest, fetchResponse], 12, body)
+    const { errorCode, records } = responses[0]?.partitions[0] ?? {}
+    return { errorCode, sizeBytes: records?.length ?? 0 }
+  }
+
+  async function offsetFor(timestamp: number) {
+    const body = { replicaId: -1, topics: [{ name: 't', partitions: [{ partitionIndex: 0, timestamp }] }] }
+    const { topics } = await cluster.call([listOffsetsRequest, listOffsetsResponse], 11, body)
+    assert.equal(topics[0]?.partitions[0]?.errorCode, 0)
+    return topics[0].partitions[0].offset
+  }
+
+  it('reads both tiers, also after a restart', async () => {
+    await start()
+    const written = await produce(20)
+    await whenOffloaded()
+    assert.deepEqual([log.logStartOffset, log.localLogStartOffset], [0, 18])
+    assert.ok((await readAll(log)).equals(written))
+    await cluster.close()
+    await open()
+    await findLog()
+    assert.deepEqual([log.logStartOffset, log.localLogStartOffset], [0, 18])
+    assert.deepEqual(await fetch(4, 30_000), { errorCode: 0, sizeBytes: (2 * written.length) / 20 })
+    assert.ok((await readAll(log, 0, 100)).equals(written))
+  })
+
+  it('lists offsets by time and by tier', async () => {
+    await start()
+    assert.deepEqual([await offsetFor(-5), await offsetFor(-6)], [-1, 0])
+    await produce(20)
+    await whenOffloaded()
+    const specs = [-2, -4, -5, -6, -3, TIMESTAMP + 7, TIMESTAMP + 19, TIMESTAMP + 20]
+    assert.deepEqual(await Promise.all(specs.map(offsetFor)), [0, 18, 17, 18, 19, 7, 19, -1])
+    await log.deleteRecordsBefore(8)
+    assert.equal(await offsetFor(0), 8)
+  })
+
+  it('hides a transaction whose abort is in a later object, and uploads no open one', async () => {
+    await start()
+    write(log, 1, 'aborted')
+    write(log, 2, 'committed')
+    await produce(8)
+    await sleep(50)
+    assert.deepEqual(objectKeys(), [])
+    write(log, 2, 'COMMIT')
+    write(log, 1, 'ABORT')
+    await produce(4)
+    await whenOffloaded()
+    assert.deepEqual(await consume(log), [1, 2, 3, 4, 5, 6, 7, 8, 9, 12, 13, 14, 15])
+  })
+
+  it('applies total retention to objects, and deletes them', async () => {
+    await start({ 'retention.bytes': '2000000' })
+    await produce(20)
+    await until(() => log.logStartOffset === 12 && objectKeys().length === 2)
+    assert.equal(log.remote?.objectCount, 2)
+    assert.equal((await fetch(11, 0)).errorCode, ErrorCode.OFFSET_OUT_OF_RANGE)
+  })
+
+  it('moves old entries of the manifest to pages, and deletes those too', async () => {
+    await start({}, { 'ottla.remote.upload.interval.ms': '0', 'remote.log.manager.task.interval.ms': '1' })
+    // Each upload finds the next record waiting.
+    objectStore.before = async (call, key) => {
+      if (call === 'swap' && key.endsWith('manifest') && log.nextOffset < 300) await produce(1, 10)
+    }
+    await produce(1, 10)
+    await until(() => log.remote?.endOffset === 300)
+    objectStore.before = () => undefined
+    assert.equal(objectKeys().filter((key) => key.endsWith('.page')).length, 1)
+    await produce(8)
+    await whenOffloaded()
+    assert.equal(await offsetFor(TIMESTAMP + 50), 50)
+    await log.deleteRecordsBefore(100)
+    await until(() => log.remote?.endOffset === 308 && objectKeys().length === log.remote.objectCount + 1)
+    await log.deleteRecordsBefore(308)
+    await until(() => objectKeys().length === 0)
+    assert.deepEqual([log.remote?.objectCount, log.remote?.sizeBytes], [0, 0])
+  })
+
+  it('keeps its segments and serves them in an outage, and removes what failed uploads left', async () => {
+    await start()
+    await produce(8)
+    await whenOffloaded()
+    objectStore.before = (call) => {
+      if (call !== 'upload' && call !== 'get') throw new ObjectStoreError('Unavailable', 'down')
+    }
+    await produce(8)
+    await until(() => cluster.broker.tiering?.problem?.reason === 'Unavailable')
+    assert.equal(log.localLogStartOffset, 6)
+    assert.equal((await fetch(6, 0)).sizeBytes > 0, true)
+    assert.deepEqual(await fetch(0, 50), { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, sizeBytes: 0 })
+    objectStore.before = () => undefined
+    await whenOffloaded()
+    assert.ok((await read(log, 0)).ok)
+    await until(() => objectKeys().length === log.remote?.objectCount && cluster.broker.tiering?.problem === undefined)
+  })
+
+  for (const [what, reason, spoil] of [
+    ['a missing object', 'ObjectMissing', () => undefined],
+    ['a truncated object', 'ObjectDamaged', (bytes: Buffer) => bytes.subarray(0, 1000)],
+    ['a changed record', 'ObjectDamaged', (bytes: Buffer) => bytes.fill(9, 500, 501)],
+    ['a changed offset', 'ObjectDamaged', (bytes: Buffer) => bytes.fill(9, 7, 8)],
+    ['a changed trailer', 'ObjectDamaged', (bytes: Buffer) => bytes.fill(9, bytes.length - 20, bytes.length - 19)],
+  ] as const) {
+    it(`reports ${what}, and skips nothing`, async () => {
+      await start()
+      await produce(11)
+      await whenOffloaded()
+      await cluster.close()
+      const [key = ''] = objectKeys()
+      const spoiled = spoil(objectStore.objects.get(key) as Buffer)
+      if (spoiled === undefined) objectStore.objects.delete(key)
+      else objectStore.objects.set(key, spoiled)
+      await open()
+      await findLog()
+      assert.deepEqual(await fetch(0, 50), { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, sizeBytes: 0 })
+      assert.equal(cluster.broker.tiering?.problem?.reason, reason)
+      assert.ok((await fetch(3, 30_000)).sizeBytes > 0)
+    })
+  }
+})
