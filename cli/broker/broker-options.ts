@@ -17,6 +17,7 @@ export const BROKER_USAGE = `Usage: ottla broker --config FILE --data-dir FOLDER
 Runs one broker of a cluster on Kubernetes. The operator starts it in a pod of a StatefulSet, whose ordinal is the broker's
 id, with POD_NAME, POD_NAMESPACE and POD_UID in the environment. With OTTLA_CLUSTER_DOMAIN it advertises a fully qualified name.
 OTTLA_NODE_NAME names its node, so that the replicas of a partition are placed on different nodes.
+OTTLA_TIERED_STORAGE holds the settings of tiered storage as JSON.
 
   --config FILE      YAML: listeners, security, topicNamespaces and config; read again when it changes
   --data-dir FOLDER  where the logs are kept
@@ -30,6 +31,8 @@ export interface BrokerCommandOptions {
   readonly logLevel: LogLevel
   readonly brokerId: number
   readonly clusterDomain?: string
+  /** OTTLA_TIERED_STORAGE, unchecked. */
+  readonly tieredStorage?: string
   readonly pod: { readonly name: string; readonly namespace: string; readonly uid: string; readonly node?: string }
 }
 
@@ -66,6 +69,7 @@ export function parseBrokerOptions(
     throw new UsageError(`the pod ${name} has no ordinal at the end of its name: brokers run in a StatefulSet`)
   }
   const node = environment['OTTLA_NODE_NAME']
+  const tieredStorage = environment['OTTLA_TIERED_STORAGE']
   const pod = { name, namespace, uid, ...(node ? { node } : {}) }
   return {
     configFile,
@@ -74,6 +78,7 @@ export function parseBrokerOptions(
     brokerId: Number(ordinal),
     pod,
     ...(clusterDomain && { clusterDomain }),
+    ...(tieredStorage && { tieredStorage }),
   }
 }
 

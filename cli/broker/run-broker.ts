@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs'
 import type { RequestListener } from 'node:http'
 import { join, resolve } from 'node:path'
 import { systemClock } from '../../common/clock.ts'
+import type { Disk } from '../../common/disk.ts'
 import { NodeDisk } from '../../common/disk-node.ts'
 import type { Logger } from '../../common/logger.ts'
 import { systemRandom } from '../../common/random.ts'
@@ -27,6 +28,7 @@ import {
 } from '../../broker/broker-server.ts'
 import { throughOutages } from '../../broker/lifecycle/broker-lifecycle.ts'
 import { DiskCanary } from '../../broker/lifecycle/disk-canary.ts'
+import type { ObjectStore } from '../../broker/storage/remote/object-store.ts'
 import { WebServer } from '../../broker/web/web-server.ts'
 import { parseBrokerFile, type BrokerCommandOptions, type BrokerFile } from './broker-options.ts'
 import { takeDataDir } from '../shared/data-dir.ts'
@@ -81,6 +83,7 @@ export async function runBroker(
   await web.listen(host, httpPort)
 
   const disk = new NodeDisk()
+  const objectStore = await objectStoreOf(options, disk, timers)
   const lock = await takeDataDir(disk, dataDir)
   closers.push(() => lock.release())
   const opened = await openStore(pod, file.topicNamespaces, logger)
@@ -104,7 +107,16 @@ export async function runBroker(
       webHosts: serviceNames(pod, options.clusterDomain),
       pod: { podUid: pod.uid, startedAt, ...(pod.node !== undefined && { node: pod.node }) },
     },
-    { disk, clock: systemClock, timers, random: systemRandom, logger, store, probe: new DiskCanary(folder) },
+    {
+      disk,
+      clock: systemClock,
+      timers,
+      random: systemRandom,
+      logger,
+      store,
+      objectStore,
+      probe: new DiskCanary(folder),
+    },
     { web },
   )
   closers.push(() => server.close())
@@ -122,6 +134,16 @@ export async function runBroker(
   server.serve()
   logger.info({ broker: brokerId, version: VERSION, advertisedHost, port: server.port }, 'the broker serves')
   return server
+}
+
+async function objectStoreOf(
+  { tieredStorage }: RunOptions,
+  disk: Disk,
+  timers: Timers,
+): Promise<ObjectStore | undefined> {
+  if (tieredStorage === undefined) return undefined
+  const { openObjectStore, parseTieredStorageVariable } = await import('../shared/tiered-storage.ts')
+  return openObjectStore(parseTieredStorageVariable(tieredStorage), disk, timers)
 }
 
 function listenersOf({ listeners, security }: BrokerFile, port: number, host: string): ServerListener[] {

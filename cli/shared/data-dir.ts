@@ -11,7 +11,7 @@ export async function takeDataDir(disk: Disk, dataDir: string): Promise<DiskLock
 }
 
 /** Makes a folder, and its parents where they are missing, so that a power loss can't take them away again. */
-async function makeDurableFolder(disk: Disk, folder: string): Promise<void> {
+export async function makeDurableFolder(disk: Disk, folder: string): Promise<void> {
   const parent = dirname(folder)
   if (parent === folder || (await disk.stat(folder)) !== undefined) return
   await makeDurableFolder(disk, parent)

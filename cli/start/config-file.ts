@@ -7,7 +7,7 @@ import { isMap, parseYamlMap, scalar, unreadable } from '../shared/yaml-file.ts'
 import { OPTION_NAMES, Precedence, type Settings } from './settings.ts'
 
 const MAX_FILE_BYTES = 1024 * 1024
-const YAML_KEYS = [...OPTION_NAMES, 'config', 'security', 'listeners', 'users']
+const YAML_KEYS = [...OPTION_NAMES, 'config', 'security', 'listeners', 'users', 'tieredStorage']
 
 /** Errors: UsageError if the file cannot be read or parsed. */
 export async function readConfigFile(path: string, settings: Settings): Promise<void> {
@@ -43,7 +43,8 @@ async function readProperties(path: string, text: string, settings: Settings): P
 }
 
 function readYaml(path: string, document: Readonly<Record<string, unknown>>, settings: Settings): void {
-  const { config, security, listeners, users, ...options } = document
+  const { config, security, listeners, users, tieredStorage, ...options } = document
+  if (tieredStorage !== undefined) settings.tieredStorage = { value: tieredStorage, origin: `${path}: tieredStorage` }
   if ([security, listeners, users].some((each) => each !== undefined))
     settings.securityKeys = { path, security, listeners, users }
   const precedence = Precedence.file

@@ -10,6 +10,7 @@ export const OPTION_FLAGS = {
   httpPort: 'http-port',
   httpsPort: 'https-port',
   dataDir: 'data-dir',
+  tieredStorageDir: 'tiered-storage-dir',
   brokers: 'brokers',
   logLevel: 'log-level',
 } as const
@@ -41,6 +42,8 @@ export class Settings {
   readonly ignored: IgnoredConfig[] = []
   readonly problems: string[] = []
   securityKeys: SecurityKeys | undefined
+  /** The unchecked `tieredStorage` of the YAML file. */
+  tieredStorage: { readonly value: unknown; readonly origin: string } | undefined
   /** Whether the variables are those of Bitnami's image, whose defaults differ from Apache's and Confluent's. */
   isBitnami = false
 

@@ -7,6 +7,7 @@ import type { LogLevel } from '../../common/logger.ts'
 import { ignoredWarning, listProblems } from '../../config/static-config.ts'
 import { UsageError } from '../shared/errors.ts'
 import { parseLogLevel } from '../shared/log-level.ts'
+import type { TieredStorage } from '../shared/tiered-storage.ts'
 import { resolveAddresses, type Addresses } from './addresses.ts'
 import { resolveBrokerConfig } from './broker-config.ts'
 import { readConfigFile } from './config-file.ts'
@@ -26,6 +27,7 @@ export interface StartOptions extends Addresses {
   /** Lists the ignored Kafka settings. */
   readonly warning?: string
   readonly security?: StartSecurity
+  readonly tieredStorage?: TieredStorage
   /** To create before clients are served. */
   readonly topics: readonly InitialTopic[]
 }
@@ -41,11 +43,15 @@ stops and starts each by itself.
   --http-port N        web port (health, metrics) of the first broker, likewise (default 8080)
   --https-port N       HTTPS port of a secured broker's web console (default 8443; none with Kafka's security configs)
   --data-dir FOLDER    where everything is kept (default ./data)
+  --tiered-storage-dir DIR
+                       where topics with remote.storage.enable=true keep their older records; for S3, use
+                       tieredStorage in the config file (docs/use/tiered-storage.md)
   --brokers N          how many brokers to run (default 1); with 3 or more, topics get 3 replicas, 2 of them in sync
                        at least for acks=all (default.replication.factor, min.insync.replicas)
   --set KEY=VALUE      a broker config by Kafka's name, such as log.retention.hours=24; may be repeated (or --override)
   --config FILE        same as FILE: Kafka's server.properties, or YAML with host, advertisedHost, port, httpPort,
-                       httpsPort, dataDir, brokers, logLevel, config (a map), and security, listeners and users (docs/security/authentication.md)
+                       httpsPort, dataDir, tieredStorageDir, tieredStorage, brokers, logLevel, config (a map), and
+                       security, listeners and users (docs/security/authentication.md)
   --container          act like Apache's, Confluent's and Bitnami's images: read KAFKA_* variables, listen on all
                        addresses, and keep data in /var/lib/kafka/data
   --allow-security-downgrade
@@ -74,6 +80,9 @@ export async function parseStartOptions(
   const brokers = settings.integer('brokers', 1, MAX_BROKERS) ?? 1
   const addresses = resolveAddresses(settings, brokers, isContainer)
   const dataDir = resolveDataDir(settings, isContainer)
+  const tieredStorage =
+    (settings.tieredStorage ?? settings.options.tieredStorageDir) &&
+    (await import('./tiered-storage.ts')).resolveTieredStorage(settings, dataDir)
   const { value = 'info', origin } = settings.options.logLevel ?? {}
   const logLevel = settings.attempt(() => parseLogLevel(value, origin)) ?? 'info'
   checkSingleNode(settings)
@@ -96,6 +105,7 @@ export async function parseStartOptions(
     config,
     topics,
     ...(security && { security }),
+    ...(tieredStorage && { tieredStorage }),
     ...(warning !== undefined && { warning }),
   }
 }
@@ -111,6 +121,7 @@ function parseFlags(args: readonly string[]) {
         'http-port': { type: 'string' },
         'https-port': { type: 'string' },
         'data-dir': { type: 'string' },
+        'tiered-storage-dir': { type: 'string' },
         brokers: { type: 'string' },
         set: { type: 'string', multiple: true },
         override: { type: 'string', multiple: true },

@@ -3,11 +3,13 @@
  * as everywhere else.
  */
 import { join, resolve } from 'node:path'
+import { asError } from '../../common/as-error.ts'
 import { systemClock } from '../../common/clock.ts'
 import type { Disk } from '../../common/disk.ts'
 import { NodeDisk } from '../../common/disk-node.ts'
 import { createLogger, type Logger } from '../../common/logger.ts'
 import { randomUuid, systemRandom } from '../../common/random.ts'
+import type { Timers } from '../../common/timers.ts'
 import { TimingWheel } from '../../common/timing-wheel.ts'
 import { BrokerConfig } from '../../config/resolve.ts'
 import { clusterStateRef, type ClusterState } from '../../crds/types/cluster-state.ts'
@@ -19,10 +21,11 @@ import { createInitialTopics } from '../../broker/lifecycle/create-initial-topic
 import { DiskCanary } from '../../broker/lifecycle/disk-canary.ts'
 import { awaitMetadata } from '../../broker/recovery/await-metadata.ts'
 import { readClusterId } from '../../broker/storage/log-dir.ts'
+import type { ObjectStore } from '../../broker/storage/remote/object-store.ts'
 import { authority } from '../../crds/rules/authority.ts'
 import { startControllers } from '../../operator/controllers/controller-manager.ts'
 import { UsageError } from '../shared/errors.ts'
-import { takeDataDir } from '../shared/data-dir.ts'
+import { makeDurableFolder, takeDataDir } from '../shared/data-dir.ts'
 import { runService, type Closer } from '../shared/service.ts'
 import { asUsageError } from '../shared/start-errors.ts'
 import { listenersOfBroker, localPeerAddress, portOfBroker, type StartListener } from './listeners.ts'
@@ -58,6 +61,7 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
   closers.push(() => timers.close())
   const lock = await takeDataDir(disk, dataDir)
   closers.push(() => lock.release())
+  const openStore = await prepareTieredStorage(options, disk, timers)
   const dependencies = { disk, clock: systemClock, timers, random: systemRandom, logger }
   const folderOf = (brokerId: number): string => join(dataDir, `broker-${brokerId}`)
   // Refuses a directory of Kafka's before any metadata is created for it.
@@ -103,7 +107,7 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
           resolvePeer: (peer) => security?.resolvePeer(peer) ?? localPeerAddress(listeners, peer),
           security: security?.settingsOf(brokerId),
         },
-        { ...dependencies, store, probe: new DiskCanary(folder) },
+        { ...dependencies, store, probe: new DiskCanary(folder), objectStore: openStore?.() },
         shared,
       )
     },
@@ -128,6 +132,22 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
   process.stdout.write(
     `Ottla ${VERSION} is ready: Kafka clients at ${addresses}, data in ${dataDir}, web at ${webUrl}\n`,
   )
+}
+
+/** Returns what opens the object store for one broker; undefined without tiered storage. */
+async function prepareTieredStorage(
+  { tieredStorage }: StartOptions,
+  disk: Disk,
+  timers: Timers,
+): Promise<(() => ObjectStore) | undefined> {
+  if (tieredStorage === undefined) return undefined
+  if ('directory' in tieredStorage) {
+    await makeDurableFolder(disk, tieredStorage.directory).catch((error: unknown) => {
+      throw new UsageError(`the tiered storage directory cannot be created: ${asError(error).message}`)
+    })
+  }
+  const { openObjectStore } = await import('../shared/tiered-storage.ts')
+  return () => openObjectStore(tieredStorage, disk, timers)
 }
 
 /** One comma-separated list for each listener. */

@@ -1,7 +1,7 @@
 /**
  * A process that is one broker on a served store:
  * `broker-main.ts BROKER-ID FOLDER PORT HTTP-PORT ADVERTISED-PORT STORE-PORT CONFIG-JSON`. Prints `ready`; ends in order on
- * SIGTERM; its disk is full from one SIGUSR2 to the next.
+ * SIGTERM; its disk is full from one SIGUSR2 to the next. It takes OTTLA_TIERED_STORAGE as `ottla broker` does.
  */
 import { systemClock } from '../../common/clock.ts'
 import { NodeDisk } from '../../common/disk-node.ts'
@@ -38,6 +38,10 @@ async function readCluster(): Promise<string> {
 const disk = fillable(new NodeDisk())
 process.on('SIGUSR2', () => (disk.isFull = !disk.isFull))
 
+const timers = new TimingWheel(systemClock)
+const { OTTLA_TIERED_STORAGE: tieredStorage } = process.env
+const tiering = tieredStorage ? await import('../../cli/shared/tiered-storage.ts') : undefined
+
 const server = new BrokerServer(
   {
     brokerId: Number(brokerId),
@@ -53,10 +57,11 @@ const server = new BrokerServer(
   {
     disk,
     clock: systemClock,
-    timers: new TimingWheel(systemClock),
+    timers,
     random: systemRandom,
     logger,
     store,
+    objectStore: tiering?.openObjectStore(tiering.parseTieredStorageVariable(tieredStorage ?? ''), disk, timers),
     probe: new DiskCanary(folder),
   },
 )

@@ -5,10 +5,10 @@ import { cachedDirectory } from './cache.ts'
 import { MissingRequirementError } from './requirements.ts'
 
 /** Self-contained programs only: the cache moves a directory after it is filled. */
-const VERSIONS = { actionlint: '1.7.12', shellcheck: '0.11.0', syft: '1.44.0' } as const
+const VERSIONS = { actionlint: '1.7.12', shellcheck: '0.11.0', seaweedfs: '4.18', syft: '1.44.0' } as const
 
 /** Returns the path of a program from conda-forge, which is installed into the cache on first use. */
-export async function condaProgram(name: keyof typeof VERSIONS): Promise<string> {
+export async function condaProgram(name: keyof typeof VERSIONS, program: string = name): Promise<string> {
   const directory = await cachedDirectory(name, VERSIONS[name], async (prefix) => {
     if ((await runProgram('sh', ['-c', 'command -v micromamba'])).status !== 0) {
       throw new MissingRequirementError(`micromamba is missing: it installs ${name} from conda-forge`)
@@ -19,5 +19,5 @@ export async function condaProgram(name: keyof typeof VERSIONS): Promise<string>
       timeoutMs: 600_000,
     })
   })
-  return join(directory, 'bin', name)
+  return join(directory, 'bin', program)
 }

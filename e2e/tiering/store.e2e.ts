@@ -1,0 +1,54 @@
+/** The S3 store against a real server. */
+import assert from 'node:assert/strict'
+import { rmSync } from 'node:fs'
+import { ListMultipartUploadsCommand } from '@aws-sdk/client-s3'
+import { systemClock } from '../../common/clock.ts'
+import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
+import { TimingWheel } from '../../common/timing-wheel.ts'
+import { S3Store } from '../../broker/storage/remote/s3/s3-store.ts'
+import { keysOf, testObjectStore } from '../../broker/storage/remote/testing/object-store-contract.ts'
+import { SeaweedFs } from '../../scripts/launchers/seaweedfs.ts'
+import { makeRunFolder } from '../lib/paths.ts'
+
+describe('S3Store on SeaweedFS', () => {
+  const timers = new TimingWheel(systemClock)
+  let directory: string
+  let server: SeaweedFs
+  let prefixCount = 0
+
+  before(async () => (server = await SeaweedFs.start((directory = makeRunFolder('seaweedfs')))))
+  after(async () => {
+    timers.close()
+    await server.kill()
+    rmSync(directory, { recursive: true })
+  })
+
+  describe('contract', () => {
+    testObjectStore(() => {
+      const prefix = `contract/${prefixCount++}`
+      return () => new S3Store({ ...server.settings, prefix }, timers)
+    })
+  })
+
+  it('has left no unfinished upload', async () => {
+    const { Uploads = [] } = await server.client.send(
+      new ListMultipartUploadsCommand({ Bucket: server.settings.bucket }),
+    )
+    assert.deepEqual(Uploads, [])
+  })
+
+  it('lists more than one page, also after the server was killed', async () => {
+    const store = new S3Store({ ...server.settings, prefix: 'pages' }, timers)
+    try {
+      const keys = Array.from({ length: 1010 }, (_, index) => `${index % 3}/${index}`).sort()
+      await forEachConcurrently(keys, 8, (key) => store.upload(key, [Buffer.from(key)]))
+      await server.kill()
+      await assert.rejects(keysOf(store), { reason: 'Unavailable' })
+      await server.restart()
+      assert.deepEqual(await keysOf(store), keys)
+      assert.equal((await store.read('2/1007', 2, 4)).toString(), '1007')
+    } finally {
+      await store.close()
+    }
+  })
+})
