@@ -17,6 +17,7 @@ import { appendToPartition, type PartitionRecords } from '../replication/produce
 import { FollowerStalls } from '../replication/produce/follower-stalls.ts'
 import { PendingProduce } from '../replication/produce/pending-produce.ts'
 import { ProduceResults, type Refusal } from '../replication/produce/produce-results.ts'
+import { RefusedBatches } from '../replication/produce/refused-batches.ts'
 import { defineApi, type ApiHandler, type Reply, type RequestContext } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { ProduceReply, responseOf } from './support/produce-reply.ts'
@@ -25,28 +26,23 @@ import { isTransactionalBatch, produceInTransaction } from './support/transactio
 import { validateThen } from './support/validated-produce.ts'
 
 const EMPTY = Buffer.alloc(0)
-/** Takes the place of a request's entries once they are appended, so that they do not outlive this turn of the event loop. */
-const APPENDED = { index: -1, records: null }
+
+/** A request's entry for a partition. Once it is appended, only its index stays, so that no object outlives this turn of the event loop. */
+type Entry = ProduceRequest['topicData'][number]['partitionData'][number] | number
 
 export function produceHandler(broker: BrokerContext): ApiHandler {
   const dependencies = { timers: broker.timers, stalls: new FollowerStalls() }
+  const refusedBatches = new RefusedBatches()
 
   const handle = (
     request: ProduceRequest,
     context: RequestContext<ProduceResponseInput>,
   ): Reply<ProduceResponseInput> => {
+    const batches = batchesOf(request, context.apiVersion, broker)
     const refusal = refusalOf(request, broker)
-    if (refusal !== undefined) return refuseAll(request, context, refusal)
-    const batches: PartitionRecords[] = []
-    const hasIds = context.apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS.Produce
-    for (const { name, topicId, partitionData } of request.topicData) {
-      for (const { index, records } of partitionData)
-        batches.push({
-          topicName: name,
-          topicId: hasIds ? topicId : undefined,
-          partition: index,
-          records: records ?? EMPTY,
-        })
+    if (refusal !== undefined) {
+      for (const batch of batches) refusedBatches.refused(batch, refusal)
+      return refuseAll(request, context, refusal)
     }
     validateThen(broker, batches, context, () => append(request, batches, context))
     return context.pending
@@ -67,10 +63,23 @@ export function produceHandler(broker: BrokerContext): ApiHandler {
       return
     }
     let slot = 0
-    for (const batch of batches) appendToPartition(broker.replicas, batch, context.apiVersion, produce, slot++)
+    for (const batch of batches) appendInOrder(batch, context.apiVersion, produce, slot++)
     context.trackAppend(detachRecords(request))
-    for (const { partitionData } of request.topicData) (partitionData as unknown[]).fill(APPENDED)
+    for (const { partitionData } of request.topicData) keepIndexes(partitionData as Entry[])
     produce.wait(timeoutMs, reply)
+  }
+
+  const appendInOrder = (batch: PartitionRecords, version: number, produce: PendingProduce, slot: number): void => {
+    const { results } = produce
+    const earlier = refusedBatches.refusalFor(batch)
+    if (earlier !== undefined) {
+      results.refused(slot, batch.partition, earlier)
+      return
+    }
+    appendToPartition(batch, version, produce, slot)
+    const refusal = results.refusalAt(slot)
+    if (refusal === undefined) refusedBatches.appended(batch)
+    else results.replaceRefusal(slot, refusedBatches.refused(batch, refusal))
   }
 
   const refuseAll = (
@@ -80,7 +89,7 @@ export function produceHandler(broker: BrokerContext): ApiHandler {
   ): ProduceResponseInput | null => {
     const entries = request.topicData.flatMap(({ partitionData }) => partitionData)
     const results = new ProduceResults(entries.length)
-    for (const [slot, { index }] of entries.entries()) results.refused(slot, index, refusal)
+    for (const [slot, entry] of entries.entries()) results.refused(slot, indexOf(entry), refusal)
     return responseOf(broker, request, context, results)
   }
 
@@ -94,6 +103,31 @@ export function produceHandler(broker: BrokerContext): ApiHandler {
     handle,
     errorResponse: (request, errorCode, message, context) => refuseAll(request, context, { errorCode, message }),
   })
+}
+
+function batchesOf({ topicData }: ProduceRequest, version: number, { replicas }: BrokerContext): PartitionRecords[] {
+  const batches: PartitionRecords[] = []
+  const hasIds = version >= FIRST_VERSION_WITH_TOPIC_IDS.Produce
+  for (const { name, topicId, partitionData } of topicData) {
+    for (const { index, records } of partitionData)
+      batches.push({
+        topicName: name,
+        topicId: hasIds ? topicId : undefined,
+        partition: index,
+        replica: replicas.find(name, index),
+        records: records ?? EMPTY,
+      })
+  }
+  return batches
+}
+
+function indexOf(entry: Entry): number {
+  return typeof entry === 'number' ? entry : entry.index
+}
+
+function keepIndexes(entries: Entry[]): void {
+  let position = 0
+  for (const entry of entries) entries[position++] = indexOf(entry)
 }
 
 /** Drops the request's views of its frame, which would keep it in memory until the response. Returns their size. */

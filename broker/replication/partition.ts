@@ -196,6 +196,11 @@ export class Partition {
     return this.#leader === undefined || this.log.highWatermark >= this.#leader.epochStartOffset
   }
 
+  /** Where the log ended when this broker began to lead; -1 where it doesn't. */
+  get epochStartOffset(): number {
+    return this.#leader?.epochStartOffset ?? -1
+  }
+
   get leaderEpoch(): number {
     return this.#entry.leaderEpoch
   }

@@ -19,6 +19,7 @@ import type { FetchParams } from './fetch/fetch-types.ts'
 import type { IsrChange } from './isr-changes.ts'
 import { logEnds } from './log-ends.ts'
 import { Partition, sumOfStats, type PartitionStats } from './partition.ts'
+import { PartitionMap } from './fetch/partition-map.ts'
 import { ReadBudget } from './fetch/read-budget.ts'
 import type { ReadPass } from './fetch/read-partitions.ts'
 import { UnassignedLogs, type UnassignedLogsDependencies } from './unassigned-logs.ts'
@@ -56,7 +57,7 @@ export class ReplicaManager {
   readonly #followerReadBudget: ReadBudget
   readonly #partitions = new Map<string, Partition>()
   /** The same by topic and index, so that the data path builds no key for each batch. */
-  readonly #partitionsByTopic = new Map<string, Map<number, Partition>>()
+  readonly #partitionsByTopic = new PartitionMap<Partition>()
   /** By topic: what replicas counted here that are gone, while the topic is there. */
   readonly #formerStats = new Map<string, PartitionStats>()
   /** Keys whose newest entry is not applied yet. */
@@ -147,7 +148,7 @@ export class ReplicaManager {
 
   /** The replica that this broker has of a partition. */
   partition(topicName: string, partition: number): Partition | undefined {
-    return this.#partitionsByTopic.get(topicName)?.get(partition)
+    return this.#partitionsByTopic.get(topicName, partition)
   }
 
   /** As {@link partition}, by the key of its entry. */
@@ -323,9 +324,7 @@ export class ReplicaManager {
         return true
       }
       this.#partitions.delete(key)
-      const ofTopic = this.#partitionsByTopic.get(existing.topicName)
-      ofTopic?.delete(existing.log.partitionIndex)
-      if (ofTopic?.size === 0) this.#partitionsByTopic.delete(existing.topicName)
+      this.#partitionsByTopic.delete(existing.topicName, existing.log.partitionIndex)
       this.#keepStats(existing)
       this.#unassigned.replicaStopped(key, existing.entry, entry)
       const isGone = entry === undefined
@@ -388,8 +387,7 @@ export class ReplicaManager {
     this.#failures.delete(key)
     this.#unassigned.replicaOpened(key)
     this.#partitions.set(key, partition)
-    const ofTopic = this.#partitionsByTopic.get(partition.topicName) ?? new Map<number, Partition>()
-    this.#partitionsByTopic.set(partition.topicName, ofTopic.set(partition.log.partitionIndex, partition))
+    this.#partitionsByTopic.add(topicName, index, partition)
     this.#update(partition, entry)
   }
 

@@ -20,6 +20,7 @@ import { createTopicsRequest, createTopicsResponse } from '../protocol/messages/
 import type { Decoded, Input, Message } from '../protocol/schema.ts'
 import type { ObjectStore } from '../storage/remote/object-store.ts'
 import { Broker, type BrokerOptions } from '../broker.ts'
+import type { RequestContext } from '../network/api-handler.ts'
 import { RequestMetrics } from '../network/request-metrics.ts'
 import { RequestProcessor } from '../network/request-processor.ts'
 import { TestConnection } from './test-connection.ts'
@@ -143,12 +144,22 @@ export class TestCluster {
     return decodeResponse(response, version, answer)
   }
 
-  /** As {@link call}, but the handler throws an error that nobody foresaw. */
-  async callFailing(messages: readonly [Message, Message], version: number, body: object): Promise<unknown> {
+  /** As {@link call}, but an error that nobody foresaw is thrown: by the handler, or when its pending response is encoded. */
+  async callFailing(
+    messages: readonly [Message, Message],
+    version: number,
+    body: object,
+    stage: 'handle' | 'respond' = 'handle',
+  ): Promise<unknown> {
+    const fail = (): never => {
+      throw new Error('unforeseen')
+    }
     const handlers = this.broker.handlers.map((handler) => ({
       ...handler,
-      handle: () => {
-        throw new Error('unforeseen')
+      handle: (request: unknown, context: RequestContext) => {
+        if (stage === 'handle') fail()
+        context.pending.rewrite(fail)
+        return handler.handle(request, context)
       },
     }))
     const processor = new RequestProcessor(handlers, new RequestMetrics(), systemClock, silentLogger)

@@ -289,6 +289,18 @@ describe('the data path of a broker', () => {
     )
   })
 
+  it('names the partitions of a request whose response fails after the append', async () => {
+    cluster = await TestCluster.start()
+    await cluster.createTopic('t', { partitions: 2 })
+    const partitionData = [1, 0].map((index) => ({ index, records: batch(['a']) }))
+    const body = { acks: -1, timeoutMs: 5000, topicData: [{ name: 't', partitionData }] }
+    const { responses } = (await cluster.callFailing(PRODUCE, 9, body, 'respond')) as ProduceResponse
+    assert.deepEqual(
+      responses[0]?.partitionResponses.map(({ index, errorCode }) => [index, errorCode]),
+      [1, 0].map((index) => [index, ErrorCode.UNKNOWN_SERVER_ERROR]),
+    )
+  })
+
   it('refuses transactional records without a transactional id', async () => {
     cluster = await TestCluster.start()
     await cluster.createTopic('t')

@@ -49,7 +49,8 @@ export function produceInTransaction(
       const batch = waiting.get(slot)
       invariant(batch !== undefined && waiting.delete(slot), 'a batch is admitted once')
       try {
-        if (errorCode === ErrorCode.NONE) appendToPartition(broker.replicas, batch, apiVersion, produce, slot)
+        batch.replica = broker.replicas.find(topicName, partition)
+        if (errorCode === ErrorCode.NONE) appendToPartition(batch, apiVersion, produce, slot)
         else produce.results.refused(slot, partition, refusalOf(errorCode, apiVersion))
       } catch (error) {
         // Thrown on, it would end up in the verifier. The request fails once its records are tracked.

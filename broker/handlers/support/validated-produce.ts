@@ -20,8 +20,8 @@ export function validateThen(
   // One object per topic, because each distinct one is cloned for the thread.
   let configs: Map<string, ValidatorConfig> | undefined
   for (const batch of batches) {
-    const leader = replicas.findLeader(batch.topicName, batch.partition, -1)
-    if (typeof leader === 'number' || !needsCodec(batch.records, leader.log.config)) continue
+    const leader = batch.replica
+    if (typeof leader === 'number' || !leader.isLeader || !needsCodec(batch.records, leader.log.config)) continue
     const { topicPartition } = leader.log
     configs ??= new Map()
     const config = configs.get(batch.topicName) ?? leader.log.config
@@ -42,6 +42,9 @@ export function validateThen(
   for (const batch of batches) {
     batch.records = block.bytes.subarray(position, (position += batch.records.copy(block.bytes, position)))
   }
-  const appended = validation.validate(remaining).then(append)
+  const appended = validation.validate(remaining).then(() => {
+    for (const batch of batches) batch.replica = replicas.find(batch.topicName, batch.partition)
+    append()
+  })
   context.holdConnectionFor(appended.finally(() => block.release())).catch((error: unknown) => context.fail(error))
 }

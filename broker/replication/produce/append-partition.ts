@@ -11,12 +11,13 @@ export interface PartitionRecords extends ProducedBatch {
   /** Set if the producer named the topic by id. If that is unknown, the name is empty. */
   readonly topicId?: string | undefined
   readonly partition: number
+  /** What `ReplicaManager.find` returned. Whoever appends in a later turn of the event loop looks it up again. */
+  replica: Partition | number
 }
 
 /** Appends what a client produces to one partition, and fills that slot of the request. */
 export function appendToPartition(
-  replicas: { find(topicName: string, partition: number): Partition | number },
-  { topicName, topicId, partition: index, records, validation }: PartitionRecords,
+  { topicName, topicId, partition: index, replica: found, records, validation }: PartitionRecords,
   produceVersion: number,
   produce: PendingProduce,
   slot: number,
@@ -27,7 +28,6 @@ export function appendToPartition(
     results.refused(slot, index, { errorCode: ErrorCode.INVALID_TOPIC_EXCEPTION, message })
     return
   }
-  const found = replicas.find(topicName, index)
   if (topicId !== undefined && (typeof found === 'number' ? topicName === '' : found.topicId !== topicId)) {
     results.refused(slot, index, { errorCode: ErrorCode.UNKNOWN_TOPIC_ID, message: null })
     return

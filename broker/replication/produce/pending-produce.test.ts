@@ -44,7 +44,8 @@ async function start(silenceMs = Infinity) {
       const events: unknown[] = []
       const produce = new PendingProduce(dependencies, indexes.length, acks)
       for (const [slot, partition] of indexes.entries()) {
-        appendToPartition(replicas, { topicName: 't', partition, records: batchOf(10) }, 9, produce, slot)
+        const replica = replicas.find('t', partition)
+        appendToPartition({ topicName: 't', partition, replica, records: batchOf(10) }, 9, produce, slot)
       }
       produce.wait(timeoutMs, {
         answer: (results) => events.push(indexes.map((_, slot) => results.at(slot).errorCode)),

@@ -43,6 +43,11 @@ export class ProduceResults {
     ;(this.#refusals ??= new Map()).set(slot, refusal)
   }
 
+  /** Answers a refused slot with another error. */
+  replaceRefusal(slot: number, refusal: Refusal): void {
+    this.refused(slot, this.#get(slot, INDEX), refusal, this.#get(slot, LOG_START_OFFSET))
+  }
+
   /** Records that were appended could not be acknowledged. */
   failed(slot: number, errorCode: number): void {
     this.#numbers[slot * FIELDS + ERROR_CODE] = errorCode
