@@ -13,6 +13,10 @@ export class LinkedList<Item extends Linked<Item>> {
     return this.#first
   }
 
+  get last(): Item | undefined {
+    return this.#last
+  }
+
   /** Adds the item at the end, unless the list has it. Returns whether it did. */
   add(item: Item): boolean {
     if (this.#has(item)) return false

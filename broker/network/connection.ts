@@ -16,6 +16,7 @@ import { type Releasable, releaseAll } from '../../common/block-pool.ts'
 import type { Clock } from '../../common/clock.ts'
 import { type Chunk, isInMemory } from '../../common/file-region.ts'
 import { invariant } from '../../common/invariant.ts'
+import { type Linked, LinkedList } from '../../common/linked-list.ts'
 import type { Logger } from '../../common/logger.ts'
 import { runSoon } from '../../common/run-soon.ts'
 import { sendfileLoadError } from '../../common/sendfile.ts'
@@ -51,12 +52,11 @@ export interface ConnectionOptions {
 }
 
 /** A response in the order of its request; `buffers` is null until it is ready, and empty where there is none to send. */
-interface ResponseSlot {
+interface ResponseSlot extends Linked<ResponseSlot> {
   buffers: readonly Chunk[] | null
   /** What `buffers` lie in. */
   held: readonly Releasable[]
   requestBytes: number
-  next: ResponseSlot | undefined
 }
 
 export class Connection implements ClientSignal, FrameHolder, WindowHolder, AppendFlowControl {
@@ -72,8 +72,7 @@ export class Connection implements ClientSignal, FrameHolder, WindowHolder, Appe
   readonly #closeListeners = new Set<() => void>()
   readonly remoteAddress: string
   unreplicatedBytes = 0
-  #firstSlot: ResponseSlot | undefined
-  #lastSlot: ResponseSlot | undefined
+  readonly #slots = new LinkedList<ResponseSlot>()
   #slotCount = 0
   /** Of the request that is being handled, if it is not pipelined. */
   #busySlot: ResponseSlot | undefined
@@ -215,7 +214,7 @@ export class Connection implements ClientSignal, FrameHolder, WindowHolder, Appe
 
   /** Records count as memory only until they are written, so a partition that can't commit holds none of it. */
   appendStarted(recordBytes: number): void {
-    const slot = this.#lastSlot
+    const slot = this.#slots.last
     invariant(slot !== undefined && slot.requestBytes >= recordBytes, 'an append is tracked while its request starts')
     slot.requestBytes -= recordBytes
     this.#memory.unreplicated.take(this, recordBytes + APPEND_OVERHEAD_BYTES)
@@ -270,7 +269,7 @@ export class Connection implements ClientSignal, FrameHolder, WindowHolder, Appe
 
   /** Lets go of responses that nobody takes any more; those that are not ready yet come here again. */
   #dropSlots(): void {
-    for (let slot = this.#firstSlot; slot !== undefined; slot = slot.next) {
+    for (let slot = this.#slots.first; slot !== undefined; slot = slot.next) {
       releaseAll(slot.held)
       slot.held = NOTHING_HELD
     }
@@ -337,10 +336,14 @@ export class Connection implements ClientSignal, FrameHolder, WindowHolder, Appe
   }
 
   #start(frame: Buffer): void {
-    const slot: ResponseSlot = { buffers: null, held: NOTHING_HELD, requestBytes: frame.length, next: undefined }
-    if (this.#lastSlot === undefined) this.#firstSlot = slot
-    else this.#lastSlot.next = slot
-    this.#lastSlot = slot
+    const slot: ResponseSlot = {
+      buffers: null,
+      held: NOTHING_HELD,
+      requestBytes: frame.length,
+      previous: undefined,
+      next: undefined,
+    }
+    this.#slots.add(slot)
     this.#slotCount++
     this.#memory.take(frame.length)
     const outcome = this.#processor.process(frame, this, this.#options.listener, (buffers, held) => {
@@ -382,13 +385,11 @@ export class Connection implements ClientSignal, FrameHolder, WindowHolder, Appe
     if (this.#isSendingRegions) return
     let buffers: readonly Chunk[] = NO_BUFFERS
     let held = NOTHING_HELD
-    for (let slot = this.#firstSlot; slot !== undefined && slot.buffers !== null; slot = this.#firstSlot) {
+    for (let slot = this.#slots.first; slot !== undefined && slot.buffers !== null; slot = this.#slots.first) {
       buffers = joined(buffers, slot.buffers)
       held = joined(held, slot.held)
-      this.#firstSlot = slot.next
-      // A slot that was promoted would keep all later ones alive until the next major collection.
-      slot.next = undefined
-      if (--this.#slotCount === 0) this.#lastSlot = undefined
+      this.#slots.delete(slot)
+      this.#slotCount--
     }
     if (buffers.length === 0) releaseAll(held)
     else this.#send(buffers, held)

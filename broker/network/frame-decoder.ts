@@ -16,6 +16,7 @@ export interface Frame {
   /** The memory of `bytes`, to be released after use. Undefined for a view of a chunk. */
   block: Block | undefined
   /** For the list that the frame waits in. */
+  previous: Frame | undefined
   next: Frame | undefined
 }
 
@@ -88,7 +89,12 @@ export class FrameDecoder {
       }
       const missingBytes = this.#frameBytes - this.#filledBytes
       if (this.#filledBytes === 0 && end - position >= missingBytes) {
-        frames.push({ bytes: chunk.subarray(position, position + missingBytes), block: undefined, next: undefined })
+        frames.push({
+          bytes: chunk.subarray(position, position + missingBytes),
+          block: undefined,
+          previous: undefined,
+          next: undefined,
+        })
         this.#lastFrameBytes = missingBytes
         this.#frameBytes = -1
         position += missingBytes
@@ -140,7 +146,7 @@ export class FrameDecoder {
   }
 
   #finish(frames: FrameSink): void {
-    frames.push({ bytes: this.#frame, block: this.#block, next: undefined })
+    frames.push({ bytes: this.#frame, block: this.#block, previous: undefined, next: undefined })
     this.#block = undefined
     this.#lastFrameBytes = this.#frameBytes
     this.#frameBytes = -1

@@ -1,3 +1,4 @@
+import { LinkedList } from '../../common/linked-list.ts'
 import { type Frame, ownFrame } from './frame-decoder.ts'
 
 /** What a frame that waits costs besides its bytes. */
@@ -5,16 +6,15 @@ const WAITING_FRAME_OVERHEAD_BYTES = 128
 
 /** A connection's frames that are not started yet. A linked list, because an array that empties drops its storage each time. */
 export class Inbox {
-  #first: Frame | undefined
-  #last: Frame | undefined
+  #frames = new LinkedList<Frame>()
   #bytes = 0
 
   get first(): Frame | undefined {
-    return this.#first
+    return this.#frames.first
   }
 
   get isEmpty(): boolean {
-    return this.#first === undefined
+    return this.#frames.first === undefined
   }
 
   /** Of the frames, with their overhead. */
@@ -23,29 +23,24 @@ export class Inbox {
   }
 
   push(frame: Frame): void {
-    if (this.#last === undefined) this.#first = frame
-    else this.#last.next = frame
-    this.#last = frame
+    this.#frames.add(frame)
     this.#bytes += frame.bytes.length + WAITING_FRAME_OVERHEAD_BYTES
   }
 
   removeFirst(): void {
-    const frame = this.#first
+    const frame = this.#frames.first
     if (frame === undefined) return
-    this.#first = frame.next
-    frame.next = undefined
-    if (frame === this.#last) this.#last = undefined
+    this.#frames.delete(frame)
     this.#bytes -= frame.bytes.length + WAITING_FRAME_OVERHEAD_BYTES
   }
 
   /** Copies the frames out of the memory that they were read into. */
   own(): void {
-    for (let frame = this.#first; frame !== undefined; frame = frame.next) ownFrame(frame)
+    for (let frame = this.#frames.first; frame !== undefined; frame = frame.next) ownFrame(frame)
   }
 
   clear(): void {
-    this.#first = undefined
-    this.#last = undefined
+    this.#frames = new LinkedList()
     this.#bytes = 0
   }
 }

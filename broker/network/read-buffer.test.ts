@@ -1,8 +1,8 @@
 /** Uses real sockets, to detect a Node release that changes the undocumented behaviour that the module relies on. */
 import assert from 'node:assert/strict'
-import { once } from 'node:events'
-import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
+import type { Socket } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { socketPair } from '../../common/testing/net.ts'
 import { readIntoBuffer, unwrittenBytes } from './read-buffer.ts'
 
 describe('reading sockets into a shared buffer', () => {
@@ -11,11 +11,7 @@ describe('reading sockets into a shared buffer', () => {
   let socket: Socket
 
   beforeEach(async () => {
-    const server = createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1')
-    await once(server, 'listening')
-    client = connect((server.address() as AddressInfo).port, '127.0.0.1')
-    ;[socket] = (await once(server, 'connection')) as [Socket]
-    server.close()
+    ;[client, socket] = await socketPair()
   })
   afterEach(() => {
     socket.destroy()

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
+import type { Socket } from 'node:net'
 import { buffer as readAll } from 'node:stream/consumers'
+import { socketPair } from '../../common/testing/net.ts'
 import { queueWrite, tryWrite } from './socket-writes.ts'
 
 describe('writing past the stream', () => {
@@ -11,11 +12,7 @@ describe('writing past the stream', () => {
   let socket: Socket
 
   beforeEach(async () => {
-    const server = createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1')
-    await once(server, 'listening')
-    client = connect((server.address() as AddressInfo).port, '127.0.0.1')
-    ;[socket] = (await once(server, 'connection')) as [Socket]
-    server.close()
+    ;[client, socket] = await socketPair()
   })
   afterEach(() => {
     socket.destroy()

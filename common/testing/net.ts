@@ -1,5 +1,5 @@
 import { once } from 'node:events'
-import { createServer } from 'node:net'
+import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
 import { randomInt } from 'node:crypto'
 
 /**
@@ -18,6 +18,16 @@ export async function freePort(count = 1): Promise<number> {
     if (isFree) return first
   }
   throw new Error(`found no ${count} free consecutive ports on 127.0.0.1`)
+}
+
+/** Both ends of a loopback connection. The server's is paused. */
+export async function socketPair(): Promise<[client: Socket, server: Socket]> {
+  const server = createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1')
+  await once(server, 'listening')
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1')
+  const [socket] = (await once(server, 'connection')) as [Socket]
+  server.close()
+  return [client, socket]
 }
 
 async function canListen(port: number): Promise<boolean> {
