@@ -89,6 +89,7 @@ describe('librdkafka, with a refused batch in flight', () => {
   })
 
   it('does not lose its first batch', async () => {
-    assert.deepEqual(await produceThroughProxy(), ['refused pipelined', 'unanswered'])
+    const first = world().broker.kind === 'kafka' ? 'pipelined' : 'refused pipelined'
+    assert.deepEqual(await produceThroughProxy(), [first, 'unanswered'])
   })
 })

@@ -78,6 +78,8 @@ export class KafkaBroker implements BrokerProcess {
       const timeoutMs = options.timeoutMs ?? 90_000
       await waitUntilServing(this.host, this.port, options.leaders ?? {}, timeoutMs, () => started.exited === undefined)
     } catch (error) {
+      // Left running, it would keep the suite from ending.
+      started.signal('SIGKILL')
       throw new Error(`Kafka did not start\n${this.logTail()}`, { cause: error })
     }
     return performance.now() - startedMs
