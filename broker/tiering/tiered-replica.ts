@@ -100,6 +100,8 @@ export class TieredReplica {
     const isExpected =
       failure instanceof RoleEndedError || (this.#failures === 0 && isObjectStoreError(failure, 'Conflict'))
     if (!isExpected) this.#dependencies.problems.set(`tier ${this.#partition.key}`, failure)
+    // It may have caught up without the bucket.
+    if (this.#partition.log.isFullyReplicated) this.#dependencies.problems.set(`join ${this.#partition.key}`, undefined)
     this.#reportReads()
     this.#failures = failure === undefined ? 0 : this.#failures + 1
     if (isDue) void this.#run()

@@ -23,7 +23,12 @@ export async function deleteOldSegments(log: LogCore): Promise<number> {
   const nowMs = log.dependencies.clock.wallMs()
   producers.removeExpiredProducers()
   // Early, because there may be no room for it once it is needed.
-  if (log.remote !== undefined) await markTiered(log)
+  if (log.remote !== undefined) {
+    await markTiered(log).catch((error: unknown) => {
+      // Segments below the log start can still go, and make room.
+      if (!isNoSpace(error)) throw error
+    })
+  }
   await loadTimestampsForRetention(log, retentionOf(log).ms, nowMs)
   const retention = retentionOf(log)
   const isTiered = retention.tieredEndOffset !== undefined

@@ -36,6 +36,17 @@ describe('the download cache', () => {
     assert.equal(cache.sizeBytes, 100)
   })
 
+  it('keeps unread entries for a slow reader', async () => {
+    for (const key of ['a', 'b']) await load(key, 10)
+    cache.touch('a', true)
+    time.advance(30_000)
+    cache.trim()
+    assert.deepEqual(events.slice(2), ['-a'])
+    time.advance(60_000)
+    cache.trim()
+    assert.equal(cache.sizeBytes, 0)
+  })
+
   it('admits what is larger than its budget alone', async () => {
     await load('a', 10)
     cache.touch('a', true)

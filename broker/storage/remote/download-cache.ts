@@ -12,9 +12,12 @@ interface Entry {
   readonly onEvicted: (() => void) | undefined
   /** By the monotonic clock; never while it is downloading. */
   evictableAtMs: number
+  isFinished: boolean
 }
 
 const IDLE_MS = 2000
+/** While there is room, what was read ahead stays this long for a slow reader. */
+const KEEP_MS = 60_000
 const MAX_WAITING = 1024
 
 export class DownloadCache {
@@ -58,7 +61,7 @@ export class DownloadCache {
     }
     const room = new Promise<void>((admit) => this.#waiting.push({ sizeBytes, admit }))
     const value = room.then(download)
-    const entry: Entry = { sizeBytes, value, onEvicted, evictableAtMs: Infinity }
+    const entry: Entry = { sizeBytes, value, onEvicted, evictableAtMs: Infinity, isFinished: false }
     this.#entries.set(key, entry)
     void value
       .then(
@@ -75,14 +78,17 @@ export class DownloadCache {
     const entry = this.#entries.get(key)
     if (entry === undefined || entry.evictableAtMs === Infinity) return
     entry.evictableAtMs = this.#clock.monotonicMs() + (isFinished ? 0 : IDLE_MS)
+    entry.isFinished = isFinished
     this.#entries.delete(key)
     this.#entries.set(key, entry)
     if (isFinished) this.#admit()
   }
 
-  /** Releases all that is idle. */
+  /** Releases what no reader is expected to come back for. */
   trim(): void {
-    this.#evictDownTo(0)
+    const oldestMs = this.#clock.monotonicMs() - KEEP_MS
+    for (const [key, entry] of this.#entries)
+      if (entry.isFinished || entry.evictableAtMs < oldestMs) this.#remove(key, entry)
   }
 
   close(): void {
