@@ -42,6 +42,7 @@ import { FetchSessionCache } from './handlers/support/fetch-session.ts'
 import { withConsoleQueries, type AnswerConsoleQuery } from './handlers/support/console-query.ts'
 import { createHandlers } from './handlers/handlers.ts'
 import { OfflineReporter } from './lifecycle/offline-reporter.ts'
+import { TieringReporter } from './lifecycle/tiering-reporter.ts'
 import { PartitionEnds } from './replication/partition-ends.ts'
 import { ClientQuotas } from './quota/client-quotas.ts'
 import { AclAdmin } from './admin/users/acl-admin.ts'
@@ -140,6 +141,7 @@ export class Broker {
   #tiering: Tiering | undefined
   #lease: LeaseKeeper | undefined
   #offlineReporter: OfflineReporter | undefined
+  #tieringReporter: TieringReporter | undefined
   #incarnation: string | undefined
   #brokerEpoch = -1
 
@@ -370,6 +372,8 @@ export class Broker {
     void this.#producerIds.prepare()
     this.reclaimer.start(incarnation)
     this.#offlineReporter = this.#reportOffline(incarnation)
+    const tiering = this.#tiering
+    this.#tieringReporter = tiering && new TieringReporter({ store, timers, logger, brokerId, incarnation, tiering })
   }
 
   /** Hands leaderships over while still serving; before {@link close}, which may come without. */
@@ -389,6 +393,7 @@ export class Broker {
   /** Stops in order; safe at any time after construction. */
   async close(): Promise<void> {
     await this.#offlineReporter?.close()
+    await this.#tieringReporter?.close()
     await this.reclaimer.close()
     this.transactions.close()
     this.groups.close()

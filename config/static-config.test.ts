@@ -44,6 +44,13 @@ describe('static broker configs', () => {
     }
   })
 
+  it('ignores an invalid remote.* value, as earlier releases did', () => {
+    const name = 'remote.log.manager.task.interval.ms'
+    assert.deepEqual(checkStaticConfig({ [name]: '5' }), { config: { [name]: '5' }, ignored: [], problems: [] })
+    const { config, ignored, problems } = checkStaticConfig({ [name]: '0' })
+    assert.deepEqual([config, ignored.length, problems], [{}, 1, []])
+  })
+
   it('lists ignored configs in one warning', () => {
     const { config, ignored } = checkStaticConfig({ 'node.id': '1', 'process.roles': 'broker', 'broker.id': '1' })
     assert.deepEqual(config, {})

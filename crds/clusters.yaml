@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: fc855eb42e248bda
+    ottla.dev/definition: 9bffc1fcb68b6dbc
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -548,6 +548,61 @@ spec:
                           format: int64
                           minimum: 0
                           maximum: 31536000
+                tieredStorage:
+                  description: Where topics with `remote.storage.enable` keep their older records. Cannot be removed once a broker has written to the bucket.
+                  type: object
+                  required:
+                    - s3
+                  properties:
+                    s3:
+                      description: An S3-compatible bucket that supports conditional writes.
+                      type: object
+                      required:
+                        - bucket
+                      properties:
+                        bucket:
+                          description: The name of an existing bucket. Immutable once a broker has written to it.
+                          type: string
+                          pattern: ^\w[-\w.]*$
+                          minLength: 1
+                          maxLength: 255
+                        prefix:
+                          description: A directory in the bucket, such as kafka/production. Immutable once a broker has written to it.
+                          type: string
+                          pattern: ^[/]?([-\w=][-\w=.]*([/][-\w=][-\w=.]*)*[/]?)?$
+                          maxLength: 512
+                        region:
+                          description: "The bucket's region. Default: AWS_REGION in the pod, or us-east-1."
+                          type: string
+                          pattern: ^[A-Za-z0-9][-A-Za-z0-9]*$
+                          maxLength: 63
+                        endpoint:
+                          description: 'The URL of the S3 API, without credentials or a query. Default: AWS.'
+                          type: string
+                          pattern: ^https?:[/][/]([-\w.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?([/][-\w./]*)?$
+                          maxLength: 2048
+                        forcePathStyle:
+                          description: 'Puts the bucket in the path instead of the host name. Default: false.'
+                          type: boolean
+                        caSecretName:
+                          description: A Secret whose `ca.crt` verifies the endpoint's certificate, besides public CAs.
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          minLength: 1
+                          maxLength: 253
+                        credentialsSecretName:
+                          description: "A Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Default: the AWS SDK's credential chain, which includes workload identity."
+                          type: string
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                          minLength: 1
+                          maxLength: 253
+                serviceAccountAnnotations:
+                  description: Annotations for the brokers' ServiceAccount, such as `eks.amazonaws.com/role-arn`. A change triggers a rolling restart.
+                  type: object
+                  maxProperties: 100
+                  additionalProperties:
+                    type: string
+                    maxLength: 10000
                 clusterDomain:
                   description: The DNS domain of the Kubernetes cluster, such as cluster.local. With it, brokers advertise fully qualified names, for clients without a pod's DNS search list.
                   type: string
@@ -855,6 +910,9 @@ spec:
                   x-kubernetes-map-type: atomic
                   additionalProperties:
                     type: string
+                tieredStorageInUse:
+                  description: Whether a broker has written to the bucket, which fixes its name and prefix.
+                  type: boolean
                 clusterId:
                   description: The Kafka cluster id.
                   type: string
@@ -879,6 +937,8 @@ spec:
           x-kubernetes-validations:
             - rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$') && size(self.metadata.name) <= 52
               message: the name of a Cluster begins with a letter, has no dots, and at most 52 characters
+            - rule: "!oldSelf.?status.?tieredStorageInUse.orValue(false) || !has(oldSelf.spec.tieredStorage) || [self.spec.?tieredStorage.s3.?bucket.orValue(''), self.spec.?tieredStorage.s3.?prefix.orValue('')] == [oldSelf.spec.?tieredStorage.s3.?bucket.orValue(''), oldSelf.spec.?tieredStorage.s3.?prefix.orValue('')]"
+              message: 'brokers have written to the bucket: spec.tieredStorage cannot be removed, and its bucket and prefix are immutable'
       subresources:
         status: {}
         scale:

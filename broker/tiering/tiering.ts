@@ -53,6 +53,7 @@ export class Tiering {
   /** Undefined after a failure. */
   #probe: Promise<void> | undefined
   #timer: TimerHandle | undefined
+  #hasWritten = false
   #isClosed = false
 
   /** Call before the replicas are opened. */
@@ -81,6 +82,11 @@ export class Tiering {
 
   get problem(): TieringProblem | undefined {
     return this.problems.first
+  }
+
+  /** Whether the bucket has passed the probe. */
+  get hasWritten(): boolean {
+    return this.#hasWritten
   }
 
   get stats(): Readonly<TieringStats> {
@@ -137,6 +143,9 @@ export class Tiering {
     const { clusterId, brokerId } = this.#options
     return (this.#probe ??= this.problems
       .watch('probe', () => probeConditionalWrites(this.bucket, `${clusterId}/probe/${brokerId}-`))
+      .then(() => {
+        this.#hasWritten = true
+      })
       .catch((error: unknown) => {
         this.#probe = undefined
         throw error

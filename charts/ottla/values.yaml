@@ -56,6 +56,8 @@ cluster:
   namespace: kafka
   storage:
     size: 10Gi
+  # For tiered storage, name a bucket: see docs/use/tiered-storage.md.
+  # tieredStorage: { s3: { bucket: my-bucket } }
 
 crds:
   # Updates the CRDs before an upgrade, which Helm does not do. With false, apply the chart's crds/ yourself.

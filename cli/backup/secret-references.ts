@@ -14,7 +14,7 @@ const NAME_FIELD = /^secretName$|SecretName$/
 /** Fields that hold `{ name }` of a Secret, or a list of those. */
 const REFERENCE_FIELD = /^(secret|secretRef|secretKeyRef|imagePullSecrets)$|SecretRef$/
 /** Maps whose keys are the user's own. */
-const FREE_FORM_FIELD = /^(config|secretConfig|annotations|labels|volumeAttributes)$/
+const FREE_FORM_FIELD = /^(config|secretConfig|annotations|serviceAccountAnnotations|labels|volumeAttributes)$/
 
 export function secretsOf(saved: SavedObject): Set<string> {
   return new Set([...ownSecrets(saved as Cluster | User | ConnectCluster | Connector), ...namedIn(saved.spec)])

@@ -49,6 +49,7 @@ const status = object<BrokerStatus>('State reported by the broker and the operat
   ),
   tieredStorage: optional(
     object<NonNullable<BrokerStatus['tieredStorage']>>('Present if the broker is configured for tiered storage.', {
+      hasWritten: optional(truth('Whether this process has written to the bucket.')),
       problem: optional(
         object<TieringProblem>('The most recent unresolved failure.', {
           reason: text('Its kind, such as AccessDenied.'),

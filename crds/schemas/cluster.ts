@@ -13,6 +13,7 @@ import type {
 } from '../types/cluster.ts'
 import { MAX_TOPIC_NAME_LENGTH } from '../types/topic.ts'
 import { clusterSecurity, listenerAuthentication, listenerTls } from './cluster-security.ts'
+import { clusterTieredStorage } from './cluster-tiering.ts'
 import { cidrs, networkPeers } from './network-peer.ts'
 import { conditions, manifestConfigMap } from './parts.ts'
 import { integer, integerOrText, list, map, object, oneOf, open, optional, text, truth } from './schema.ts'
@@ -221,6 +222,12 @@ const spec = object<ClusterSpec>('The desired state of the cluster.', {
     ),
   ),
   security: optional(clusterSecurity),
+  tieredStorage: optional(clusterTieredStorage),
+  serviceAccountAnnotations: optional(
+    texts(
+      "Annotations for the brokers' ServiceAccount, such as `eks.amazonaws.com/role-arn`. A change triggers a rolling restart.",
+    ),
+  ),
   clusterDomain: optional(
     text(
       "The DNS domain of the Kubernetes cluster, such as cluster.local. With it, brokers advertise fully qualified names, for clients without a pod's DNS search list.",
@@ -258,6 +265,7 @@ const status = object<ClusterStatus>('The observed state of the cluster.', {
   version: optional(text('The Ottla version, once all brokers run it.')),
   versionSummary: optional(text('The versions that the brokers run, for display: `old -> new` during a rollout.')),
   lastValidConfig: optional(map('The configs that apply while spec.config is invalid.', text(), { isAtomic: true })),
+  tieredStorageInUse: optional(truth('Whether a broker has written to the bucket, which fixes its name and prefix.')),
   clusterId: optional(text('The Kafka cluster id.')),
   listeners: optional(
     list(

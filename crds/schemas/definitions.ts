@@ -6,6 +6,7 @@ import type { Kind } from '../types/kinds.ts'
 import { MAX_TOPIC_NAME_LENGTH, topicNameOf, topicNameProblem, type Topic } from '../types/topic.ts'
 import { brokerSchema } from './broker.ts'
 import { clusterSchema } from './cluster.ts'
+import { fixedBucket } from './cluster-tiering.ts'
 import { clientQuotaSchema, clusterStateSchema, groupConfigSchema, leaseSchema } from './metadata.ts'
 import { partitionSliceSchema } from './partition-slice.ts'
 import type { AnySchema, Rule } from './schema.ts'
@@ -90,7 +91,7 @@ const groupName: Rule<GroupConfig> = {
 export const RESOURCES: Readonly<Record<Kind | 'Cluster', ResourceDefinition>> = {
   Cluster: {
     ...clusterSchema,
-    rules: [clusterName],
+    rules: [clusterName, fixedBucket],
     custom: {
       plural: 'clusters',
       shortNames: ['olc'],

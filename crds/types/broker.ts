@@ -63,7 +63,7 @@ export interface BrokerStatus {
   /** From a broker with security settings, soon after it has joined. */
   readonly security?: BrokerSecurityStatus
   /** From a broker that is configured for tiered storage. */
-  readonly tieredStorage?: { readonly problem?: TieringProblem }
+  readonly tieredStorage?: { readonly hasWritten?: boolean; readonly problem?: TieringProblem }
   /** From the operator: the incarnation it has acknowledged, and the epoch it gave to it. */
   readonly acknowledged?: { readonly incarnation: string; readonly brokerEpoch: number }
   /** From the operator: {@link FENCED_CONDITION} and others. */

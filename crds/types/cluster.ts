@@ -1,4 +1,5 @@
 import type { ClusterSecurity, ListenerTls } from './cluster-security.ts'
+import type { ClusterTieredStorage } from './cluster-tiering.ts'
 import type { NetworkPeer } from './network-peer.ts'
 import type { Condition, ObjectRef, Resource } from './resource.ts'
 import type { AuthenticationMethod } from './security-settings.ts'
@@ -26,6 +27,9 @@ export interface ClusterSpec {
   /** Of all the Cluster's Services. */
   readonly ipFamilyPolicy?: 'SingleStack' | 'PreferDualStack' | 'RequireDualStack'
   readonly security?: ClusterSecurity
+  readonly tieredStorage?: ClusterTieredStorage
+  /** Of the brokers' ServiceAccount. */
+  readonly serviceAccountAnnotations?: Readonly<Record<string, string>>
 }
 
 /** Whether and when the operator moves replicas of a partition that share a node. */
@@ -124,6 +128,8 @@ export interface ClusterStatus {
   readonly versionSummary?: string
   /** What applies while `spec.config` is invalid. */
   readonly lastValidConfig?: Readonly<Record<string, string>>
+  /** A broker has written to the bucket. Never cleared. */
+  readonly tieredStorageInUse?: boolean
   /** Kafka's cluster id. */
   readonly clusterId?: string
   readonly listeners?: readonly { readonly name: string; readonly bootstrapServers: string }[]

@@ -63,8 +63,10 @@ export function access(cluster: Cluster, pods: readonly OwnerReference[]): Kuber
     labels: labelsOf(cluster),
     ownerReferences: [ownerOf(cluster), ...pods],
   }
+  const annotations = cluster.spec.serviceAccountAnnotations
+  const account = { ...metadata, ...(annotations !== undefined && { annotations }) }
   return [
-    { apiVersion: 'v1', kind: 'ServiceAccount', metadata } satisfies KubernetesObject<V1ServiceAccount>,
+    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: account } satisfies KubernetesObject<V1ServiceAccount>,
     role(metadata, [...BROKER_RULES, ...securityRules(cluster)]),
     binding(cluster, metadata),
   ]

@@ -19,8 +19,15 @@ export function clusterProblem(cluster: Cluster): ClusterProblem | undefined {
     listenerProblem(cluster) ??
     portProblem(cluster) ??
     grantProblem(cluster) ??
-    securityProblem(cluster)
+    securityProblem(cluster) ??
+    endpointProblem(cluster)
   )
+}
+
+function endpointProblem({ spec }: Cluster): ClusterProblem | undefined {
+  const endpoint = spec.tieredStorage?.s3.endpoint
+  if (endpoint === undefined || URL.canParse(endpoint)) return undefined
+  return { reason: 'InvalidTieredStorage', message: 'spec.tieredStorage.s3.endpoint has an invalid host or port' }
 }
 
 function securityProblem(cluster: Cluster): ClusterProblem | undefined {

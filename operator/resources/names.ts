@@ -26,6 +26,7 @@ export const BOOTSTRAP_LABEL = `${API_GROUP}/bootstrap`
 export const POD_HASH_ANNOTATION = `${API_GROUP}/pod-hash`
 /** The part of it that comes from the Cluster's config and listeners. */
 export const START_CONFIG_ANNOTATION = `${API_GROUP}/start-config-hash`
+export const SERVICE_ACCOUNT_HASH_ANNOTATION = `${API_GROUP}/service-account-hash`
 /** Of the pods: the config file as it is now, so that kubelets refresh it at once. */
 export const CONFIG_HASH_ANNOTATION = `${API_GROUP}/config-hash`
 /** Of objects outside of the cluster's namespace, where no owner reference can be. */

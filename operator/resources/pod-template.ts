@@ -14,11 +14,13 @@ import {
   labelsOf,
   POD_HASH_ANNOTATION,
   selectorLabels,
+  SERVICE_ACCOUNT_HASH_ANNOTATION,
   START_CONFIG_ANNOTATION,
 } from './names.ts'
 import { quantityValue } from './quantity.ts'
 import { brokerPorts } from './ports.ts'
 import { brokerSecretName } from './security/names.ts'
+import { tieringEnv, tieringMounts, tieringVolumes } from './tiered-storage.ts'
 
 const DATA_DIR = '/var/lib/ottla'
 const USER_ID = 65_532
@@ -43,7 +45,7 @@ export interface PodTemplateObject {
  * {@link POD_HASH_ANNOTATION} changes with anything that takes a restart.
  */
 export function podTemplate(cluster: Cluster, image: string): PodTemplateObject {
-  const { template } = cluster.spec
+  const { template, serviceAccountAnnotations = {} } = cluster.spec
   const spec = withDefaultRequests(
     withPullPolicy(merged(podSpec(cluster, image), template?.spec ?? {}) as Json<V1PodSpec>),
   )
@@ -51,6 +53,10 @@ export function podTemplate(cluster: Cluster, image: string): PodTemplateObject 
   const annotations = {
     ...withPruneProtection(template?.metadata?.annotations),
     [START_CONFIG_ANNOTATION]: startConfigHash(cluster),
+    // Webhooks for workload identity read the ServiceAccount only when a pod is created.
+    ...(Object.keys(serviceAccountAnnotations).length > 0 && {
+      [SERVICE_ACCOUNT_HASH_ANNOTATION]: hashOf(serviceAccountAnnotations),
+    }),
   }
   const hash = hashOf({ spec, labels, annotations })
   return { metadata: { labels, annotations: { ...annotations, [POD_HASH_ANNOTATION]: hash } }, spec }
@@ -112,6 +118,7 @@ function podSpec(cluster: Cluster, image: string): Json<V1PodSpec> {
         ? { name: 'config', configMap: { name: cluster.metadata.name } }
         : { name: 'config', secret: { secretName: brokerSecretName(cluster) } },
       { name: 'tmp', emptyDir: {} },
+      ...tieringVolumes(cluster),
     ],
   }
 }
@@ -131,6 +138,7 @@ function container(cluster: Cluster, image: string): Json<V1Container> {
       { name: 'OTTLA_NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } },
       ...(clusterDomain === undefined ? [] : [{ name: 'OTTLA_CLUSTER_DOMAIN', value: clusterDomain }]),
       ...heapOption(resources?.limits?.['memory']),
+      ...tieringEnv(cluster),
     ],
     ports: ports.map((port) => ({ ...port, protocol: 'TCP' })),
     // The API also accepts numbers as quantities; the library's model has only strings.
@@ -152,6 +160,7 @@ function container(cluster: Cluster, image: string): Json<V1Container> {
       { name: DATA_VOLUME, mountPath: DATA_DIR },
       { name: 'config', mountPath: CONFIG_DIR, readOnly: true },
       { name: 'tmp', mountPath: '/tmp' },
+      ...tieringMounts(cluster),
     ],
   }
 }

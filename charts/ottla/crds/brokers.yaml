@@ -5,7 +5,7 @@ metadata:
   name: brokers.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 836560435a801d44
+    ottla.dev/definition: e0c05161369e6c26
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -181,6 +181,9 @@ spec:
                   description: Present if the broker is configured for tiered storage.
                   type: object
                   properties:
+                    hasWritten:
+                      description: Whether this process has written to the bucket.
+                      type: boolean
                     problem:
                       description: The most recent unresolved failure.
                       type: object

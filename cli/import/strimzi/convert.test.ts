@@ -21,6 +21,33 @@ describe('convertStrimzi', () => {
     assert.match(noteOf('KafkaBridge'), /not converted: no equivalent/)
   })
 
+  it('converts tiered storage only with a bucket, and prints no key', () => {
+    const tiered = (config: string) => {
+      const section = `tieredStorage: {type: custom, remoteStorageManager: {className: a.B, config: {${config}}}}`
+      const account = 'template: {serviceAccount: {metadata: {annotations: {role: a}}}}'
+      const { manifests, notes } = convert(
+        list(
+          resource('Kafka', `{kafka: {replicas: 1, storage: ${volume('1Gi')}, ${PLAIN}, ${section}, ${account}}}`),
+          resource('KafkaTopic', '{config: {remote.storage.enable: true, local.retention.ms: 5}}', 't'),
+        ),
+      )
+      assert.doesNotMatch(JSON.stringify([manifests, notes]), /hunter2/)
+      const [cluster, topic] = manifests.map(({ spec }) => spec as Record<string, unknown>)
+      return [cluster?.['tieredStorage'], cluster?.['serviceAccountAnnotations'], topic?.['config']]
+    }
+    const s3 = 'storage.s3.bucket.name: b, storage.s3.path.style.access.enabled: "true"'
+    assert.deepEqual(tiered(`${s3}, storage.aws.secret.access.key: hunter2`), [
+      { s3: { bucket: 'b', forcePathStyle: true } },
+      { role: 'a' },
+      { 'remote.storage.enable': 'true', 'local.retention.ms': '5' },
+    ])
+    for (const config of [
+      'storage.gcs.bucket.name: b',
+      `${s3}, storage.s3.endpoint.url: "https://a:hunter2@s3.example"`,
+    ])
+      assert.deepEqual(tiered(config), [undefined, undefined, { 'local.retention.ms': '5' }])
+  })
+
   it('converts the example and lists the rest', () => {
     const { manifests, notes } = convert(EXAMPLE)
     assert.deepEqual(

@@ -1,8 +1,10 @@
 import { closestName, ConfigError } from '../../../config/config-def.ts'
+import { enablesTiering } from '../../../config/tiering-configs.ts'
 import { parseTopicConfig, TOPIC_CONFIGS } from '../../../config/topic-configs.ts'
 import { DEFAULT_REPLICAS, isInternalTopic } from '../../../crds/types/topic.ts'
 import type { SourceField } from '../source-field.ts'
 import { belongsTo, convertConfig, type Converted, type Related } from './resource.ts'
+import { convertTieredStorage } from './tiered-storage.ts'
 
 const STRIMZI_TOPIC = /^(__strimzi[-_]|strimzi\.cruisecontrol\.)/
 
@@ -31,13 +33,17 @@ export function convertKafkaTopic(source: SourceField, { kafkas, topicClaims }: 
     if (value === undefined) spec.at(key).note(`not set, and the input has no ${brokerConfig}: using ${fallback}`)
     return Number(value ?? fallback)
   }
+  const problemOf = (key: string, value: string): string | undefined =>
+    enablesTiering({ [key]: value }) && (kafka === undefined || convertTieredStorage(kafka) === undefined)
+      ? 'the input has no Kafka with an S3 bucket. Brokers keep all records on their volumes until you set it'
+      : configProblem(source, key, value)
   return {
     kind: 'Topic',
     spec: {
       topicName,
       partitions: count('partitions', 'num.partitions', 1),
       replicas: count('replicas', 'default.replication.factor', DEFAULT_REPLICAS),
-      config: convertConfig(spec.at('config'), (key, value) => configProblem(source, key, value)),
+      config: convertConfig(spec.at('config'), problemOf),
     },
   }
 }

@@ -7,6 +7,7 @@ import { convertListeners } from './listeners.ts'
 import { belongsTo, convertConfig, copyFields, unlessEmpty, type Converted, type Related } from './resource.ts'
 import { convertAuthorization } from './security.ts'
 import { convertStorage } from './storage.ts'
+import { convertTieredStorage } from './tiered-storage.ts'
 
 const NO_QUORUM = 'not needed: Ottla keeps its metadata in the Kubernetes API'
 const OVERRIDDEN = 'not converted: the node pools override it'
@@ -35,6 +36,7 @@ export function convertKafka(source: SourceField, related: Related): Converted {
     if (pools.every((pool) => pool !== kafka && pool.at(...path).isPresent)) kafka.at(...path).skip(OVERRIDDEN)
     return values[0]
   }
+  const tieredStorage = convertTieredStorage(source)
   return {
     kind: 'Cluster',
     spec: {
@@ -45,6 +47,9 @@ export function convertKafka(source: SourceField, related: Related): Converted {
       ...convertListeners(kafka.at('listeners'), convertAuthorization(kafka.at('authorization'))),
       config: unlessEmpty(convertBrokerConfig(kafka.at('config'))),
       template: fromPools(['template', 'pod'], convertPod),
+      tieredStorage,
+      serviceAccountAnnotations:
+        tieredStorage && kafka.at('template', 'serviceAccount', 'metadata', 'annotations').take(),
     },
   }
 }

@@ -41,6 +41,7 @@ import { warnOfIgnoredConfigs } from './ignored-configs.ts'
 import { warnOfUnencryptedSasl } from './unencrypted-sasl.ts'
 import { warnOfSharedNodes } from './shared-nodes.ts'
 import { namespacesBeyondReach, removeGrants, withinReach } from '../topics/topic-grants.ts'
+import { tieredStorageReady } from './tiered-storage.ts'
 import { deleteUnboundClaims } from './unused-claims.ts'
 import { protectVolumes } from './volume-protection.ts'
 import { makeWay, resizeVolumes, withFeasibleClaims } from './volumes.ts'
@@ -146,7 +147,8 @@ export class ClusterController {
     const collocation = findCollocation(view.entries, new BrokerFacts([...view.brokers.values()]).placement())
     this.#collocatedPartitions = collocation.collocated.length
     const { clusterId } = state.spec
-    await this.#writeStatus(cluster, { view, incidents, collocation, clusterId, listeners, ...steps })
+    const tieredStorage = await tieredStorageReady(api, view, state)
+    await this.#writeStatus(cluster, { view, incidents, collocation, tieredStorage, clusterId, listeners, ...steps })
     this.#warnings.report(cluster)
     await protectVolumes(api, cluster)
     if (isRefused) await this.#renewCertificates(view, state)

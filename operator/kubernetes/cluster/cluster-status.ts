@@ -18,6 +18,7 @@ import { listenersReady } from './listener-problems.ts'
 import { orphanedData } from './orphaned-data.ts'
 import { tooManyPartitions } from './partition-count.ts'
 import { collocatedReplicas } from './shared-nodes.ts'
+import { TIERED_STORAGE_READY } from './tiered-storage.ts'
 import { rotationCondition } from '../security/authority-secret.ts'
 import type { BrokerSecrets } from '../security/broker-secrets.ts'
 
@@ -41,13 +42,15 @@ export interface ClusterFindings {
   readonly secrets?: BrokerSecrets | undefined
   /** Undefined where the spec is refused. */
   readonly listenerProblems?: readonly ClusterProblem[]
+  /** Undefined without `spec.tieredStorage`. */
+  readonly tieredStorage?: Told | undefined
   readonly clusterId: string | undefined
   readonly listeners: ClusterStatus['listeners']
 }
 
 /** The status that a Cluster should have; the very object that it has when nothing differs. Pure. */
 export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock: Clock): ClusterStatus {
-  const { view, clusterId, listeners, listenerProblems, secrets, collocation } = findings
+  const { view, clusterId, listeners, listenerProblems, secrets, collocation, tieredStorage } = findings
   const { generation } = cluster.metadata
   const told: readonly (readonly [string, Told])[] = [
     ['Ready', readiness(cluster, findings)],
@@ -58,8 +61,14 @@ export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock
     ...(listenerProblems ? [['ListenersReady', listenersReady(listenerProblems)] as const] : []),
     ['TooManyPartitions', tooManyPartitions(view?.entries ?? [])],
     ...(collocation ? [['CollocatedReplicas', collocatedReplicas(cluster, collocation)] as const] : []),
+    ...(tieredStorage ? [[TIERED_STORAGE_READY, tieredStorage] as const] : []),
   ]
-  let { conditions } = cluster.status ?? {}
+  let conditions: readonly Condition[] | undefined = cluster.status?.conditions?.filter(
+    ({ type }) => type !== TIERED_STORAGE_READY || tieredStorage !== undefined,
+  )
+  const isBucketUsed =
+    tieredStorage !== undefined &&
+    [...(view?.brokers.values() ?? [])].some(({ status }) => status?.tieredStorage?.hasWritten)
   for (const [type, condition] of told) {
     const before = conditions?.find((each) => each.type === type)
     const next = { type, ...condition, observedGeneration: generation }
@@ -77,6 +86,7 @@ export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock
       selector: selectorText(selectorLabels(cluster)),
     }),
     ...(view !== undefined && versionsOf(view)),
+    ...(isBucketUsed && { tieredStorageInUse: true }),
     ...(clusterId !== undefined && { clusterId }),
     ...(listeners !== undefined && { listeners }),
   }

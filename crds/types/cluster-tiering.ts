@@ -1,0 +1,16 @@
+/** `Cluster.spec.tieredStorage`. */
+export interface ClusterTieredStorage {
+  readonly s3: ClusterS3
+}
+
+export interface ClusterS3 {
+  readonly bucket: string
+  readonly prefix?: string
+  readonly region?: string
+  readonly endpoint?: string
+  readonly forcePathStyle?: boolean
+  /** Holds `ca.crt`. */
+  readonly caSecretName?: string
+  /** Without it, brokers use the AWS SDK's credential chain. */
+  readonly credentialsSecretName?: string
+}
