@@ -75,7 +75,8 @@ export class RefusedBatches {
       this.#count = 0
     }
     let byProducer = this.#producersOf(batch)
-    if (byProducer === undefined) this.#batches.add(topicOf(batch), partition, (byProducer = new Map()))
+    if (byProducer === undefined)
+      this.#batches.add(topicOf(batch), partition, (byProducer = new Map<number, RefusedBatch>()))
     const producerId = recordBatch.producerId(records, 0)
     if (!byProducer.has(producerId)) this.#count++
     const producerEpoch = recordBatch.producerEpoch(records, 0)
