@@ -61,6 +61,7 @@ import { readSecurityLevel, refuseIfSecured, SECURED } from './lifecycle/secured
 import { Transactions } from './coordinator/transaction/transactions.ts'
 import type { ObjectStore } from './storage/remote/object-store.ts'
 import { KNOWN_FEATURES, SECURITY_VERSION, TRANSACTION_VERSION } from '../crds/rules/features.ts'
+import type { ClusterBackup } from './recovery/bucket/cluster-backup.ts'
 import type { Tiering } from './tiering/tiering.ts'
 import { supportsFullInt64 } from './metadata/int64-support-0.1.ts'
 
@@ -194,7 +195,8 @@ export class Broker {
       },
     )
     this.logs = logs
-    this.#snapshots = new SnapshotWriter({ brokerId, metadata, configs, logs, disk, clock, timers, logger })
+    const hasBucket = dependencies.objectStore !== undefined
+    this.#snapshots = new SnapshotWriter({ brokerId, metadata, configs, logs, disk, clock, timers, logger, hasBucket })
     this.replication = new Replication({
       brokerId,
       clusterId,
@@ -313,6 +315,7 @@ export class Broker {
     configs.subscribe(() => this.replicas.updateConfigs())
     this.reclaimer = new DataReclaimer({
       ...{ brokerId, store, metadata, logs, disk, timers, logger },
+      isUnmarked: (topicId) => this.backup?.deletedTopics.isUnmarked(topicId) === true,
       restoreInternalTopics: async () => {
         for (const name of INTERNAL_TOPICS) await restoreInternalTopic(store, metadata, topicToCreate(context, name))
       },
@@ -362,7 +365,7 @@ export class Broker {
     )
     await this.logs.lossesAreKnown()
     await this.#startTiering()
-    this.groups.start()
+    this.groups.start(this.backup?.initialOffsets)
     this.transactions.start()
     this.replication.start(this.replicas, this.#brokerEpoch)
     await this.replicas.start(this.#brokerEpoch)
@@ -371,6 +374,7 @@ export class Broker {
     this.#incarnation = incarnation
     void this.#producerIds.prepare()
     this.reclaimer.start(incarnation)
+    this.backup?.start()
     this.#offlineReporter = this.#reportOffline(incarnation)
     const tiering = this.#tiering
     this.#tieringReporter = tiering && new TieringReporter({ store, timers, logger, brokerId, incarnation, tiering })
@@ -381,7 +385,10 @@ export class Broker {
     const { store, timers, logger } = this.#dependencies
     const { brokerId, config } = this.#options
     const incarnation = this.#incarnation
-    if (incarnation === undefined || !config.get('controlled.shutdown.enable')) return
+    if (incarnation === undefined) return
+    // While it still coordinates its groups.
+    if (this.backup !== undefined && this.#tiering?.problem === undefined) await this.backup.saveBeforeStop()
+    if (!config.get('controlled.shutdown.enable')) return
     await controlledShutdown({
       ...{ store, metadata: this.metadata, timers, logger, brokerId, incarnation },
       timeoutMs: config.get('ottla.controlled.shutdown.timeout.ms'),
@@ -431,14 +438,22 @@ export class Broker {
     return this.#tiering
   }
 
+  /** Likewise. */
+  get backup(): ClusterBackup | undefined {
+    return this.#tiering?.backup
+  }
+
   async #startTiering(): Promise<void> {
     const { objectStore } = this.#dependencies
     if (objectStore === undefined) return
     const { Tiering } = await import('./tiering/tiering.ts')
-    const { metadata, replicas, configs } = this
+    const { metadata, replicas, configs, groups } = this
+    const state = metadata.cluster
+    if (state === undefined) throw new Error('the ClusterState was deleted while the broker started')
     this.#tiering = new Tiering({
       ...this.#dependencies,
-      ...{ objectStore, metadata, replicas },
+      ...{ objectStore, metadata, replicas, configs, groups, state },
+      listenerName: this.#options.interBrokerListener,
       clusterId: this.#options.clusterId,
       brokerId: this.#options.brokerId,
       readEntry: this.replication.readEntry,

@@ -734,6 +734,14 @@ export const BROKER_CONFIGS = {
     documentation:
       'Kafka clients cannot create partitions beyond this total for the cluster. Existing ones are not affected.',
   },
+  'ottla.remote.backup.interval.ms': {
+    type: 'long',
+    defaultValue: '300000',
+    importance: 'medium',
+    validator: atLeast(1000),
+    update: 'cluster-wide',
+    documentation: 'How often the metadata and the group offsets are saved to the bucket of tiered storage.',
+  },
   'ottla.remote.delete.delay.ms': {
     type: 'long',
     defaultValue: '600000',

@@ -4,7 +4,7 @@
  * Invariants:
  * - A directory that a partition entry refers to is never erased here.
  * - There are two orders: a deletion record (`crds/types/deletions.ts`), and a stray id in the Broker's annotation. Missing metadata is none.
- * - A deletion is confirmed only when no directory of its topic id would survive a restart.
+ * - A deletion is confirmed only when no directory of its topic id would survive a restart, and a tiered topic is marked in the bucket.
  */
 import { createHash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
@@ -35,6 +35,8 @@ export interface DataReclaimerOptions {
   readonly disk: Disk
   readonly timers: Timers
   readonly logger: Logger
+  /** Whether a deletion still has to be marked in the bucket. */
+  readonly isUnmarked?: (topicId: string) => boolean
   /** Runs after each scan. Errors: StoreError. */
   readonly restoreInternalTopics: () => Promise<void>
 }
@@ -85,12 +87,13 @@ export class DataReclaimer {
     const { metadata, brokerId, logs, logger } = this.#options
     const broker = metadata.brokerResource(brokerId)
     const ordered = metadata.orderedDeletions()
-    const orders = JSON.stringify([ordered, broker?.metadata.annotations?.[DELETE_STRAY_ANNOTATION]])
+    const unmarked = ordered.filter((topicId) => this.#options.isUnmarked?.(topicId))
+    const orders = JSON.stringify([ordered, unmarked, broker?.metadata.annotations?.[DELETE_STRAY_ANNOTATION]])
     if (logs.isOffline || (orders === this.#scannedOrders && --this.#checksUntilScan > 0)) return
     this.#scannedOrders = orders
     this.#checksUntilScan = CHECKS_PER_SCAN
     try {
-      const storage = await this.#reclaim(new Set(ordered), broker)
+      const storage = await this.#reclaim(new Set(ordered), unmarked, broker)
       if (broker !== undefined && !this.#isClosed) await this.#report(broker, incarnation, storage)
       if (!this.#isClosed) await this.#options.restoreInternalTopics()
       this.#lastFailure = undefined
@@ -101,11 +104,18 @@ export class DataReclaimer {
     }
   }
 
-  async #reclaim(ordered: ReadonlySet<string>, broker: Broker | undefined): Promise<BrokerStorage> {
+  async #reclaim(
+    ordered: ReadonlySet<string>,
+    unmarked: readonly string[],
+    broker: Broker | undefined,
+  ): Promise<BrokerStorage> {
     const { metadata } = this.#options
     const all = await this.#directories.list()
     const isDeleted = ({ topicId }: PartitionDirectory): boolean => topicId !== undefined && ordered.has(topicId)
-    const unfinished = new Set((await this.#erase(all.filter(isDeleted))).map(({ topicId }) => topicId))
+    const unfinished = new Set([
+      ...unmarked,
+      ...(await this.#erase(all.filter(isDeleted))).map(({ topicId }) => topicId),
+    ])
     const found = groupStrays(
       all.filter((each) => !isDeleted(each) && !this.#isInUse(each) && !this.#isBeingDeleted(each)),
       broker?.metadata.uid,

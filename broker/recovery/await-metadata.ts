@@ -9,11 +9,13 @@ import type { Timers } from '../../common/timers.ts'
 import { clusterStateRef, type ClusterState } from '../../crds/types/cluster-state.ts'
 import { recoveryIdOf, wasRecovered } from '../../crds/rules/recovery.ts'
 import { refOf } from '../../crds/types/resource.ts'
-import { isBlank } from '../../crds/types/volume-contents.ts'
+import { isBlank, type VolumeContents } from '../../crds/types/volume-contents.ts'
 import { encodeVolumeReport, volumeReportName } from '../../crds/types/volume-report.ts'
 import { createIfAbsent } from '../../store/create-if-absent.ts'
 import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import { throughOutages } from '../lifecycle/broker-lifecycle.ts'
+import type { ObjectStore } from '../storage/remote/object-store.ts'
+import { BackupSearch } from './backup-search.ts'
 import { readVolume } from './read-volume.ts'
 import { readSnapshot } from './snapshot-file.ts'
 
@@ -24,6 +26,7 @@ export interface AwaitMetadataOptions {
   readonly disk: Disk
   readonly timers: Timers
   readonly logger: Logger
+  readonly objectStore?: ObjectStore | undefined
 }
 
 const POLL_MS = 500
@@ -32,7 +35,8 @@ const POLL_MS = 500
 export async function awaitMetadata(options: AwaitMetadataOptions): Promise<string> {
   const { store, timers, logger } = options
   const ref = clusterStateRef(store.namespace)
-  let reportedId: string | undefined
+  const search = new BackupSearch(options)
+  let reported: { recoveryId: string; volume: VolumeContents } | undefined
   let isFirstPoll = true
   const poll = async (): Promise<string | undefined> => {
     const state = await store.get('ClusterState', ref)
@@ -40,8 +44,14 @@ export async function awaitMetadata(options: AwaitMetadataOptions): Promise<stri
       if (isFirstPoll) logger.info({ ...ref }, 'waiting for the ClusterState')
     } else if (state.spec.recovery !== undefined) {
       const recoveryId = recoveryIdOf(state)
-      if (recoveryId !== undefined && recoveryId !== reportedId) await reportVolume(recoveryId, options)
-      reportedId = recoveryId
+      if (recoveryId === undefined) return undefined
+      const known = reported?.recoveryId === recoveryId ? reported.volume : undefined
+      const volume = known ?? (await readVolume(options.disk, options.folder, options.brokerId, logger))
+      const backup = isBlank(volume) ? search.resultFor(recoveryId, state.spec.restoreFrom) : undefined
+      if (known !== undefined && (backup === undefined || backup === known.backup)) return undefined
+      const contents = { ...volume, ...(backup && { backup }) }
+      await reportVolume(recoveryId, contents, options)
+      reported = { recoveryId, volume: contents }
     } else if (await needsRecovery(state, options)) await requestRecovery(state, options)
     else return state.spec.clusterId
     return undefined
@@ -59,7 +69,7 @@ async function needsRecovery(state: ClusterState, options: AwaitMetadataOptions)
   const brokers = await store.list('Broker')
   if (brokers.every(({ status }) => status?.acknowledged === undefined)) {
     // Only an acknowledged broker takes producer ids, so this ClusterState is older than the Brokers.
-    if (nextProducerId > 0) return true
+    if (nextProducerId > 0 || state.spec.restoreFrom !== undefined) return true
     const volume = await readVolume(disk, folder, brokerId, logger)
     return !isBlank(volume) || (volume.clusterId ?? clusterId) !== clusterId
   }
@@ -83,9 +93,12 @@ async function requestRecovery(state: ClusterState, { store, logger }: AwaitMeta
   }
 }
 
-async function reportVolume(recoveryId: string, options: AwaitMetadataOptions): Promise<void> {
-  const { store, disk, folder, brokerId, logger } = options
-  const volume = await readVolume(disk, folder, brokerId, logger)
+async function reportVolume(recoveryId: string, volume: VolumeContents, options: AwaitMetadataOptions): Promise<void> {
+  const { store, brokerId, logger } = options
+  // Of two reports that were created in one second, the operator could take either.
+  for (const report of volume.backup === undefined ? [] : await store.list('VolumeReport')) {
+    if (report.spec.brokerId === brokerId) await store.delete('VolumeReport', refOf(report))
+  }
   for (const spec of encodeVolumeReport(recoveryId, brokerId, volume)) {
     const metadata = { namespace: store.namespace, name: volumeReportName(spec) }
     await createIfAbsent(store, { kind: 'VolumeReport', metadata, spec })

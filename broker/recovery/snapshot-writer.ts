@@ -27,6 +27,7 @@ export interface SnapshotWriterOptions {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
+  readonly hasBucket: boolean
 }
 
 /** Collects the changes of a failover into one write, after the failover. */
@@ -122,6 +123,7 @@ export class SnapshotWriter {
       previous: this.#snapshot,
       deletedTopicIds: this.#deletedTopicIds,
       nowMs: clock.wallMs(),
+      hasBucket: this.#options.hasBucket,
     })
     this.#setSnapshot(snapshot)
     this.#deletedTopicIds.clear()

@@ -1,7 +1,8 @@
 /** Builds the next metadata snapshot from the metadata cache and the previous snapshot (docs/design/recovery.md, V1 and V2). */
-import type { ClusterState } from '../../crds/types/cluster-state.ts'
+import { ownershipOf, type ClusterState } from '../../crds/types/cluster-state.ts'
 import type { BrokerConfig } from '../../config/resolve.ts'
 import { recordedDeletions } from '../../crds/types/deletions.ts'
+import { highestLevels, withoutVolumeFeatures } from '../../crds/rules/features.ts'
 import { withoutBrokenLastApplied } from '../../crds/rules/last-applied.ts'
 import { ELECT_ANNOTATION, REASSIGN_ANNOTATION } from '../../crds/rules/topic-commands.ts'
 import type { Topic } from '../../crds/types/topic.ts'
@@ -26,6 +27,7 @@ export interface SnapshotSources {
   /** Deletions seen since the previous snapshot. */
   readonly deletedTopicIds: Iterable<string>
   readonly nowMs: number
+  readonly hasBucket: boolean
 }
 
 export function takeSnapshot(sources: SnapshotSources): MetadataSnapshot {
@@ -45,6 +47,7 @@ export function takeSnapshot(sources: SnapshotSources): MetadataSnapshot {
   const sliceNames = [...metadata.keys()].flatMap((key) => metadata.sliceOf(key) ?? [])
   // The CRDs of an earlier release drop the field.
   const security = state.spec.security ?? previous?.security
+  const ownership = sources.hasBucket ? ownershipOf(state) : (state.spec.ownership ?? previous?.ownership)
   const defaults = sources.config.topic({})
   return {
     savedAtMs,
@@ -62,6 +65,8 @@ export function takeSnapshot(sources: SnapshotSources): MetadataSnapshot {
       return { brokerId, ...(cordoned !== undefined && { cordoned }), ...(config !== undefined && { config }) }
     }),
     ...(security && { security }),
+    features: highestLevels([previous?.features, withoutVolumeFeatures(state.spec.features)]),
+    ...(ownership && { ownership }),
     quotas: [...metadata.clientQuotas()].map(({ spec }) => spec),
     groupConfigs: metadata.configuredGroups().map((groupId) => ({ groupId, config: metadata.groupConfig(groupId) })),
     topics: [...topics.values()].filter(({ topicId }) => !deleted.has(topicId)),

@@ -9,6 +9,8 @@ import type { BrokerConfig } from '../../config/resolve.ts'
 import { clusterStateRef } from '../../crds/types/cluster-state.ts'
 import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
+import { ClusterBackup, type ClusterBackupOptions } from '../recovery/bucket/cluster-backup.ts'
+import { checkOwner } from '../recovery/bucket/owner.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 import { DownloadCache } from '../storage/remote/download-cache.ts'
@@ -19,7 +21,7 @@ import { Problems, type TieringProblem } from './problems.ts'
 import { TieredReplica, type TieredReplicaDependencies } from './tiered-replica.ts'
 import { RoleEndedError } from './tiering-context.ts'
 
-export interface TieringOptions {
+export interface TieringOptions extends Omit<ClusterBackupOptions, 'bucket' | 'checkWritable' | 'report'> {
   readonly clusterId: string
   readonly brokerId: number
   readonly objectStore: ObjectStore
@@ -28,8 +30,6 @@ export interface TieringOptions {
   readonly replicas: ReplicaManager
   readonly readEntry: (key: string) => Promise<Partition['entry'] | undefined>
   readonly config: () => BrokerConfig
-  /** Throws if another cluster owns the prefix. */
-  readonly checkOwner?: () => Promise<void>
   /** Of downloads. */
   readonly cacheBytes: number
   readonly clock: Clock
@@ -46,6 +46,7 @@ const HOUSEKEEPING_MS = 5000
 export class Tiering {
   readonly bucket: Bucket
   readonly problems: Problems
+  readonly backup: ClusterBackup
   readonly #options: TieringOptions
   readonly #shared: TieredReplicaDependencies
   readonly #replicas = new Map<Partition, TieredReplica>()
@@ -76,6 +77,12 @@ export class Tiering {
       checkWritable: () => this.checkWritable(),
       isCurrent: (partition) => this.#isCurrent(partition),
     }
+    this.backup = new ClusterBackup({
+      ...options,
+      bucket: this.bucket,
+      checkWritable: () => this.checkWritable(),
+      report: (task, error) => this.problems.set(task, error),
+    })
     this.#unsubscribe = options.replicas.subscribe((partition) => this.#partitionChanged(partition))
     this.#keepHouse()
   }
@@ -102,7 +109,7 @@ export class Tiering {
   async checkWritable(): Promise<void> {
     this.#checkOpen()
     await this.#probeOnce()
-    await this.#options.checkOwner?.()
+    await checkOwner(this.bucket, this.#options.state)
   }
 
   /** What is under way fails, and is not reported. */
@@ -111,6 +118,7 @@ export class Tiering {
     this.#unsubscribe()
     this.#timer?.cancel()
     this.problems.close()
+    this.backup.close()
     for (const replica of this.#replicas.values()) replica.close()
     this.#shared.cache.close()
     await this.bucket.close()

@@ -58,6 +58,7 @@ cluster:
     size: 10Gi
   # For tiered storage, name a bucket: see docs/use/tiered-storage.md.
   # tieredStorage: { s3: { bucket: my-bucket } }
+  # To restore a lost cluster from it, add tieredStorage.restoreFrom: see docs/operate/backup.md.
 
 crds:
   # Updates the CRDs before an upgrade, which Helm does not do. With false, apply the chart's crds/ yourself.

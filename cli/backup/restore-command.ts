@@ -4,7 +4,7 @@ import { StoreError } from '../../store/resource-store.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { readBackup } from './backup-file.ts'
 import { parseFileArgs, withKubernetes } from './kubernetes-session.ts'
-import { planRestore, planVolumesOnly, type RestoreOptions } from './restore-plan.ts'
+import { planRestore, planVolumesOnly, withRestoreFrom, type RestoreOptions } from './restore-plan.ts'
 import type { RestoreStep } from './restore-step.ts'
 import { apiKind, nameOf, refTo } from './saved-object.ts'
 
@@ -16,6 +16,7 @@ Objects that exist are kept, so the command can be repeated. Run it after instal
 - is standard input.
 
   --dry-run          print the steps, and change nothing
+  --from-bucket ID   restore topics, records and group offsets of cluster ID from tiered storage; implies --no-volumes
   --no-volumes       reattach no volumes; brokers without a PVC start empty
   --overwrite-users  also reset Users and their Secrets that differ from the backup
   --volumes-only     without a backup: only recreate the namespace and the PVCs of a Cluster's released volumes
@@ -30,12 +31,18 @@ export async function restoreCommand(args: readonly string[]): Promise<number> {
   }
   const { path, values } = parseFileArgs('restore', args, {
     'dry-run': { type: 'boolean' },
+    'from-bucket': { type: 'string' },
     'no-volumes': { type: 'boolean' },
     'overwrite-users': { type: 'boolean' },
     'volumes-only': { type: 'boolean' },
   })
-  const options = { hasVolumes: values['no-volumes'] !== true, overwritesUsers: values['overwrite-users'] === true }
-  const source = values['volumes-only'] === true ? parseClusterRef(path, options) : await readBackup(path)
+  const clusterId = values['from-bucket']
+  const options = {
+    hasVolumes: values['no-volumes'] !== true && clusterId === undefined,
+    overwritesUsers: values['overwrite-users'] === true,
+  }
+  let source = values['volumes-only'] === true ? parseClusterRef(path, options) : await readBackup(path)
+  if (typeof clusterId === 'string' && 'createdAt' in source) source = withRestoreFrom(source, clusterId)
   const print = (line: string): void => void process.stdout.write(`${line}\n`)
   await withKubernetes(async (api) => {
     if ('createdAt' in source) print(`Backup of ${source.createdAt}`)

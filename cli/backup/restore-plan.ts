@@ -1,7 +1,7 @@
 /** Compares a backup with what exists, by reads only. A restore creates what is missing, and so can be repeated. */
 import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
 import type { Cluster } from '../../crds/types/cluster.ts'
-import { clusterStateRef } from '../../crds/types/cluster-state.ts'
+import { CLUSTER_ID_PATTERN, clusterStateRef } from '../../crds/types/cluster-state.ts'
 import type { ObjectRef } from '../../crds/types/resource.ts'
 import type { TopicSpec } from '../../crds/types/topic.ts'
 import type { UserSpec } from '../../crds/types/user.ts'
@@ -41,7 +41,7 @@ export interface RestoreOptions {
 /** What decides a step besides the object itself. Objects are identified by {@link nameOf}. */
 interface Situation extends RestoreOptions {
   readonly live: ReadonlyMap<string, StoredObject>
-  /** The namespaces of the Clusters that may yet rebuild their metadata from volumes. */
+  /** The namespaces of the Clusters that may yet rebuild their metadata from volumes or from a bucket. */
   readonly recovering: ReadonlySet<string>
   /** With their overflow Secrets. */
   readonly verifierSecrets: ReadonlySet<string>
@@ -72,7 +72,8 @@ export async function planRestore(api: ApiClient, backup: Backup, options: Resto
     // A Cluster that exists has created any PVC that it lacked.
     const steps = options.hasVolumes && !live.has(nameOf(saved)) ? await planVolumes(api, backup, cluster, claims) : []
     volumeSteps.push(...steps, ...claims.flatMap((claim) => replacedVolume(backup, claim)))
-    if (claims.length + steps.length > 0 && !(await isServing(api, cluster))) recovering.add(namespace)
+    const hasSource = claims.length + steps.length > 0 || cluster.spec.tieredStorage?.restoreFrom !== undefined
+    if (hasSource && !(await isServing(api, cluster))) recovering.add(namespace)
     const verifiers = secretName({ namespace, name: verifierSecretName(name) })
     const { annotations } = objects.find((each) => nameOf(each) === verifiers)?.metadata ?? {}
     verifierSecrets.add(verifiers)
@@ -85,6 +86,18 @@ export async function planRestore(api: ApiClient, backup: Backup, options: Resto
   )
   const situation = { ...options, live, recovering, verifierSecrets, users }
   return [...volumeSteps, ...objects.map((object) => stepFor(object, situation))].sort((a, b) => rank(a) - rank(b))
+}
+
+/** The backup, with its tiered Cluster set to restore `clusterId` from its bucket. Errors: UsageError. */
+export function withRestoreFrom(backup: Backup, clusterId: string): Backup {
+  const clusters = backup.objects.filter(({ kind }) => kind === 'Cluster') as Cluster[]
+  const [cluster] = clusters
+  if (!CLUSTER_ID_PATTERN.test(clusterId)) throw new UsageError('--from-bucket takes the id of the lost cluster')
+  if (clusters.length !== 1 || cluster?.spec.tieredStorage === undefined) {
+    throw new UsageError('--from-bucket needs a backup of one Cluster, with spec.tieredStorage')
+  }
+  const spec = { ...cluster.spec, tieredStorage: { ...cluster.spec.tieredStorage, restoreFrom: clusterId } }
+  return { ...backup, objects: backup.objects.map((each) => (each.kind === 'Cluster' ? { ...each, spec } : each)) }
 }
 
 /** For a Cluster of which only released volumes are left. Errors: UsageError, CommandFailure, StoreError. */

@@ -7,7 +7,7 @@ import { ApiError } from '../../store/kubernetes/api-error.ts'
 import type { Backup } from './backup-file.ts'
 import { collectObjects } from './collect-objects.ts'
 import { runSteps } from './restore-command.ts'
-import { planRestore, planVolumesOnly, type RestoreOptions } from './restore-plan.ts'
+import { planRestore, planVolumesOnly, withRestoreFrom, type RestoreOptions } from './restore-plan.ts'
 import { apiKind, nameOf, type SavedKind, type StoredObject } from './saved-object.ts'
 
 const CREATED_AT = '2026-06-01T00:00:00Z'
@@ -196,6 +196,21 @@ describe('backup and restore', () => {
       lines.filter((line) => /Topic|Volume/.test(line)),
       ['create Topic shop/orders'],
     )
+  })
+
+  it('has a tiered Cluster restore its bucket, and leaves the Topics to that', async () => {
+    assert.throws(() => withRestoreFrom(backup, 'id'), /needs a backup of one Cluster, with spec.tieredStorage/)
+    const tieredStorage = { s3: { bucket: 'b' } }
+    put('Cluster', 'kafka/ottla', { spec: { ...(await get('Cluster', 'kafka/ottla')).spec, tieredStorage } })
+    await collect()
+    assert.throws(() => withRestoreFrom(backup, '../id'), /takes the id of the lost cluster/)
+    backup = withRestoreFrom(backup, 'id')
+    api = new FakeApi()
+    const lines = await restore({ hasVolumes: false })
+    assert.match(lines.filter((line) => /Topic|Volume/.test(line)).join(), /^skip Topic shop\/orders[^,]*$/)
+    assert.ok(lines.includes('create User shop/app'))
+    const { spec } = await get('Cluster', 'kafka/ottla')
+    assert.partialDeepStrictEqual(spec, { tieredStorage: { ...tieredStorage, restoreFrom: 'id' } })
   })
 
   it('creates no Cluster after a failure, and completes when repeated', async () => {

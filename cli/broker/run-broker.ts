@@ -90,7 +90,7 @@ export async function runBroker(
   closers.push(() => opened.close())
   const { store } = opened
   const folder = join(dataDir, `broker-${brokerId}`)
-  const clusterId = await awaitMetadata({ brokerId, folder, store, disk, timers, logger })
+  const clusterId = await awaitMetadata({ brokerId, folder, store, objectStore, disk, timers, logger })
   const state = await throughOutages(store, timers, logger, () =>
     store.get('ClusterState', clusterStateRef(store.namespace)),
   )

@@ -11,6 +11,7 @@ export const OPTION_FLAGS = {
   httpsPort: 'https-port',
   dataDir: 'data-dir',
   tieredStorageDir: 'tiered-storage-dir',
+  restoreFrom: 'restore-from',
   brokers: 'brokers',
   logLevel: 'log-level',
 } as const

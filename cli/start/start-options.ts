@@ -5,6 +5,7 @@ import { parseArgs } from 'node:util'
 import type { InitialTopic } from '../../broker/lifecycle/create-initial-topics.ts'
 import type { LogLevel } from '../../common/logger.ts'
 import { ignoredWarning, listProblems } from '../../config/static-config.ts'
+import { CLUSTER_ID_PATTERN } from '../../crds/types/cluster-state.ts'
 import { UsageError } from '../shared/errors.ts'
 import { parseLogLevel } from '../shared/log-level.ts'
 import type { TieredStorage } from '../shared/tiered-storage.ts'
@@ -28,6 +29,8 @@ export interface StartOptions extends Addresses {
   readonly warning?: string
   readonly security?: StartSecurity
   readonly tieredStorage?: TieredStorage
+  /** The id of a cluster in tiered storage. */
+  readonly restoreFrom?: string
   /** To create before clients are served. */
   readonly topics: readonly InitialTopic[]
 }
@@ -46,12 +49,14 @@ stops and starts each by itself.
   --tiered-storage-dir DIR
                        where topics with remote.storage.enable=true keep their older records; for S3, use
                        tieredStorage in the config file (docs/use/tiered-storage.md)
+  --restore-from ID    on an empty data directory, restore the cluster with this id from tiered storage
+                       (docs/operate/backup.md)
   --brokers N          how many brokers to run (default 1); with 3 or more, topics get 3 replicas, 2 of them in sync
                        at least for acks=all (default.replication.factor, min.insync.replicas)
   --set KEY=VALUE      a broker config by Kafka's name, such as log.retention.hours=24; may be repeated (or --override)
   --config FILE        same as FILE: Kafka's server.properties, or YAML with host, advertisedHost, port, httpPort,
-                       httpsPort, dataDir, tieredStorageDir, tieredStorage, brokers, logLevel, config (a map), and
-                       security, listeners and users (docs/security/authentication.md)
+                       httpsPort, dataDir, tieredStorageDir, tieredStorage, restoreFrom, brokers, logLevel, config
+                       (a map), and security, listeners and users (docs/security/authentication.md)
   --container          act like Apache's, Confluent's and Bitnami's images: read KAFKA_* variables, listen on all
                        addresses, and keep data in /var/lib/kafka/data
   --allow-security-downgrade
@@ -83,6 +88,7 @@ export async function parseStartOptions(
   const tieredStorage =
     (settings.tieredStorage ?? settings.options.tieredStorageDir) &&
     (await import('./tiered-storage.ts')).resolveTieredStorage(settings, dataDir)
+  const restoreFrom = resolveRestoreFrom(settings)
   const { value = 'info', origin } = settings.options.logLevel ?? {}
   const logLevel = settings.attempt(() => parseLogLevel(value, origin)) ?? 'info'
   checkSingleNode(settings)
@@ -106,8 +112,18 @@ export async function parseStartOptions(
     topics,
     ...(security && { security }),
     ...(tieredStorage && { tieredStorage }),
+    ...(restoreFrom !== undefined && { restoreFrom }),
     ...(warning !== undefined && { warning }),
   }
+}
+
+function resolveRestoreFrom(settings: Settings): string | undefined {
+  const { restoreFrom: given, tieredStorageDir } = settings.options
+  if (given === undefined) return undefined
+  if (!CLUSTER_ID_PATTERN.test(given.value)) settings.refuse(given, 'must be the id of the cluster to restore')
+  else if ((settings.tieredStorage ?? tieredStorageDir) === undefined)
+    settings.refuse(given, 'needs --tiered-storage-dir, or tieredStorage in the config file')
+  return given.value
 }
 
 function parseFlags(args: readonly string[]) {
@@ -122,6 +138,7 @@ function parseFlags(args: readonly string[]) {
         'https-port': { type: 'string' },
         'data-dir': { type: 'string' },
         'tiered-storage-dir': { type: 'string' },
+        'restore-from': { type: 'string' },
         brokers: { type: 'string' },
         set: { type: 'string', multiple: true },
         override: { type: 'string', multiple: true },

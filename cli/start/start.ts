@@ -65,21 +65,45 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
   const dependencies = { disk, clock: systemClock, timers, random: systemRandom, logger }
   const folderOf = (brokerId: number): string => join(dataDir, `broker-${brokerId}`)
   // Refuses a directory of Kafka's before any metadata is created for it.
-  for (let brokerId = 0; brokerId < brokerCount; brokerId++) await readClusterId(disk, folderOf(brokerId), brokerId)
+  let hasData = false
+  for (let brokerId = 0; brokerId < brokerCount; brokerId++) {
+    if ((await readClusterId(disk, folderOf(brokerId), brokerId)) !== undefined) hasData = true
+  }
   const store = await openLocalStore({ ...dependencies, folder: join(dataDir, 'metadata'), isStandalone: true })
   closers.push(() => store.close())
   const config = new BrokerConfig({ staticBroker: options.config, memoryLimitBytes: memoryLimitBytes() / brokerCount })
   const storedBrokers = await countBrokerDirectories(disk, dataDir)
-  await ensureCluster(store, brokerCount, storedBrokers)
+  const { restoreFrom } = options
+  const objectStore = restoreFrom === undefined ? undefined : openStore?.()
+  closers.push(() => objectStore?.close())
+  if (restoreFrom !== undefined && objectStore !== undefined && !hasData) {
+    await (await import('./restore.ts')).checkBackup(objectStore, restoreFrom, brokerCount)
+  }
+  const initial = await ensureCluster(store, brokerCount, storedBrokers)
+  if (restoreFrom === undefined && initial.restoreFrom !== undefined && !hasData) {
+    throw new UsageError(`a restore into ${dataDir} has not finished: start with --restore-from ${initial.restoreFrom}`)
+  }
+  if (restoreFrom !== initial.restoreFrom) {
+    const path = '/spec/restoreFrom'
+    await store.patch('ClusterState', CLUSTER, [
+      restoreFrom === undefined ? { op: 'remove', path } : { op: 'add', path, value: restoreFrom },
+    ])
+  }
   const controllers = startControllers({ ...dependencies, store, config })
   closers.push(() => controllers.close())
   await Promise.all(
     Array.from({ length: brokerCount }, (_, brokerId) =>
-      awaitMetadata({ ...dependencies, store, brokerId, folder: folderOf(brokerId) }),
+      awaitMetadata({ ...dependencies, store, objectStore, brokerId, folder: folderOf(brokerId) }),
     ),
   )
   // Read again: a recovery takes the cluster id from the brokers' directories.
   const cluster = await ensureCluster(store, brokerCount, storedBrokers)
+  await objectStore?.close()
+  if (restoreFrom !== undefined && restoreFrom !== cluster.clusterId) {
+    throw new UsageError(
+      `${dataDir} holds cluster ${cluster.clusterId}: restore ${restoreFrom} into an empty data directory`,
+    )
+  }
 
   const security =
     options.security &&

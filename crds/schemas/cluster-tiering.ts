@@ -1,4 +1,5 @@
 import type { Cluster } from '../types/cluster.ts'
+import { CLUSTER_ID_PATTERN } from '../types/cluster-state.ts'
 import type { ClusterS3, ClusterTieredStorage } from '../types/cluster-tiering.ts'
 import { secretName } from './cluster-security.ts'
 import { object, optional, text, truth, type Rule } from './schema.ts'
@@ -37,7 +38,15 @@ const s3 = object<ClusterS3>('An S3-compatible bucket that supports conditional 
 
 export const clusterTieredStorage = object<ClusterTieredStorage>(
   'Where topics with `remote.storage.enable` keep their older records. Cannot be removed once a broker has written to the bucket.',
-  { s3 },
+  {
+    s3,
+    restoreFrom: optional(
+      text(
+        'The id of a lost cluster to restore from the bucket. It acts only on empty volumes, and fences that cluster.',
+        { maxSize: 64, pattern: CLUSTER_ID_PATTERN },
+      ),
+    ),
+  },
 )
 
 const locationOf = (object: string): string =>

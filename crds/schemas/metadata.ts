@@ -5,7 +5,7 @@ import {
   type ClientQuotaSpec,
   type QuotaEntityPart,
 } from '../types/client-quota.ts'
-import type { ClusterStateSpec } from '../types/cluster-state.ts'
+import type { ClusterStateSpec, Ownership } from '../types/cluster-state.ts'
 import { BROKER_CONFIGS } from '../../config/broker-configs.ts'
 import { GROUP_CONFIGS } from '../../config/group-configs.ts'
 import { type GroupConfigSpec } from '../types/group-config.ts'
@@ -43,6 +43,13 @@ export const clusterStateSchema = {
         ),
       ),
       lastRecoveryId: optional(text('The last recovery that completed.', { maxSize: 253 })),
+      restoreFrom: optional(text("The Cluster's `spec.tieredStorage.restoreFrom`.", { maxSize: 253 })),
+      ownership: optional(
+        object<Ownership>('Written by a recovery: the identity under which the cluster writes to its bucket.', {
+          id: text('Without it, the uid of this object.', { maxSize: 253 }),
+          replaces: optional(text('The owner from which a restore took over.', { maxSize: 253 })),
+        }),
+      ),
     },
     {
       rules: [

@@ -27,13 +27,31 @@ export interface ClusterStateSpec {
   /** Present while the metadata is rebuilt from the volumes; an empty object requests that. */
   readonly recovery?: { readonly id?: string; readonly waitingFor?: string; readonly brokers?: number }
   readonly lastRecoveryId?: string
+  /** The id of a cluster in the bucket. A recovery that finds only blank volumes restores that cluster. */
+  readonly restoreFrom?: string
+  /** Written by a recovery. See {@link ownershipOf}. */
+  readonly ownership?: Ownership
 }
+
+/** Tells apart the clusters that have had one cluster id, of which only one may write to the bucket. */
+export interface Ownership {
+  readonly id: string
+  /** On a cluster that was restored from the bucket: the owner at that time. */
+  readonly replaces?: string
+}
+
+/** What `restoreFrom` may be: it becomes a part of keys in the bucket. */
+export const CLUSTER_ID_PATTERN = /^[A-Za-z0-9_-]{1,64}$/
 
 export type ClusterState = Resource<'ClusterState', ClusterStateSpec, never>
 
 /** The one ClusterState of the cluster whose own objects are in `namespace`. */
 export function clusterStateRef(namespace: string): ObjectRef {
   return { namespace, name: 'ottla' }
+}
+
+export function ownershipOf({ metadata, spec }: ClusterState): Ownership {
+  return spec.ownership ?? { id: metadata.uid }
 }
 
 /** What it says of all brokers' configs; undefined: there is none yet. */

@@ -1,6 +1,8 @@
 /** `Cluster.spec.tieredStorage`. */
 export interface ClusterTieredStorage {
   readonly s3: ClusterS3
+  /** The id of a cluster in the bucket, which a Cluster without data becomes. */
+  readonly restoreFrom?: string
 }
 
 export interface ClusterS3 {

@@ -2,6 +2,7 @@
 import type { BrokerSpec } from './broker.ts'
 import type { ClientQuotaSpec } from './client-quota.ts'
 import type { SecurityState } from './cluster-security.ts'
+import type { FeatureLevels, Ownership } from './cluster-state.ts'
 import type { GroupConfigSpec } from './group-config.ts'
 import type { PartitionEntry } from './partition-slice.ts'
 import type { ObjectMeta } from './resource.ts'
@@ -13,6 +14,15 @@ export interface VolumeContents {
   readonly logs: readonly VolumeLog[]
   /** Absent on a new volume, on one written by a version without snapshots, and if the file is corrupt. */
   readonly snapshot?: MetadataSnapshot
+  /** Only with a blank volume, while `restoreFrom` is set: what the broker found in the bucket. */
+  readonly backup?: BucketBackup | { readonly problem: string }
+}
+
+export interface BucketBackup {
+  readonly clusterId: string
+  /** The cluster that a restore replaces. */
+  readonly ownerId: string
+  readonly snapshot: MetadataSnapshot
 }
 
 export interface VolumeLog {
@@ -40,6 +50,9 @@ export interface MetadataSnapshot {
   readonly retentionDefaults: Readonly<Record<string, string>>
   readonly brokers: readonly Pick<BrokerSpec, 'brokerId' | 'cordoned' | 'config'>[]
   readonly security?: SecurityState
+  readonly features?: FeatureLevels
+  /** Only in a cluster that has had a bucket. */
+  readonly ownership?: Ownership
   readonly quotas: readonly ClientQuotaSpec[]
   readonly groupConfigs: readonly GroupConfigSpec[]
   readonly topics: readonly SavedTopic[]
@@ -68,7 +81,14 @@ export interface TopicManifest {
 /** An entry without leader and ISR, which a copy that is written asynchronously cannot vouch for. */
 export type SavedPartition = Pick<
   PartitionEntry,
-  'replicas' | 'addingReplicas' | 'removingReplicas' | 'minIsr' | 'unclean' | 'leaderEpoch' | 'partitionEpoch'
+  | 'replicas'
+  | 'addingReplicas'
+  | 'removingReplicas'
+  | 'minIsr'
+  | 'unclean'
+  | 'tiered'
+  | 'leaderEpoch'
+  | 'partitionEpoch'
 >
 
 export function savedPartition(entry: PartitionEntry): SavedPartition {
@@ -81,6 +101,7 @@ export function savedPartition(entry: PartitionEntry): SavedPartition {
     ...(addingReplicas !== undefined && { addingReplicas }),
     ...(removingReplicas !== undefined && { removingReplicas }),
     ...(unclean !== undefined && { unclean }),
+    ...(entry.tiered === true && { tiered: true }),
   }
 }
 

@@ -32,7 +32,7 @@ import type {
 } from '../../protocol/messages/68-consumer-group-heartbeat.ts'
 import type { ReplicaManager } from '../../replication/replica-manager.ts'
 import { CoordinatorRuntime, type CoordinatorStats, type ShardCounts } from '../runtime/coordinator-runtime.ts'
-import type { CoordinatorResult, TransactionMarker } from '../runtime/coordinator-shard.ts'
+import type { CoordinatorResult, InitialRecords, TransactionMarker } from '../runtime/coordinator-shard.ts'
 import { groupCoordinatorConfigOf, type GroupCoordinatorConfig } from './group-coordinator-config.ts'
 import type { GroupClient } from './group.ts'
 import type { GroupView, GroupViews } from './group-view.ts'
@@ -97,8 +97,8 @@ export class GroupCoordinator implements GroupViews {
   }
 
   /** Coordinates from now on what this broker leads. */
-  start(): void {
-    this.#runtime.start()
+  start(initialRecords?: InitialRecords<GroupShard, GroupRecord>): void {
+    this.#runtime.start(initialRecords)
     this.#unsubscribe = this.#dependencies.metadata.subscribe((delta) => this.#onMetadata(delta))
   }
 
@@ -225,6 +225,11 @@ export class GroupCoordinator implements GroupViews {
       shard.list(stateNames, typeNames),
     )
     return lists.flat()
+  }
+
+  /** Reads the shard of a partition of `__consumer_offsets`; resolves once what was read is committed. */
+  readShard<T>(partition: number, operation: (shard: GroupShard) => T): Promise<T> {
+    return this.#runtime.read(partition, this.#currentConfig().offsetsCommitTimeoutMs, operation)
   }
 
   /** Loads and batches of the shards since the start. */

@@ -33,6 +33,8 @@ export type DescribedClassicGroup = NonNullable<DescribeGroupsResponseInput['gro
 
 export class GroupShard implements CoordinatorShard<GroupRecord> {
   readonly offsets: OffsetManager
+  /** Whether the offsets of a cluster that was restored from its bucket are all in the log. */
+  isRestored = false
   readonly #groups: Map<string, Group>
   readonly #classic: ClassicGroupManager
   readonly #consumer: ConsumerGroupManager
@@ -155,6 +157,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   replay(record: GroupRecord, _offset: number, transactionalProducerId?: number): void {
     if (record.type === 'OffsetCommit') this.offsets.replay(record, transactionalProducerId)
     else if (record.type === 'GroupMetadata') this.#classic.replay(record)
+    else if (record.type === 'OffsetsRestored') this.isRestored = true
     else this.#consumer.replay(record)
   }
 

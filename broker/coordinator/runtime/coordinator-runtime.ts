@@ -18,7 +18,13 @@ import type { TimerHandle, Timers } from '../../../common/timers.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { Partition } from '../../replication/partition.ts'
 import type { ReplicaManager } from '../../replication/replica-manager.ts'
-import type { CoordinatorResult, CoordinatorShard, CoordinatorTimer, RecordSerde } from './coordinator-shard.ts'
+import type {
+  CoordinatorResult,
+  CoordinatorShard,
+  CoordinatorTimer,
+  InitialRecords,
+  RecordSerde,
+} from './coordinator-shard.ts'
 import { ShardHost } from './shard-host.ts'
 
 export interface CoordinatorRuntimeOptions<S extends CoordinatorShard<R>, R> {
@@ -90,13 +96,15 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
   readonly #readQueue: (() => void)[] = []
   #readingCount = 0
   #unsubscribe: (() => void) | undefined
+  #initialRecords: InitialRecords<S, R> | undefined
 
   constructor(options: CoordinatorRuntimeOptions<S, R>) {
     this.#options = options
   }
 
   /** Follows the leaderships of this broker from now on. */
-  start(): void {
+  start(initialRecords?: InitialRecords<S, R>): void {
+    this.#initialRecords = initialRecords
     const { replicas } = this.#options
     this.#unsubscribe = replicas.subscribe((partition) => this.#onPartition(partition))
     for (const partition of replicas.partitions()) this.#onPartition(partition)
@@ -209,6 +217,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     const host: ShardHost<S, R> = new ShardHost({
       ...this.#options,
       partition: slot.partition,
+      initialRecords: this.#initialRecords,
       onFlushed: (elapsedMs) => {
         this.stats.flushCount++
         this.stats.maxFlushMs = Math.max(this.stats.maxFlushMs, elapsedMs)
@@ -231,6 +240,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
         startMs = clock.monotonicMs()
         return host.replayPartition()
       })
+      if (this.#initialRecords !== undefined) await host.appendInitialRecords()
       if (!(await host.becomeActive())) return
       const loadMs = clock.monotonicMs() - startMs
       slot.attempts = 0

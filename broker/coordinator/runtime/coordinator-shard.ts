@@ -8,6 +8,7 @@
  */
 
 import type { RecordCursor } from '../../protocol/records/record.ts'
+import type { Partition } from '../../replication/partition.ts'
 
 export interface TransactionalProducer {
   readonly producerId: number
@@ -69,6 +70,9 @@ export interface CoordinatorShard<R> {
   /** The shard ends: waiting clients are told with `errorCode` (NOT_COORDINATOR, ...). */
   onUnloaded(errorCode: number): void
 }
+
+/** Records that a replayed shard needs before it takes operations. It may give up once `isWanted` is false. */
+export type InitialRecords<S, R> = (shard: S, partition: Partition, isWanted: () => boolean) => Promise<readonly R[]>
 
 export function noRecords<Reply>(reply: Reply): CoordinatorResult<never, Reply> {
   return { records: [], reply }

@@ -21,6 +21,7 @@ import type {
   CoordinatorResult,
   CoordinatorShard,
   CoordinatorTimer,
+  InitialRecords,
   RecordSerde,
   TransactionMarker,
 } from './coordinator-shard.ts'
@@ -34,6 +35,7 @@ export interface ShardHostOptions<S extends CoordinatorShard<R>, R> {
   readonly logger: Logger
   readonly serde: RecordSerde<R>
   readonly createShard: (timer: CoordinatorTimer<R>, partition: Partition) => S
+  readonly initialRecords?: InitialRecords<S, R> | undefined
   /** A batch was committed, so long after its append. */
   readonly onFlushed: (elapsedMs: number) => void
   /** The shard's state is no longer what the partition says; the host is closed. */
@@ -106,6 +108,29 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
       },
       marker: (producerId, isCommit) => this.#shard.replayMarker?.(producerId, isCommit),
     })
+  }
+
+  /** After the replay: appends and replays the initial records, as a part of the load. Errors: they can't be had or appended. */
+  async appendInitialRecords(): Promise<void> {
+    const { partition, serde, clock, initialRecords } = this.#options
+    const isWanted = (): boolean => this.isLoading && partition.leaderEpoch === this.leaderEpoch
+    const records = (isWanted() ? await initialRecords?.(this.#shard, partition, isWanted) : undefined) ?? []
+    const maxBytes = partition.log.config.maxMessageBytes - RECORD_BATCH_OVERHEAD
+    const timestamp = clock.wallMs()
+    const encoded = records.map((record) => ({ timestamp, ...serde.encode(record) }))
+    for (let start = 0, end = 0; start < encoded.length && isWanted(); start = end) {
+      let sizeBytes = 0
+      for (let next = encoded[end]; next !== undefined; next = encoded[++end]) {
+        sizeBytes += RECORD_OVERHEAD_BYTES + next.key.length + (next.value?.length ?? 0)
+        if (sizeBytes > maxBytes && end > start) break
+      }
+      // The ISR may still be too small; the load waits for the commit.
+      const batch = encodeBatch({ records: encoded.slice(start, end) })
+      const outcome = partition.appendAsLeader(batch, 1, { origin: 'coordinator' })
+      if (!outcome.ok) throw coordinatorError(outcome.errorCode, outcome.message)
+      for (const record of records.slice(start, end)) this.#shard.replay(record, this.#loadEndOffset++)
+      await this.#passed((waiter) => partition.whenWritten(this.#loadEndOffset, waiter))
+    }
   }
 
   /**

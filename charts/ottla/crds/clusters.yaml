@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 9bffc1fcb68b6dbc
+    ottla.dev/definition: 91ea0b309f5ae7e8
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -596,6 +596,11 @@ spec:
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                           minLength: 1
                           maxLength: 253
+                    restoreFrom:
+                      description: The id of a lost cluster to restore from the bucket. It acts only on empty volumes, and fences that cluster.
+                      type: string
+                      pattern: ^[A-Za-z0-9_-]{1,64}$
+                      maxLength: 64
                 serviceAccountAnnotations:
                   description: Annotations for the brokers' ServiceAccount, such as `eks.amazonaws.com/role-arn`. A change triggers a rolling restart.
                   type: object

@@ -17,6 +17,7 @@ import { clusterStateRef, type ClusterState, type ClusterStateSpec } from '../..
 import { LiveConfig } from '../../../config/live-config.ts'
 import type { BrokerConfig } from '../../../config/resolve.ts'
 import { recordedDeletions } from '../../../crds/types/deletions.ts'
+import { highestLevels } from '../../../crds/rules/features.ts'
 import { newRecoveryId, recoveryIdOf } from '../../../crds/rules/recovery.ts'
 import { refOf } from '../../../crds/types/resource.ts'
 import { topicsByName } from '../../../crds/types/topic.ts'
@@ -46,6 +47,7 @@ const LATE_BROKER_WAIT_MS = 30_000
 /** Far more ids than a cluster hands out, since a volume without a snapshot does not know the counter. */
 const PRODUCER_ID_GAP = 100_000_000_000
 const MAX_NAMED_BROKERS = 5
+const MAX_WAITING_FOR_LENGTH = 4096
 
 export class RecoveryController {
   readonly #options: RecoveryControllerOptions
@@ -68,7 +70,10 @@ export class RecoveryController {
     const id = recoveryIdOf(state) ?? newRecoveryId(state)
     const survey = surveyVolumes(decodeVolumeReports(id, reports), state.spec)
     if (this.#mayProceed(id, survey)) return await this.#rebuild(id, survey)
-    const waitingFor = [...survey.missing.values()].slice(0, MAX_NAMED_BROKERS).join('; ')
+    const waitingFor = [...survey.missing.values()]
+      .slice(0, MAX_NAMED_BROKERS)
+      .join('; ')
+      .slice(0, MAX_WAITING_FOR_LENGTH)
     const recovery = { id, waitingFor, brokers: survey.namedBrokerCount }
     if (!isDeepStrictEqual(state.spec.recovery, recovery) || state.spec.brokers !== survey.brokerCount) {
       await this.#writeState(state, { ...state.spec, brokers: survey.brokerCount, recovery })
@@ -86,7 +91,7 @@ export class RecoveryController {
 
   async #rebuild(id: string, survey: VolumeSurvey): Promise<Outcome> {
     const { store, clock } = this.#options
-    const { volumes, snapshots } = survey
+    const { volumes, snapshots, backup } = survey
     const slices = await store.list('PartitionSlice')
     const brokers = new BrokerFacts(await store.list('Broker'))
     const declared = topicsByName(await store.list('Topic'))
@@ -98,7 +103,11 @@ export class RecoveryController {
     const config = this.#configUnder(spec)
     const topics = topicsToRecover(survey, slices, [...recordedDeletions(state).keys()])
     const view = SliceView.of(slices)
-    const facts = { volumes, defaultMinIsr: config.topic({}).get('min.insync.replicas') }
+    const facts = {
+      volumes,
+      defaultMinIsr: config.topic({}).get('min.insync.replicas'),
+      isRestore: backup !== undefined,
+    }
     const sliceNames = snapshots.flatMap((snapshot) => snapshot.sliceNames)
     if (!(await this.#apply(removeObsoleteEntries(view, topics), view))) return 'retry'
     if (!(await this.#apply(rebuildEntries(view, topics.values(), sliceNames, facts), view))) return 'retry'
@@ -108,7 +117,10 @@ export class RecoveryController {
     const manifests = undeclared.flatMap((topic) => rebuiltTopic(topic, defaults) ?? [])
     const refusals = await createResources(store, manifests, snapshots[0])
     await this.#writeState(state, spec)
-    const summary = `recovered ${topics.size} topics of cluster ${survey.clusterId} from ${volumes.size} volumes`
+    const source = backup
+      ? `its backup of ${new Date(backup.snapshot.savedAtMs).toISOString()} in the bucket`
+      : `${volumes.size} volumes`
+    const summary = `recovered ${topics.size} topics of cluster ${survey.clusterId} from ${source}`
     this.#notify(state, {
       type: 'Normal',
       reason: 'Recovered',
@@ -154,7 +166,9 @@ export class RecoveryController {
 }
 
 function recoveredState({ recovery, ...stored }: ClusterStateSpec, id: string, survey: VolumeSurvey): ClusterStateSpec {
-  const { clusterId, brokerCount, snapshots } = survey
+  const { clusterId, brokerCount, snapshots, backup } = survey
+  const ownership = backup ? { id, replaces: backup.ownerId } : snapshots.find((each) => each.ownership)?.ownership
+  const features = highestLevels([stored.features, ...snapshots.map((each) => each.features)])
   return {
     ...stored,
     clusterId,
@@ -162,6 +176,8 @@ function recoveredState({ recovery, ...stored }: ClusterStateSpec, id: string, s
     config: snapshots[0]?.config ?? stored.config,
     nextProducerId: Math.max(stored.nextProducerId, ...snapshots.map((each) => each.nextProducerId)) + PRODUCER_ID_GAP,
     ...(snapshots[0]?.security && { security: recoveredSecurity(stored.security, snapshots[0].security) }),
+    ...(Object.keys(features).length > 0 && { features }),
+    ...(ownership && { ownership }),
     lastRecoveryId: id,
   }
 }

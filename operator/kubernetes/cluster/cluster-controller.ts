@@ -21,7 +21,13 @@ import { CLUSTER, SERVICE, type LiveObject } from '../api.ts'
 import { BrokerAddresses } from './broker-addresses.ts'
 import { BrokerSize } from './broker-size.ts'
 import { isOfDeleted, noteDeletionPolicy, removeDeletedData } from './cluster-data.ts'
-import { countRetainedVolumes, recoveryProblem, sizeDuringRecovery } from './cluster-recovery.ts'
+import {
+  countRetainedVolumes,
+  noteRestoreFrom,
+  recoveryProblem,
+  restoreProblem,
+  sizeDuringRecovery,
+} from './cluster-recovery.ts'
 import { isRestartRequested, nextRollStep, rollCluster } from './cluster-roll.ts'
 import { clusterStatus, type ClusterFindings } from './cluster-status.ts'
 import { readCluster, type ClusterView } from '../cluster-view.ts'
@@ -194,7 +200,7 @@ export class ClusterController {
       if (isSettled) await deleteUnboundClaims(api, events, view, state, this.#newClaims)
       const listenerProblems = await findListenerProblems(api, view, size.brokers, secrets?.files)
       for (const each of listenerProblems) this.#warnings.add(each)
-      const problem = hindrance ?? recovering ?? stage.problem ?? secrets?.problem
+      const problem = hindrance ?? recovering ?? restoreProblem(state) ?? stage.problem ?? secrets?.problem
       return { size, roll, secrets, listenerProblems, problem }
     } catch (error) {
       if (!(error instanceof RefusedObjectError)) throw error
@@ -311,16 +317,25 @@ export class ClusterController {
     const { api, store, random, defaultImage } = this.#options
     const ref = clusterStateRef(store.namespace)
     const known = await store.get('ClusterState', ref)
-    if (known !== undefined) return known
+    if (known !== undefined) return await noteRestoreFrom(store, cluster, known)
+    const restoreFrom = cluster.spec.tieredStorage?.restoreFrom
     const clusterId = cluster.status?.clusterId ?? randomUuid(random)
     const volumeCount = await countRetainedVolumes(api, cluster)
     const brokers = Math.max(cluster.spec.brokers, volumeCount)
     // A pinned image may be too old to report its volume. If it is not, its brokers request the recovery themselves.
-    const isRecovery = volumeCount > 0 && (cluster.spec.image ?? defaultImage) === defaultImage
+    const isRecovery =
+      (volumeCount > 0 || restoreFrom !== undefined) && (cluster.spec.image ?? defaultImage) === defaultImage
     return await store.create({
       kind: 'ClusterState',
       metadata: { ...ref, labels: { [CLUSTER_LABEL]: cluster.metadata.name } },
-      spec: { clusterId, brokers, config: {}, nextProducerId: 0, ...(isRecovery && { recovery: {} }) },
+      spec: {
+        clusterId,
+        brokers,
+        config: {},
+        nextProducerId: 0,
+        ...(isRecovery && { recovery: {} }),
+        ...(restoreFrom !== undefined && { restoreFrom }),
+      },
     })
   }
 

@@ -11,6 +11,8 @@ export const EPOCH_GAP = 1000
 export interface RebuildFacts {
   readonly volumes: VolumeSurvey['volumes']
   readonly defaultMinIsr: number
+  /** Whoever restores from the bucket has accepted that the volumes are lost. */
+  readonly isRestore?: boolean
 }
 
 /** Returns `stored` itself if it is already what a recovery writes. */
@@ -18,7 +20,7 @@ export function rebuiltEntry(
   topic: TopicEvidence,
   index: number,
   stored: PartitionEntry | undefined,
-  { volumes, defaultMinIsr }: RebuildFacts,
+  { volumes, defaultMinIsr, isRestore = false }: RebuildFacts,
 ): PartitionEntry {
   const { holders = [], leaderEpoch: seenEpoch = 0, assignment: known } = topic.partitions.get(index) ?? {}
   const assignment =
@@ -26,11 +28,13 @@ export function rebuiltEntry(
   // The assignment may be older than a move. Every log takes part in the election, and leaves by an ordinary reassignment.
   const unassigned = holders.filter((brokerId) => !assignment.replicas.includes(brokerId))
   const replicas = [...assignment.replicas, ...unassigned]
-  if (stored !== undefined && isRebuilt(stored, replicas, seenEpoch)) return stored
+  const hasMarks = (!topic.isTiered || stored?.mustClaim === true) && (!isRestore || stored?.recovery !== undefined)
+  if (stored !== undefined && hasMarks && isRebuilt(stored, replicas, seenEpoch)) return stored
   const leaderEpoch = Math.max(seenEpoch, stored?.leaderEpoch ?? 0) + EPOCH_GAP
   const entry: PartitionEntry = {
     ...assignment,
     ...(unassigned.length > 0 && { removingReplicas: [...(assignment.removingReplicas ?? []), ...unassigned] }),
+    ...(topic.isTiered && { tiered: true, mustClaim: true }),
     topicId: topic.topicId,
     replicas,
     brokerEpochs: replicas.map(() => FENCED_EPOCH),
@@ -43,7 +47,7 @@ export function rebuiltEntry(
   const blankCount = replicas.flatMap((brokerId) => volumes.get(brokerId) ?? []).filter(isBlank).length
   const mayHaveLostRecords = !topic.partitions.has(index) || blankCount >= effectiveMinIsr(entry)
   // Without the mark only an unclean election gives the partition a leader.
-  return mayHaveLostRecords ? entry : { ...entry, recovery: leaderEpoch }
+  return mayHaveLostRecords && !isRestore ? entry : { ...entry, recovery: leaderEpoch }
 }
 
 function isRebuilt(entry: PartitionEntry, replicas: readonly number[], seenEpoch: number): boolean {

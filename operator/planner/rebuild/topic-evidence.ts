@@ -11,6 +11,8 @@ export interface TopicEvidence {
   /** When that snapshot was saved; without one, when the newest log was created. */
   seenAtMs: number
   isInStore: boolean
+  /** Whether any copy of an entry says so. */
+  isTiered: boolean
   /** The brokers that have a log of it. */
   readonly holders: Set<number>
   readonly partitions: Map<number, PartitionEvidence>
@@ -72,6 +74,7 @@ function collectEvidence({ volumes, snapshots }: VolumeSurvey, slices: readonly 
         saved: undefined,
         seenAtMs: -1,
         isInStore: false,
+        isTiered: false,
         holders: new Set(),
         partitions: new Map(),
       }
@@ -118,6 +121,7 @@ function addEvidence(
 ): PartitionEvidence {
   const partition = topic.partitions.get(index) ?? { assignment, holders: [], leaderEpoch: 0 }
   topic.partitions.set(index, partition)
+  topic.isTiered ||= assignment?.tiered === true
   partition.leaderEpoch = Math.max(partition.leaderEpoch, leaderEpoch)
   if ((assignment?.partitionEpoch ?? -1) > (partition.assignment?.partitionEpoch ?? -1))
     partition.assignment = assignment

@@ -1,5 +1,11 @@
 /** Which cluster the reported volumes belong to, and whether enough have reported (docs/design/recovery.md, V6 and V7). Pure. */
-import type { MetadataSnapshot, VolumeContents } from '../../../crds/types/volume-contents.ts'
+import type { ClusterStateSpec } from '../../../crds/types/cluster-state.ts'
+import {
+  isBlank,
+  type BucketBackup,
+  type MetadataSnapshot,
+  type VolumeContents,
+} from '../../../crds/types/volume-contents.ts'
 
 export interface VolumeSurvey {
   readonly clusterId: string
@@ -14,21 +20,45 @@ export interface VolumeSurvey {
   readonly missing: ReadonlyMap<number, string>
   /** Whether the reported volumes describe the missing one well enough to go on without it. */
   readonly isSufficient: boolean
+  /** In a restore from the bucket (V18). Its snapshot is the only one. */
+  readonly backup?: BucketBackup
 }
 
-export function surveyVolumes(
+type Stored = Pick<ClusterStateSpec, 'clusterId' | 'brokers' | 'restoreFrom'>
+
+export function surveyVolumes(reported: ReadonlyMap<number, VolumeContents>, stored: Stored): VolumeSurvey {
+  const { restoreFrom } = stored
+  if (restoreFrom === undefined || ![...reported.values()].every(isBlank)) return survey(reported, stored)
+  const backups = new Map<number, BucketBackup>()
+  const problems = new Map<number, string>()
+  for (const [brokerId, { backup }] of reported) {
+    if (backup !== undefined && 'problem' in backup) problems.set(brokerId, `broker ${brokerId}: ${backup.problem}`)
+    else if (backup?.clusterId === restoreFrom) backups.set(brokerId, backup)
+    else problems.set(brokerId, `broker ${brokerId} has not read the backup of cluster ${restoreFrom}`)
+  }
+  const [backup] = [...backups.values()].sort((a, b) => b.snapshot.savedAtMs - a.snapshot.savedAtMs)
+  const usable = new Map([...reported].filter(([brokerId]) => backups.has(brokerId)))
+  const found = survey(usable, { ...stored, clusterId: restoreFrom }, backup?.snapshot)
+  const missing = new Map([...found.missing].map(([brokerId, why]) => [brokerId, problems.get(brokerId) ?? why]))
+  return { ...found, missing, ...(backup && { backup }) }
+}
+
+function survey(
   reported: ReadonlyMap<number, VolumeContents>,
-  stored: { readonly clusterId: string; readonly brokers: number },
+  stored: Stored,
+  backup?: MetadataSnapshot,
 ): VolumeSurvey {
   const ids = [...reported.values()].flatMap(({ clusterId }) => clusterId ?? [])
   const votes = (id: string): number => ids.filter((other) => other === id).length
-  const clusterId = ids.toSorted().reduce((best, id) => (votes(id) > votes(best) ? id : best), stored.clusterId)
+  const clusterId = backup
+    ? stored.clusterId
+    : ids.toSorted().reduce((best, id) => (votes(id) > votes(best) ? id : best), stored.clusterId)
   const volumes = new Map(
     [...reported].filter(([, volume]) => (volume.clusterId ?? clusterId) === clusterId).sort(([a], [b]) => a - b),
   )
-  const snapshots = [...volumes.values()]
-    .flatMap(({ snapshot }) => snapshot ?? [])
-    .sort((a, b) => b.savedAtMs - a.savedAtMs)
+  const snapshots = backup
+    ? [backup]
+    : [...volumes.values()].flatMap(({ snapshot }) => snapshot ?? []).sort((a, b) => b.savedAtMs - a.savedAtMs)
   const partitions = snapshots[0]?.topics.flatMap((topic) => Object.values(topic.partitions)) ?? []
   const named = new Set([...volumes.keys(), ...partitions.flatMap(({ replicas }) => replicas)])
   const namedBrokerCount = Math.max(-1, ...named) + 1

@@ -241,7 +241,8 @@ export class ConsumerGroupManager {
     const records = this.#canUpgrade(known) ? upgradeRecords(known, topics, clock.wallMs()) : undefined
     if (records === undefined) throw new KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, notConsumerGroup(groupId))
     for (const record of records)
-      if (record.type !== 'GroupMetadata' && record.type !== 'OffsetCommit') group.replay(record)
+      if (record.type !== 'GroupMetadata' && record.type !== 'OffsetCommit' && record.type !== 'OffsetsRestored')
+        group.replay(record)
     return { group, records, migrated: known }
   }
 

@@ -28,7 +28,10 @@ import {
 } from './consumer-group-member.ts'
 import { groupTombstones } from './consumer-group-records.ts'
 
-export type ConsumerGroupRecord = Exclude<GroupRecord, GroupRecordOf<'OffsetCommit' | 'GroupMetadata'>>
+export type ConsumerGroupRecord = Exclude<
+  GroupRecord,
+  GroupRecordOf<'OffsetCommit' | 'GroupMetadata' | 'OffsetsRestored'>
+>
 export type ConsumerGroupState = 'Empty' | 'Assigning' | 'Reconciling' | 'Stable' | 'Dead'
 
 /** From this version of OffsetCommit on, the field of the generation may be a member epoch. */

@@ -42,6 +42,12 @@ export const GROUP_RECORD_TYPES = {
     value: schemas.consumerGroupRegularExpressionValue,
     valueVersion: 0,
   },
+  OffsetsRestored: {
+    id: 20_000,
+    key: schemas.offsetsRestoredKey,
+    value: schemas.offsetsRestoredValue,
+    valueVersion: 0,
+  },
 } as const satisfies Record<string, { id: number; key: Message; value: Message; valueVersion: number }>
 
 export type GroupRecordType = keyof typeof GROUP_RECORD_TYPES

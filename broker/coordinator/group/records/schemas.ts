@@ -37,6 +37,10 @@ export const offsetCommitValue = data({
 })
 export type OffsetCommitValue = Decoded<typeof offsetCommitValue>
 
+/** Not one of Kafka's: the partition has received its offsets from the bucket (docs/design/recovery.md, V20). */
+export const offsetsRestoredKey = data({ name: 'OffsetsRestoredKey', versions: '0', fields: {} })
+export const offsetsRestoredValue = data({ name: 'OffsetsRestoredValue', versions: '0', fields: {} })
+
 export const groupMetadataKey = data({
   name: 'GroupMetadataKey',
   versions: '0',

@@ -203,7 +203,7 @@ export class ConsumerHarness {
 
   #replay(record: GroupRecord): void {
     if (record.type === 'GroupMetadata') this.classic.replay(record)
-    else if (record.type !== 'OffsetCommit') this.manager.replay(record)
+    else if (record.type !== 'OffsetCommit' && record.type !== 'OffsetsRestored') this.manager.replay(record)
   }
 
   #load(): void {

@@ -1,0 +1,189 @@
+/**
+ * A broker's part in keeping the cluster restorable from its bucket (docs/design/recovery.md, V16 to V21). Every broker saves the
+ * offsets that it coordinates and marks deleted topics. The live broker with the lowest id also saves the metadata and sweeps.
+ * The tasks run side by side, so that a slow one delays no other.
+ */
+import { forEachConcurrently } from '../../../common/for-each-concurrently.ts'
+import type { TimerHandle } from '../../../common/timers.ts'
+import { GROUP_METADATA_TOPIC } from '../../../crds/types/topic.ts'
+import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
+import type { GroupShard } from '../../coordinator/group/group-shard.ts'
+import type { GroupRecord } from '../../coordinator/group/records/group-record.ts'
+import type { InitialRecords } from '../../coordinator/runtime/coordinator-shard.ts'
+import { PeerPool, type PeerPoolOptions } from '../../peers/peer-pool.ts'
+import type { Partition } from '../../replication/partition.ts'
+import type { ReplicaManager } from '../../replication/replica-manager.ts'
+import type { BackupContext } from './backup-context.ts'
+import { DeletedTopics } from './deleted-topics.ts'
+import { saveMetadata } from './metadata-backup.ts'
+import { restoredOffsets, saveOffsets } from './offsets-backup.ts'
+
+export interface ClusterBackupOptions extends BackupContext, PeerPoolOptions {
+  readonly groups: GroupCoordinator
+  readonly replicas: ReplicaManager
+  /** Takes the outcome of each attempt at a task: its error, or undefined. */
+  readonly report: (task: string, error: unknown) => void
+}
+
+interface Task {
+  readonly name: string
+  /** Resolves with false to be run again soon. */
+  readonly work: () => Promise<boolean>
+  dueAtMs: number
+  running?: Promise<void> | undefined
+}
+
+const TICK_MS = 1000
+const RETRY_MS = 5000
+const MAX_STOP_DELAY_MS = 1000
+const CONCURRENT_SHARDS = 4
+
+export class ClusterBackup {
+  readonly deletedTopics: DeletedTopics
+  /** For the group coordinator of a cluster that was restored. */
+  readonly initialOffsets: InitialRecords<GroupShard, GroupRecord> | undefined
+  readonly #options: ClusterBackupOptions
+  readonly #peers: PeerPool
+  readonly #metadataTask = task('metadata backup', () => this.#saveMetadata())
+  readonly #offsetsTask = task('offsets backup', () => this.#saveOffsets())
+  readonly #markTask = task('deletion markers', () => this.deletedTopics.mark().then(() => true))
+  readonly #sweepTask = task('deletion sweep', () => this.#sweep())
+  /** The leader epoch and log end at the last save. */
+  readonly #savedShards = new WeakMap<Partition, string>()
+  /** While this broker saves the metadata: by the wall clock. */
+  #writer: { readonly sinceMs: number; savedAtMs?: number } | undefined
+  #partitionsToRestore = ''
+  #deletions = ''
+  #hasChanged = true
+  #timer: TimerHandle | undefined
+  #isClosed = false
+
+  constructor(options: ClusterBackupOptions) {
+    this.#options = options
+    this.#peers = new PeerPool(options, 1)
+    this.deletedTopics = new DeletedTopics(options)
+    this.initialOffsets =
+      options.state.spec.ownership?.replaces === undefined
+        ? undefined
+        : async (shard, replica, isWanted) =>
+            shard.isRestored ? [] : await restoredOffsets(options, this.#peers, replica, isWanted)
+  }
+
+  /** On the broker that saves the metadata: when it last did, or else began to try, by the wall clock. */
+  get savedAtMs(): number | undefined {
+    return this.#writer?.savedAtMs ?? this.#writer?.sinceMs
+  }
+
+  /** Once the broker has joined. */
+  start(): void {
+    this.#options.metadata.subscribe(() => (this.#hasChanged = true))
+    this.#tick()
+  }
+
+  /** Saves once more, but waits only briefly for the bucket. */
+  async saveBeforeStop(): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<undefined>()
+    const timer = this.#options.timers.schedule(MAX_STOP_DELAY_MS, () => resolve(undefined))
+    const saves = [this.#metadataTask, this.#offsetsTask].map(async (each) => {
+      await each.running
+      await this.#run(each)
+    })
+    await Promise.race([promise, Promise.all(saves)])
+    timer.cancel()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#timer?.cancel()
+    this.#peers.close()
+  }
+
+  #tick(): void {
+    const { clock, timers, configs } = this.#options
+    if (this.#isClosed) return
+    if (this.#hasChanged) this.#noteChanges()
+    const nowMs = clock.monotonicMs()
+    const intervalMs = configs.current.get('ottla.remote.backup.interval.ms')
+    for (const each of [this.#metadataTask, this.#offsetsTask, this.#markTask, this.#sweepTask]) {
+      // The interval may have been shortened.
+      each.dueAtMs = Math.min(each.dueAtMs, nowMs + intervalMs)
+      if (each.dueAtMs <= nowMs) void this.#run(each)
+    }
+    this.#timer = timers.schedule(TICK_MS, () => this.#tick())
+  }
+
+  #noteChanges(): void {
+    const { metadata, brokerId, clock } = this.#options
+    this.#hasChanged = false
+    const liveIds = metadata.brokers().flatMap((broker) => (broker.isFenced ? [] : broker.brokerId))
+    const isWriter = Math.min(...liveIds) === brokerId
+    if (isWriter && this.#writer === undefined) this.#metadataTask.dueAtMs = 0
+    this.#writer = isWriter ? (this.#writer ?? { sinceMs: clock.wallMs() }) : undefined
+    const deletions = metadata
+      .orderedDeletions()
+      .filter((id) => this.deletedTopics.isUnmarked(id))
+      .join()
+    if (deletions !== '' && deletions !== this.#deletions) this.#markTask.dueAtMs = 0
+    this.#deletions = deletions
+    if (!isWriter) return
+    // A restore finds only the objects of partitions that the saved metadata lists.
+    const partitionsToRestore = metadata
+      .topics()
+      .filter(({ name, partitions }) => name === GROUP_METADATA_TOPIC || partitions.get(0)?.tiered)
+      .map(({ topicId, partitions }) => `${topicId} ${partitions.size}`)
+      .join()
+    if (partitionsToRestore !== this.#partitionsToRestore) this.#metadataTask.dueAtMs = 0
+    this.#partitionsToRestore = partitionsToRestore
+  }
+
+  #run(task: Task): Promise<void> {
+    return (task.running ??= this.#attempt(task).finally(() => (task.running = undefined)))
+  }
+
+  async #attempt(task: Task): Promise<void> {
+    const { clock, configs, report } = this.#options
+    task.dueAtMs = clock.monotonicMs() + configs.current.get('ottla.remote.backup.interval.ms')
+    try {
+      const isDone = await task.work()
+      report(task.name, undefined)
+      if (isDone) return
+    } catch (error) {
+      if (!this.#isClosed) report(task.name, error)
+    }
+    task.dueAtMs = Math.min(task.dueAtMs, clock.monotonicMs() + RETRY_MS)
+  }
+
+  async #saveMetadata(): Promise<boolean> {
+    const writer = this.#writer
+    if (writer === undefined) return true
+    const startMs = this.#options.clock.wallMs()
+    const isSaved = await saveMetadata(this.#options)
+    if (isSaved) writer.savedAtMs = startMs
+    return isSaved
+  }
+
+  async #saveOffsets(): Promise<boolean> {
+    const { replicas, groups, metadata } = this.#options
+    const indexes = [...(metadata.topic(GROUP_METADATA_TOPIC)?.partitions.keys() ?? [])]
+    let isDone = true
+    await forEachConcurrently(indexes, CONCURRENT_SHARDS, async (index) => {
+      const replica = replicas.partition(GROUP_METADATA_TOPIC, index)
+      // A log that never had a record is unused, or was lost.
+      if (replica?.isLeader !== true || replica.log.nextOffset === 0) return
+      const position = `${replica.leaderEpoch} ${replica.log.nextOffset}`
+      if (this.#savedShards.get(replica) === position) return
+      if (await saveOffsets(this.#options, groups, replica)) this.#savedShards.set(replica, position)
+      else isDone = false
+    })
+    return isDone
+  }
+
+  async #sweep(): Promise<boolean> {
+    if (this.#writer !== undefined) await this.deletedTopics.sweep(this.#writer.savedAtMs ?? 0)
+    return true
+  }
+}
+
+function task(name: string, work: Task['work']): Task {
+  return { name, work, dueAtMs: 0 }
+}

@@ -1,0 +1,53 @@
+/** Saves the metadata snapshot to the bucket (docs/design/recovery.md, V16). */
+import { timelineOf } from '../../../crds/rules/recovery.ts'
+import { clusterStateRef, type ClusterState } from '../../../crds/types/cluster-state.ts'
+import { topicNameOf } from '../../../crds/types/topic.ts'
+import type { MetadataSnapshot, SavedTopic } from '../../../crds/types/volume-contents.ts'
+import { takeSnapshot } from '../take-snapshot.ts'
+import type { BackupContext } from './backup-context.ts'
+import { getObject, listMarkers, metadataKey, trySwap } from './backup-objects.ts'
+
+/** Returns false if this broker's view is not current, or another broker wrote first. Errors: ObjectStoreError, StoreError. */
+export async function saveMetadata(context: BackupContext): Promise<boolean> {
+  const { bucket, clusterId, metadata, configs, clock } = context
+  const key = metadataKey(clusterId)
+  const { value: saved, version } = await getObject<MetadataSnapshot>(bucket, key, true)
+  const marked = await listMarkers(bucket, clusterId)
+  await context.checkWritable()
+  const state = await currentState(context)
+  if (state === undefined) return false
+  // Only a marker takes a tiered topic out. Other topics have nothing to lose, and their deletions may have gone unseen.
+  const stays = ({ name, partitions }: SavedTopic): boolean =>
+    metadata.topic(name) !== undefined || Object.values(partitions).some(({ tiered }) => tiered)
+  const snapshot = takeSnapshot({
+    metadata,
+    state,
+    config: configs.current,
+    previous: saved && { ...saved, topics: saved.topics.filter(stays) },
+    deletedTopicIds: marked,
+    nowMs: clock.wallMs(),
+    hasBucket: true,
+  })
+  return await trySwap(bucket, key, snapshot, version)
+}
+
+/**
+ * The ClusterState, if consistent reads show that the cache has it and every Topic. Otherwise the broker is behind, or the store
+ * is being torn down or rebuilt. Errors: StoreError.
+ */
+export async function currentState(context: BackupContext): Promise<ClusterState | undefined> {
+  const { store, metadata } = context
+  const topics = await store.list('Topic')
+  const state = await store.get('ClusterState', clusterStateRef(store.namespace))
+  if (state === undefined || state.spec.recovery !== undefined) return undefined
+  const isBehind = topics.some((topic) => {
+    const cached = metadata.topicResource(topicNameOf(topic))?.metadata
+    if (cached?.uid === topic.metadata.uid) return cached.generation < topic.metadata.generation
+    return topic.status?.placed !== undefined && metadata.topic(topicNameOf(topic))?.topicId !== topic.status.topicId
+  })
+  const isCurrent =
+    !isBehind &&
+    timelineOf(state) === timelineOf(context.state) &&
+    metadata.cluster?.metadata.resourceVersion === state.metadata.resourceVersion
+  return isCurrent ? state : undefined
+}

@@ -1,0 +1,136 @@
+/** Saves the committed offsets of each partition of `__consumer_offsets` to the bucket, and restores them (docs/design/recovery.md, V19 and V20). */
+import { forEachConcurrently } from '../../../common/for-each-concurrently.ts'
+import { ownershipOf } from '../../../crds/types/cluster-state.ts'
+import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
+import type { GroupShard } from '../../coordinator/group/group-shard.ts'
+import type { GroupRecord } from '../../coordinator/group/records/group-record.ts'
+import type { PeerPool } from '../../peers/peer-pool.ts'
+import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
+import {
+  offsetForLeaderEpochRequest,
+  offsetForLeaderEpochResponse,
+} from '../../protocol/messages/23-offset-for-leader-epoch.ts'
+import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
+import type { Partition } from '../../replication/partition.ts'
+import type { BackupContext } from './backup-context.ts'
+import { getObject, offsetsKey, trySwap } from './backup-objects.ts'
+
+interface SavedOffsets {
+  readonly ownerId: string
+  /** Of the partition of `__consumer_offsets`. They order the copies of one owner. */
+  readonly leaderEpoch: number
+  readonly endOffset: number
+  readonly partitions: readonly SavedPartitionOffsets[]
+}
+
+interface SavedPartitionOffsets {
+  readonly topic: string
+  readonly topicId: string
+  readonly partition: number
+  /** The partition's epoch at the time. The groups have read no record of a later one. */
+  readonly leaderEpoch: number
+  readonly groups: (readonly [groupId: string, offset: number, metadata: string])[]
+}
+
+const EPOCH_END = {
+  apiVersion: 4,
+  request: offsetForLeaderEpochRequest,
+  response: offsetForLeaderEpochResponse,
+} as const
+const CONCURRENT_QUERIES = 8
+const QUERY_RETRY_MS = 500
+
+/** Returns false if the shard cannot be read now, or another broker wrote first. Errors: ObjectStoreError. */
+export async function saveOffsets(
+  context: BackupContext,
+  groups: GroupCoordinator,
+  replica: Partition,
+): Promise<boolean> {
+  const { bucket, clusterId, state } = context
+  let next: SavedOffsets
+  try {
+    next = await groups.readShard(replica.partition, (shard) => ({
+      ownerId: ownershipOf(state).id,
+      leaderEpoch: replica.leaderEpoch,
+      endOffset: replica.log.nextOffset,
+      partitions: offsetsOf(context, shard),
+    }))
+  } catch (error) {
+    if (error instanceof KafkaError) return false
+    throw error
+  }
+  const key = offsetsKey(clusterId, replica.topicId, replica.partition)
+  const { value: saved, version } = await getObject<SavedOffsets>(bucket, key, true)
+  const isNewer =
+    saved?.ownerId !== next.ownerId || (next.leaderEpoch - saved.leaderEpoch || next.endOffset - saved.endOffset) > 0
+  if (!isNewer) return true
+  await context.checkWritable()
+  return await trySwap(bucket, key, next, version)
+}
+
+function offsetsOf({ metadata }: BackupContext, { offsets: { offsets } }: GroupShard): SavedPartitionOffsets[] {
+  const saved = new Map<string, SavedPartitionOffsets>()
+  for (const groupId of offsets.groupIds()) {
+    for (const [topic, partitions] of offsets.of(groupId)) {
+      for (const [partition, committed] of partitions) {
+        const entry = metadata.partition(topic, partition)
+        const topicId = committed.topicId === ZERO_UUID ? (entry?.topicId ?? ZERO_UUID) : committed.topicId
+        const key = `${topicId} ${topic} ${partition}`
+        // Without its entry, the offset is kept whatever the epoch.
+        const leaderEpoch = entry?.leaderEpoch ?? Number.MAX_SAFE_INTEGER
+        const each = saved.get(key) ?? { topic, topicId, partition, leaderEpoch, groups: [] }
+        saved.set(key, each)
+        each.groups.push([groupId, Number(committed.offset), committed.metadata])
+      }
+    }
+  }
+  return [...saved.values()]
+}
+
+/** The records that bring back a shard's offsets, and last the one that says so. Errors: ObjectStoreError. */
+export async function restoredOffsets(
+  context: BackupContext,
+  peers: PeerPool,
+  replica: Partition,
+  isWanted: () => boolean,
+): Promise<GroupRecord[]> {
+  const { bucket, clusterId, clock } = context
+  const { value: saved } = await getObject<SavedOffsets>(
+    bucket,
+    offsetsKey(clusterId, replica.topicId, replica.partition),
+  )
+  // A copy of this cluster's own means that the restore is past, and the log was lost later.
+  const partitions = saved?.ownerId === ownershipOf(context.state).id ? [] : (saved?.partitions ?? [])
+  const records: GroupRecord[] = []
+  await forEachConcurrently(partitions, CONCURRENT_QUERIES, async (each) => {
+    const endOffset = await survivingEnd(context, peers, each, isWanted)
+    if (endOffset === undefined) return
+    const { topic, topicId, partition } = each
+    // The groups have no members yet, so an old commit time would let the offsets expire at once.
+    const fields = { topicId, leaderEpoch: -1, commitTimestamp: clock.wallMs(), expireTimestamp: -1 }
+    for (const [group, offset, metadata] of each.groups) {
+      const value = { ...fields, offset: Math.min(offset, endOffset), metadata }
+      records.push({ type: 'OffsetCommit', key: { group, topic, partition }, value })
+    }
+  })
+  return [...records, { type: 'OffsetsRestored', key: {}, value: {} }]
+}
+
+/** Where the records that the groups can have read end now, whatever was produced since; undefined if the partition is gone. */
+async function survivingEnd(
+  { metadata, timers }: BackupContext,
+  peers: PeerPool,
+  { topic, topicId, partition, leaderEpoch: savedEpoch }: SavedPartitionOffsets,
+  isWanted: () => boolean,
+): Promise<number | undefined> {
+  while (isWanted()) {
+    const entry = metadata.partition(topic, partition)
+    if (entry?.topicId !== topicId) break
+    const leaderEpoch = Math.min(savedEpoch, entry.leaderEpoch - 1)
+    const topics = [{ topic, partitions: [{ partition, currentLeaderEpoch: entry.leaderEpoch, leaderEpoch }] }]
+    const answer = (await peers.send(entry.leader, EPOCH_END, { replicaId: -1, topics }))?.topics[0]?.partitions[0]
+    if (answer?.errorCode === ErrorCode.NONE) return Math.max(0, answer.endOffset)
+    await new Promise<void>((resolve) => timers.schedule(QUERY_RETRY_MS, resolve))
+  }
+  return undefined
+}
