@@ -95,10 +95,6 @@ async function requestRecovery(state: ClusterState, { store, logger }: AwaitMeta
 
 async function reportVolume(recoveryId: string, volume: VolumeContents, options: AwaitMetadataOptions): Promise<void> {
   const { store, brokerId, logger } = options
-  // Of two reports that were created in one second, the operator could take either.
-  for (const report of volume.backup === undefined ? [] : await store.list('VolumeReport')) {
-    if (report.spec.brokerId === brokerId) await store.delete('VolumeReport', refOf(report))
-  }
   for (const spec of encodeVolumeReport(recoveryId, brokerId, volume)) {
     const metadata = { namespace: store.namespace, name: volumeReportName(spec) }
     await createIfAbsent(store, { kind: 'VolumeReport', metadata, spec })

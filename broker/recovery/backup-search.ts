@@ -1,7 +1,7 @@
 /** Reads the backup for a volume report in the background, so that a recovery from the volumes never waits for the bucket. */
 import type { Logger } from '../../common/logger.ts'
 import type { VolumeContents } from '../../crds/types/volume-contents.ts'
-import type { ObjectStore } from '../storage/remote/object-store.ts'
+import { ObjectStoreError, type ObjectStore } from '../storage/remote/object-store.ts'
 
 type Result = VolumeContents['backup']
 
@@ -10,7 +10,7 @@ const CALLS_PER_ATTEMPT = 10
 
 export class BackupSearch {
   readonly #options: { readonly objectStore?: ObjectStore | undefined; readonly logger: Logger }
-  #search: { readonly key: string; result: Result; callsUntilAttempt: number } | undefined
+  #search: { readonly key: string; result: Result; reason?: string; callsUntilAttempt: number } | undefined
 
   constructor(options: { readonly objectStore?: ObjectStore | undefined; readonly logger: Logger }) {
     this.#options = options
@@ -28,7 +28,10 @@ export class BackupSearch {
       (error: unknown) => {
         const problem = error instanceof Error ? error.message : String(error)
         search.callsUntilAttempt = CALLS_PER_ATTEMPT
-        if (search.result !== undefined && 'problem' in search.result && search.result.problem === problem) return
+        // Each result becomes a VolumeReport, and messages may differ at every attempt.
+        const reason = error instanceof ObjectStoreError ? error.reason : problem
+        if (reason === search.reason) return
+        search.reason = reason
         this.#options.logger.warn({ clusterId, problem }, 'could not read the backup in the bucket; retrying')
         search.result = { problem }
       },

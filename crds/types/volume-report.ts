@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto'
 import { gunzipSync, gzipSync } from 'node:zlib'
 import type { Resource } from './resource.ts'
-import type { VolumeContents } from './volume-contents.ts'
+import { isBlank, type VolumeContents } from './volume-contents.ts'
 
 export interface VolumeReportSpec {
   readonly recoveryId: string
@@ -32,8 +32,17 @@ export function volumeReportName({ brokerId, digest, page }: VolumeReportSpec): 
   return `broker-${brokerId}-${digest}-${page}`
 }
 
-/** By broker id: the latest report for this recovery whose pages are all present and intact. */
-export function decodeVolumeReports(recoveryId: string, reports: readonly VolumeReport[]): Map<number, VolumeContents> {
+/**
+ * By broker id: the latest report for this recovery whose pages are all present and intact. Of a blank volume's reports, the one
+ * that says most about the backup counts, since creation times are whole seconds and a repeated report keeps its first.
+ */
+export function decodeVolumeReports(
+  recoveryId: string,
+  reports: readonly VolumeReport[],
+  restoreFrom?: string,
+): Map<number, VolumeContents> {
+  const rank = ({ backup }: VolumeContents): number =>
+    backup === undefined ? 0 : 'clusterId' in backup && backup.clusterId === restoreFrom ? 2 : 1
   const oldestFirst = reports
     .toSorted((a, b) => Date.parse(a.metadata.creationTimestamp) - Date.parse(b.metadata.creationTimestamp))
     .map(({ spec }) => spec)
@@ -43,7 +52,8 @@ export function decodeVolumeReports(recoveryId: string, reports: readonly Volume
     const data = pages.map((page) => page.data).join('')
     if (first?.digest !== digestOf(recoveryId, data)) continue
     const json = gunzipSync(Buffer.from(data, 'base64'), { maxOutputLength: MAX_REPORT_BYTES })
-    volumes.set(first.brokerId, JSON.parse(json.toString()) as VolumeContents)
+    const [earlier, volume] = [volumes.get(first.brokerId), JSON.parse(json.toString()) as VolumeContents]
+    if (earlier === undefined || !isBlank(volume) || rank(volume) >= rank(earlier)) volumes.set(first.brokerId, volume)
   }
   return volumes
 }

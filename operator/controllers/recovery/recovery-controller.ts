@@ -68,7 +68,7 @@ export class RecoveryController {
       return 'done'
     }
     const id = recoveryIdOf(state) ?? newRecoveryId(state)
-    const survey = surveyVolumes(decodeVolumeReports(id, reports), state.spec)
+    const survey = surveyVolumes(decodeVolumeReports(id, reports, state.spec.restoreFrom), state.spec)
     if (this.#mayProceed(id, survey)) return await this.#rebuild(id, survey)
     const waitingFor = [...survey.missing.values()]
       .slice(0, MAX_NAMED_BROKERS)
