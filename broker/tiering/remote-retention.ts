@@ -77,7 +77,7 @@ export class RemoteRetention {
     return written
   }
 
-  async deleteGarbage(manifest: Manifest): Promise<void> {
+  async deleteGarbage(manifest: StoredManifest): Promise<void> {
     const { clock, sweepSlots, checkWritable } = this.#context
     if (clock.monotonicMs() >= this.#sweepAtMs) await sweepSlots(() => this.#sweep(manifest))
     const nowMs = clock.monotonicMs()
@@ -92,7 +92,7 @@ export class RemoteRetention {
   }
 
   /** Only the write after the revision in its name can list an object. If that write did not, none ever will. */
-  async #sweep(manifest: Manifest): Promise<void> {
+  async #sweep(manifest: StoredManifest): Promise<void> {
     this.#writer.checkElected()
     const { store, prefix } = this.#folder
     const listed = new Set(manifest.pages.map(({ name }) => name))
@@ -105,6 +105,8 @@ export class RemoteRetention {
       if (revision < manifest.revision) this.#dropped.set(name, 0)
       else isUndecided = true
     }
+    // Uploads may be off, and then no other write would decide it.
+    if (isUndecided) await this.#writer.write(manifest)
     const soonestMs = this.#context.clock.monotonicMs() + MIN_SWEEP_INTERVAL_MS
     this.#sweepAtMs = isUndecided ? this.#dueMs(1) : Math.max(soonestMs, this.#dueMs(DELAYS_PER_SWEEP))
   }

@@ -64,14 +64,14 @@ export class Uploader {
       })
     } catch (error) {
       // DeleteRecords has overtaken the upload.
-      throw log.logStartOffset > builder.endOffset ? new RoleEndedError() : error
+      throw log.logStartOffset > baseOffset ? new RoleEndedError() : error
     }
     const { endOffset, sizeBytes, trailerBytes, maxTimestamp } = builder
     const object = { name, baseOffset, endOffset, maxTimestamp, sizeBytes, trailerBytes, uploadedMs: clock.wallMs() }
     await this.#writer.write(base, {
       ...(await this.#listWith(base, object)),
       endOffset,
-      lastEpoch: log.epochForOffset(endOffset - 1) ?? -1,
+      lastEpoch: builder.lastEpoch,
       sizeBytes: base.sizeBytes + sizeBytes,
       objectCount: base.objectCount + 1,
     })

@@ -35,21 +35,44 @@ export async function deleteOldSegments(log: LogCore): Promise<number> {
   // The roll has the segment uploaded, which its deletion waits for.
   const awaitsUpload = isTiered && retention.ms >= 0 && ageMs(segments.active, nowMs) > retention.ms
   if (awaitsUpload || log.rolls.isOldEnough(segments.active, nowMs)) roll(log)
-  const count = deletableSegments(segments.all(), log, retention, nowMs)
+  let count = deletableSegments(segments.all(), log, retention, nowMs)
   if (count === 0) return 0
   // The active segment goes only after a new one, whose name keeps the log end offset, is there durably.
   if (count === segments.count) roll(log)
+  if (isTiered) count = await countToSnapshot(log, count)
+  if (count === 0) return 0
   await log.writer.flushTo(log.nextOffset)
   await log.writer.whenCreated(segments.active)
   await log.dependencies.pool.disk.syncFolder(log.parts.folder)
-  await (isTiered ? removeTieredSegments(log, count) : removeFirstSegments(log, count))
+  const keepsRecords = isTiered && (segments.all()[count]?.baseOffset ?? Infinity) > log.logStartOffset
+  await (keepsRecords ? removeTieredSegments(log, count) : removeFirstSegments(log, count))
   return count
+}
+
+/**
+ * At most `count`, such that a snapshot stands where the rest begins: a truncation rebuilds the producer state from there. A crash
+ * or a full disk may have prevented the one of a roll.
+ */
+async function countToSnapshot({ parts, checkpointer, logStartOffset }: LogCore, count: number): Promise<number> {
+  await checkpointer.whenSnapshotsAreWritten()
+  const snapshots = new Set(parts.producers.snapshotOffsets())
+  if (snapshots.size === 0 && parts.producers.isEmpty) return count
+  const candidates = parts.segments.all().slice(1, count + 1)
+  return candidates.findLastIndex(({ baseOffset }) => baseOffset <= logStartOffset || snapshots.has(baseOffset)) + 1
 }
 
 export async function markTiered(log: LogCore): Promise<void> {
   if (log.isMarkedTiered) return
   await log.dependencies.pool.disk.replaceFile(`${log.parts.folder}/${TIERED_MARK}`, '')
   log.isMarkedTiered = true
+}
+
+/** Needs no room. A start then takes the first segment for the log start. */
+async function unmarkTiered(log: LogCore): Promise<void> {
+  const { disk } = log.dependencies.pool
+  log.isMarkedTiered = false
+  await disk.remove(`${log.parts.folder}/${TIERED_MARK}`)
+  await disk.syncFolder(log.parts.folder)
 }
 
 /** While a log uploads, its leader applies total retention to the objects (B7), and each replica local retention (B4). */
@@ -109,6 +132,7 @@ async function removeFirstSegments(log: LogCore, count: number): Promise<void> {
   } catch (error) {
     if (!isNoSpace(error)) throw error
     // These files are what makes room. The oldest goes first, durably: what a crash leaves shows where the log starts.
+    if (log.isMarkedTiered) await unmarkTiered(log)
     for (const segment of removed) {
       await segment.remove()
       await pool.disk.syncFolder(log.parts.folder)

@@ -16,11 +16,12 @@ const RANGE_BYTES = 1024 * 1024
 const MAX_ABORTS = 10_000
 
 export class ObjectBuilder {
-  /** These four describe the object once all chunks are taken. */
+  /** These five describe the object once all chunks are taken. */
   endOffset: number
   sizeBytes = 0
   trailerBytes = 0
   maxTimestamp = -1
+  lastEpoch = -1
   /** Whether stable records were left for the next object. */
   isFull = false
   readonly #log: UnifiedLog
@@ -61,7 +62,8 @@ export class ObjectBuilder {
     }
     this.isFull = this.endOffset < upperBoundOffset
     const trailer = encodeDocument(await this.#trailer())
-    if (log.cutCount !== cutCount || this.sizeBytes === 0)
+    // The log forgets the epochs and aborts of deleted records, and the next leader may not know of the deletion.
+    if (log.cutCount !== cutCount || log.logStartOffset > this.#baseOffset || this.sizeBytes === 0)
       throw new Error(`${log.topicPartition} changed during an upload`)
     if (trailer.length > MAX_DOCUMENT_BYTES)
       throw new Error(`${log.topicPartition} has too many producers to be tiered`)
@@ -93,6 +95,7 @@ export class ObjectBuilder {
     range[1] = this.sizeBytes = endPosition
     range[2] = Math.max(range[2], timestamp)
     this.maxTimestamp = Math.max(this.maxTimestamp, timestamp)
+    this.lastEpoch = recordBatch.partitionLeaderEpoch(buffer, position)
   }
 
   async #trailer(): Promise<Trailer> {

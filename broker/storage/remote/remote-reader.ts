@@ -137,7 +137,7 @@ export class RemoteReader {
   /** Goes on through the following ranges, as far as they are there. */
   #serve(first: Range, startOffset: number, options: ReadOptions): ReadResult {
     const buffers: Buffer[] = []
-    const aborts = new Map<number, AbortedTxn>()
+    const aborts: AbortedTxn[] = []
     let sizeBytes = 0
     let nextOffset = startOffset
     let last = first
@@ -159,13 +159,13 @@ export class RemoteReader {
       }
       if (end > start) buffers.push(batches.subarray(start, end))
       for (const txn of range.aborts) {
-        if (txn.lastOffset >= startOffset && txn.firstOffset < nextOffset) aborts.set(txn.lastOffset, txn)
+        if (txn.lastOffset >= startOffset && txn.firstOffset < nextOffset) aborts.push(txn)
       }
       this.#dependencies.cache.touch(range.key, end === batches.length)
       if (end < batches.length) break
     }
     if (options.mayMiss === true) this.#readAhead(last)
-    return { ok: true, buffers, blocks: [], sizeBytes, nextOffset, remoteAborts: [...aborts.values()] }
+    return { ok: true, buffers, blocks: [], sizeBytes, nextOffset, remoteAborts: withoutRepeats(aborts) }
   }
 
   #readAhead({ following }: Range): void {
@@ -248,6 +248,19 @@ export class RemoteReader {
     if (manifest.endOffset < endOffset) throw notListed(this.#folder, endOffset - 1)
     return manifest
   }
+}
+
+/**
+ * Several trailers may list one transaction, with another marker after B5, or a later first offset if its start was deleted.
+ * librdkafka would apply a second entry to the producer's next transaction.
+ */
+function withoutRepeats(aborts: readonly AbortedTxn[]): AbortedTxn[] {
+  const previous = new Map<number, AbortedTxn>()
+  return aborts.filter((txn) => {
+    const before = previous.get(txn.producerId)
+    previous.set(txn.producerId, txn)
+    return txn.firstOffset !== before?.firstOffset && txn.lastOffset !== before?.lastOffset
+  })
 }
 
 /** Whether these are whole, valid batches whose offsets ascend from `baseOffset` to exactly `endOffset`. */
