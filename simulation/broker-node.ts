@@ -8,9 +8,10 @@ import { Broker } from '../broker/broker.ts'
 import { awaitMetadata } from '../broker/recovery/await-metadata.ts'
 import type { TeardownCheck } from '../operator/controllers/topics/topic-deletion.ts'
 import { endpointOf, LISTENER, type SimNetwork } from './network.ts'
-import { FaultyStore, type StoreFaults } from './faulty-store.ts'
+import { FaultyStore, type StoreFaults, type StoreLink } from './faulty-store.ts'
 import { SimProcess } from './sim-process.ts'
 import type { StoreServer } from './store-server.ts'
+import type { SimBucket } from './tiering/bucket.ts'
 import type { Trace } from './trace.ts'
 
 export interface World {
@@ -23,6 +24,8 @@ export interface World {
   readonly config: Readonly<Record<string, string>>
   readonly loggerOf: (name: string) => Logger
   readonly findTeardown?: TeardownCheck
+  /** With it, brokers have tiered storage. */
+  readonly bucket?: SimBucket | undefined
 }
 
 export interface DiskFaults {
@@ -40,7 +43,7 @@ export const CLUSTER_ID = 'Cluster-0'
 export class BrokerNode {
   readonly brokerId: number
   readonly name: string
-  readonly storeLink = { isCut: false }
+  readonly storeLink: StoreLink = { isCut: false }
   /** Its disk takes no more bytes. */
   isDiskFull = false
   readonly #world: World
@@ -92,7 +95,7 @@ export class BrokerNode {
   }
 
   start(): void {
-    const { network, store, trace, random, storeFaults, config, loggerOf } = this.#world
+    const { network, store, trace, random, storeFaults, config, loggerOf, bucket } = this.#world
     const process = this.#process
     this.#starts++
     this.#startedAtRestore = store.restoreCount
@@ -116,6 +119,7 @@ export class BrokerNode {
         random,
         logger: loggerOf(this.name),
         cleanerKernel: new InlineKernel(),
+        ...(bucket !== undefined && { objectStore: bucket.connect(process) }),
         onLeaseLost: (reason) => this.#exit(process, reason.message),
       },
     )

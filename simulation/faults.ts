@@ -17,6 +17,8 @@ export interface FaultTargets {
 
 /** Within it all is answered that a disk began before the cluster was healed. */
 const LAST_ERRORS_MS = 1000
+/** Within it the writes arrive that are still on their way to the bucket. */
+const LAST_BUCKET_WRITES_MS = 20_000
 
 /** Runs the end of a fault, or the next step of it, when its time has come, or when the cluster is healed. */
 type After = (delayMs: number, run: (isHealed: boolean) => void) => void
@@ -181,6 +183,28 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   },
 }
 
+/** Only runs with a bucket draw from these. */
+const BUCKET_FAULTS: Readonly<Record<string, Fault>> = {
+  bucketOutage: ({ world: { bucket, trace, random } }, after) => {
+    if (bucket === undefined || bucket.isDown) return
+    trace.add('bucket', 'is down')
+    bucket.isDown = true
+    after(randomInt(random, 200, 20_000), () => {
+      trace.add('bucket', 'is up')
+      bucket.isDown = false
+    })
+  },
+  cutBucket: ({ world: { bucket, trace, random }, brokers }, after) => {
+    const { name } = pick(random, brokers)
+    trace.add(name, 'is cut from the bucket')
+    bucket?.cutOff.add(name)
+    after(randomInt(random, 200, 30_000), () => {
+      trace.add(name, 'reaches the bucket again')
+      bucket?.cutOff.delete(name)
+    })
+  },
+}
+
 /** One disk of several may be lost in a run: that much is promised. */
 function loseDisk({ world, brokers }: FaultTargets, after: After): void {
   const node = pick(world.random, brokers)
@@ -203,12 +227,13 @@ export class FaultPlan {
 
   constructor(targets: FaultTargets) {
     this.#targets = targets
-    const { random, network, storeFaults, diskFaults, trace } = targets.world
+    const { random, network, storeFaults, diskFaults, trace, bucket } = targets.world
+    const faults = bucket === undefined ? FAULTS : { ...FAULTS, ...BUCKET_FAULTS }
     // Runs differ in which faults they have, not only in when.
-    const known = Object.keys(FAULTS).filter((name) => targets.hasRestores || name !== 'restoreStore')
+    const known = Object.keys(faults).filter((name) => targets.hasRestores || name !== 'restoreStore')
     const drawn = known.filter(() => random.next() < 0.5)
     const names = drawn.filter((name) => !targets.isFlushRelaxed || !LOSES_UNFLUSHED.has(name))
-    this.#kinds = names.map((name) => FAULTS[name] as Fault)
+    this.#kinds = names.map((name) => faults[name] as Fault)
     this.#meanGapMs = randomInt(random, 500, 10_000)
     const rate = (highest: number): number => (random.next() < 0.5 ? 0 : highest * random.next())
     Object.assign(network.faults, { lossRate: rate(0.003), slowRate: rate(0.05) })
@@ -220,6 +245,10 @@ export class FaultPlan {
     })
     Object.assign(diskFaults, { errorRate: rate(0.0005), slowRate: rate(0.1) })
     if (targets.isFlushRelaxed) diskFaults.errorRate = 0
+    if (bucket !== undefined) {
+      const rates = { throttleRate: rate(0.2), lostReplyRate: rate(0.3), slowRate: rate(0.2), shortReadRate: rate(0.1) }
+      Object.assign(bucket.faults, rates)
+    }
     trace.add('faults', [...names, `every ${this.#meanGapMs} ms`].join(', '))
   }
 
@@ -244,6 +273,7 @@ export class FaultPlan {
     Object.assign(world.diskFaults, { errorRate: 0, slowRate: 0 })
     for (const end of [...this.#endings]) end()
     world.network.mendAll()
+    world.bucket?.heal(LAST_BUCKET_WRITES_MS)
     for (const node of [...brokers, ...operators]) node.storeLink.isCut = false
     for (const node of brokers) {
       node.process.wallErrorMs = 0

@@ -31,6 +31,13 @@ export interface StoreFaults {
   silenceRate: number
 }
 
+export interface StoreLink {
+  /** Set while this process can't reach the store. */
+  isCut: boolean
+  /** The kind whose watch delivers nothing, while calls go on working. */
+  silentKind?: Kind | undefined
+}
+
 export const NO_STORE_FAULTS: StoreFaults = { unavailableRate: 0, unknownRate: 0, slowRate: 0, silenceRate: 0 }
 
 const CALL_TIMEOUT_MS = 10_000
@@ -44,8 +51,7 @@ export class FaultyStore implements ResourceStore {
   readonly #random: Random
   readonly #trace: Trace
   readonly #faults: StoreFaults
-  /** Set while this process can't reach the store. */
-  readonly #link: { isCut: boolean }
+  readonly #link: StoreLink
 
   constructor(
     server: StoreServer,
@@ -53,7 +59,7 @@ export class FaultyStore implements ResourceStore {
     random: Random,
     trace: Trace,
     faults: StoreFaults,
-    link: { isCut: boolean },
+    link: StoreLink,
   ) {
     this.#server = server
     this.#process = process
@@ -98,7 +104,7 @@ export class FaultyStore implements ResourceStore {
       silenceMs: () =>
         this.#random.next() < this.#faults.silenceRate ? randomInt(this.#random, 100, LONGEST_SILENCE_MS) : 0,
       canBeSilent: () => this.#faults.silenceRate > 0,
-      isCut: () => this.#link.isCut,
+      isCut: () => this.#link.isCut || this.#link.silentKind === kind,
     })
     watch.open()
     return watch

@@ -122,6 +122,19 @@ export class Ledger {
     records.startOffset = Math.max(records.startOffset, offset)
   }
 
+  /** Records from this offset on must not have been deleted. */
+  retainedFrom(at: TopicPartition): number {
+    return this.#recordsOf(at).startOffset
+  }
+
+  /** An election may lose the records from the offset on. */
+  mayLose(at: TopicPartition, fromOffset: number): void {
+    const { acknowledged, read } = this.#recordsOf(at)
+    for (const values of [acknowledged, read]) {
+      for (const offset of values.keys()) if (offset >= fromOffset) values.delete(offset)
+    }
+  }
+
   /** What is known of a partition by now. */
   known(at: TopicPartition): KnownRecords {
     const { acknowledged, read } = this.#recordsOf(at)

@@ -1,5 +1,5 @@
 /**
- * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--trace]`. Several runs are shared out to as many processes as there
+ * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--tiered] [--trace]`. Several runs are shared out to as many processes as there
  * are cores, one seed at a time.
  */
 import { fork } from 'node:child_process'
@@ -19,6 +19,7 @@ const { values } = parseArgs({
     runs: { type: 'string', default: '1' },
     brokers: { type: 'string' },
     restores: { type: 'boolean', default: false },
+    tiered: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
   },
 })
@@ -27,6 +28,7 @@ async function runSeed(seed: number): Promise<Outcome> {
   const result = await simulate({
     seed,
     hasRestores: values.restores,
+    ...(values.tiered && { tiering: true }),
     ...(values.trace ? { traceLines: 1_000_000 } : {}),
     ...(values.brokers === undefined ? {} : { brokers: Number(values.brokers) }),
   })
@@ -38,7 +40,8 @@ async function runSeed(seed: number): Promise<Outcome> {
 function report({ seed, violation, summary }: SimulationResult): string {
   const what =
     violation instanceof InvariantViolation ? `${violation.invariant}: ${violation.message}` : violation?.stack
-  return `seed ${seed}: FAILED: ${what ?? ''} (${summary})\nto repeat: npm run simulate -- --seed ${seed} --trace`
+  const flags = `${values.tiered ? ' --tiered' : ''}${values.restores ? ' --restores' : ''}`
+  return `seed ${seed}: FAILED: ${what ?? ''} (${summary})\nto repeat: npm run simulate -- --seed ${seed}${flags} --trace`
 }
 
 /** Runs seeds in a process of its own, as long as `nextSeed` gives any. */

@@ -39,6 +39,7 @@ for (let seed = 1; seed <= mutation.seeds && found === undefined; seed++) {
           brokers: mutation.brokers,
           cut: mutation.cut,
           transactions: mutation.transaction ?? false,
+          tiering: mutation.tiering ?? false,
         })
   if (violation !== undefined) found = { seed, violation: violation.message.slice(0, 200) }
 }

@@ -5,6 +5,8 @@
 import type { Cut } from './cut-drill.ts'
 import type { DeletionDrill } from './deletion-drills.ts'
 import { JOURNAL_MUTATIONS } from './journal-mutations.ts'
+import type { TieringDrill } from './tiering/drills.ts'
+import { TIERING_MUTATIONS } from './tiering/mutations.ts'
 import type { TransactionDrill } from './transactions/drills.ts'
 import { TRANSACTION_MUTATIONS } from './transactions/mutations.ts'
 
@@ -29,6 +31,8 @@ export interface Mutation extends SourceEdit {
   readonly deletion?: DeletionDrill
   /** The transaction drill that has to find it, in place of random faults. */
   readonly transaction?: TransactionDrill
+  /** Whether the runs are tiered, or the tiering drill that has to find it. */
+  readonly tiering?: true | TieringDrill
 }
 
 export const MUTATIONS: readonly Mutation[] = [
@@ -253,4 +257,5 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   ...JOURNAL_MUTATIONS,
   ...TRANSACTION_MUTATIONS,
+  ...TIERING_MUTATIONS,
 ]

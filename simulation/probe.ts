@@ -59,6 +59,10 @@ export class Probe {
     return replica?.isLeader === true && replica.leaderEpoch === entry?.leaderEpoch ? replica : undefined
   }
 
+  hasTopicId(topicId: string): boolean {
+    return this.#slices.some(({ spec }) => Object.values(spec.entries).some((entry) => entry.topicId === topicId))
+  }
+
   isWhole(topics: readonly TopicPlan[]): boolean {
     return this.whatIsMissing(topics).length === 0
   }

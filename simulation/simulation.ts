@@ -23,6 +23,11 @@ import { Probe } from './probe.ts'
 import { Scheduler } from './scheduler.ts'
 import { SimProcess } from './sim-process.ts'
 import { StoreServer } from './store-server.ts'
+import { SimBucket } from './tiering/bucket.ts'
+import { TIERING_DRILL_CONFIGS } from './tiering/drill-cluster.ts'
+import type { TieringDrill } from './tiering/drills.ts'
+import { drawBrokerConfigs, drawTieredTopic } from './tiering/plan.ts'
+import { TieringRun } from './tiering/tiering-run.ts'
 import { Trace } from './trace.ts'
 import { COORDINATOR_PARTITIONS } from './transactions/context.ts'
 import type { TransactionDrill } from './transactions/drills.ts'
@@ -41,6 +46,8 @@ export interface SimulationOptions {
   readonly cut?: Cut | undefined
   /** Whether transactional clients run; default: with every third seed. Or a drill to run alone, on three brokers. */
   readonly transactions?: boolean | TransactionDrill
+  /** Whether topics are tiered; default: with every fourth seed. Or a drill to run alone, on three brokers. */
+  readonly tiering?: boolean | TieringDrill
 }
 
 export interface SimulationResult {
@@ -90,7 +97,10 @@ class Run {
   /** Whether records count before they are flushed, as in Kafka. */
   readonly #isFlushRelaxed: boolean
   readonly #transactions: boolean | TransactionDrill
+  readonly #tiering: boolean | TieringDrill
+  readonly #isDrill: boolean
   readonly #clients: SimClient[] = []
+  #tieringRun: TieringRun | undefined
   #violation: Error | undefined
 
   constructor(options: SimulationOptions) {
@@ -98,8 +108,13 @@ class Run {
     const random = new SeededRandom(options.seed)
     this.#random = random
     // Atomicity is not promised after a restore.
-    this.#transactions = options.transactions ?? (options.seed % 3 === 0 && options.hasRestores !== true)
-    const isDrill = typeof this.#transactions === 'string'
+    const mayTransact = options.hasRestores !== true && typeof options.tiering !== 'string'
+    this.#transactions = options.transactions ?? (options.seed % 3 === 0 && mayTransact)
+    const mayTier = typeof this.#transactions !== 'string' && options.cut === undefined
+    // Only a tiered run draws anything for tiering.
+    this.#tiering = options.tiering ?? (options.seed % 4 === 3 && mayTier)
+    const isDrill = typeof this.#transactions === 'string' || typeof this.#tiering === 'string'
+    this.#isDrill = isDrill
     const trace = new Trace(this.#scheduler, options.traceLines ?? 200)
     this.#trace = trace
     this.#ledger = new Ledger((violation) => this.fail(violation))
@@ -144,7 +159,9 @@ class Run {
         'log.cleaner.backoff.ms': '1000',
         'log.cleaner.min.cleanable.ratio': '0.1',
         'offsets.topic.replication.factor': String(replicas),
+        ...(this.#tiering !== false && (isDrill ? TIERING_DRILL_CONFIGS : drawBrokerConfigs(random))),
       },
+      bucket: this.#tiering === false ? undefined : new SimBucket(this.#scheduler, random, trace),
       loggerOf: (name) => traceLogger(trace, name),
     }
     this.#brokers = Array.from({ length: brokerCount }, (_, id) => new BrokerNode(id, this.#world))
@@ -154,13 +171,14 @@ class Run {
     )
     // Transactions bring their own topics.
     const topicCount = isDrill ? 0 : randomInt(random, 1, this.#transactions ? 1 : 2)
-    this.#topics = Array.from({ length: topicCount }, (_, i) => ({
+    const topics = Array.from({ length: topicCount }, (_, i) => ({
       name: `topic-${i}`,
       partitions: randomInt(random, 1, 2),
       replicas,
       minIsr,
       isCompacted: segmentMs !== undefined && random.next() < 0.5,
     }))
+    this.#topics = this.#tiering === false ? topics : topics.map((plan) => drawTieredTopic(random, plan, true))
     const flushing = this.#isFlushRelaxed ? 'flushed later, ' : ''
     const rolling = segmentMs === undefined ? '' : `segments of ${segmentMs} ms, `
     trace.add(
@@ -189,19 +207,22 @@ class Run {
     void this.#begin()
     const probe = new Probe({ brokers: this.#brokers, store, ledger: this.#ledger })
     const hasFailed = (): boolean => this.#violation !== undefined
+    const tiering = this.#startTiering(probe, hasFailed)
     const transactions = this.#startTransactions(probe, hasFailed)
     const look = (): void => {
       probe.look()
+      tiering?.invariants.look()
       this.#scheduler.schedule(PROBE_INTERVAL_MS, look)
     }
     look()
     if (typeof this.#transactions === 'string') await transactions?.runDrill(this.#transactions)
+    if (typeof this.#tiering === 'string') await tiering?.runDrill(this.#tiering)
     const cut = this.#options.cut ?? this.#drawCut()
     if (cut !== undefined) {
       const cluster = { world: this.#world, brokers: this.#brokers, topics: this.#topics }
       await runCutDrill(cut, { ...cluster, ledger: this.#ledger, workload: this.#workload, probe, hasFailed })
     }
-    const hasFaults = this.#options.cut === undefined && typeof this.#transactions !== 'string'
+    const hasFaults = this.#options.cut === undefined && !this.#isDrill
     const healMs = this.#scheduler.nowMs + (hasFaults ? SAFETY_MS : 0)
     const faults = new FaultPlan({
       world: this.#world,
@@ -221,6 +242,7 @@ class Run {
     if (!hasFailed()) {
       faults.heal()
       this.#admin.isDone = true
+      if (tiering !== undefined) tiering.isDone = true
       const isWhole = (): boolean => hasFailed() || probe.isWhole(this.#topics)
       if (!(await this.#scheduler.run(healMs + LIVENESS_MS, isWhole))) {
         this.#ledger.fail('a healed cluster becomes whole', probe.whatIsMissing(this.#topics).join('; '))
@@ -228,14 +250,25 @@ class Run {
     }
     if (!hasFailed()) await this.#finish(probe)
     if (!hasFailed()) await transactions?.finish()
+    if (!hasFailed()) await tiering?.finish()
+    const extras = [transactions, tiering].map((run) => (run === undefined ? '' : `, ${run.summary}`)).join('')
     const { acknowledgedCount, readCount, commitCount } = this.#ledger
     return {
       seed: this.#options.seed,
       hash: this.#trace.hash,
       violation: this.#violation,
       trace: this.#trace.lastLines,
-      summary: `${this.#brokers.length} brokers, ${acknowledgedCount} acknowledged, ${readCount} read, ${commitCount} commits, ${this.#scheduler.count} events, ${Math.round(this.#scheduler.nowMs / 1000)} s${transactions === undefined ? '' : `, ${transactions.summary}`}`,
+      summary: `${this.#brokers.length} brokers, ${acknowledgedCount} acknowledged, ${readCount} read, ${commitCount} commits, ${this.#scheduler.count} events, ${Math.round(this.#scheduler.nowMs / 1000)} s${extras}`,
     }
+  }
+
+  #startTiering(probe: Probe, hasFailed: () => boolean): TieringRun | undefined {
+    const { bucket } = this.#world
+    if (bucket === undefined) return undefined
+    const cluster = { world: this.#world, bucket, brokers: this.#brokers, ledger: this.#ledger, probe }
+    this.#tieringRun = new TieringRun({ ...cluster, newClient: () => this.#client() }, hasFailed)
+    for (const plan of this.#topics) this.#tieringRun.startWorkload(plan, true)
+    return this.#tieringRun
   }
 
   #startTransactions(probe: Probe, hasFailed: () => boolean): TransactionRun | undefined {
@@ -243,7 +276,8 @@ class Run {
     const cluster = { world: this.#world, brokers: this.#brokers, ledger: this.#ledger, probe }
     const run = new TransactionRun({ ...cluster, newClient: () => this.#client() }, hasFailed)
     if (this.#transactions === true) {
-      run.startWorkload(async (plan) => {
+      run.startWorkload(async (untiered) => {
+        const plan = untiered.isCompacted ? untiered : (this.#tieringRun?.tierWithoutLoss(untiered) ?? untiered)
         await this.#admin.createTopic(this.#client(), plan)
         if (this.#hasMoves) void this.#admin.administer(this.#client(), plan, this.#brokers.length)
         if (this.#hasTrims && plan.isCompacted)
@@ -255,7 +289,7 @@ class Run {
 
   /** Some runs begin with a cut drill, if no admin moves leaders or pauses producers in them. */
   #drawCut(): Cut | undefined {
-    if (this.#transactions !== false) return undefined
+    if (this.#transactions !== false || this.#tiering !== false) return undefined
     if (this.#brokers.length < 3 || this.#hasMoves || this.#hasDeletions || this.#hasTrims) return undefined
     return this.#random.next() < 0.5 ? CUTS[randomInt(this.#random, 0, CUTS.length - 1)] : undefined
   }
@@ -366,6 +400,8 @@ class Run {
       for (const [recordOffset, value] of read.records) records.set(recordOffset, value)
       offset = read.nextOffset
       if (offset < read.highWatermark) continue
+      // Retention may have moved the log start just now.
+      this.#tieringRun?.invariants.look()
       this.#ledger.readWhole(at, known, records, records.size, plan.isCompacted)
       return
     }

@@ -88,7 +88,7 @@ export class SimConsumer {
 }
 
 /** As Kafka's consumer: a producer's batches are dropped from a listed first offset up to its next abort marker. */
-function dropAborted(
+export function dropAborted(
   buffer: Buffer,
   aborted: readonly { readonly producerId: number; readonly firstOffset: number }[],
   startOffset: number,

@@ -1,7 +1,7 @@
 /** The transactional part of a run: a drill or the random workload, and the checks during and after it. */
 import type { TopicPlan } from '../topic-plan.ts'
-import { asError } from '../../common/as-error.ts'
 import { randomInt } from '../../common/random.ts'
+import { Steps } from '../steps.ts'
 import { audit } from './audit.ts'
 import { topicPlans, type TransactionContext } from './context.ts'
 import { runTransactionDrill, type TransactionDrill } from './drills.ts'
@@ -9,18 +9,16 @@ import { TransactionHistory } from './history.ts'
 import { checkPartitions, findUnfinished } from './invariants.ts'
 import { TransactionWorkload } from './workload.ts'
 
-/** For each step that must end. */
-const LIMIT_MS = 120_000
 const CHECK_INTERVAL_MS = 100
 
 export class TransactionRun {
   readonly #context: TransactionContext
-  readonly #hasFailed: () => boolean
+  readonly #steps: Steps
   #workload: Promise<TransactionWorkload> | undefined
 
   constructor(cluster: Omit<TransactionContext, 'history'>, hasFailed: () => boolean) {
     this.#context = { ...cluster, history: new TransactionHistory(cluster.ledger) }
-    this.#hasFailed = hasFailed
+    this.#steps = new Steps(cluster.world.network.scheduler, cluster.ledger, hasFailed)
     this.#checkPeriodically()
   }
 
@@ -40,38 +38,22 @@ export class TransactionRun {
   }
 
   runDrill(drill: TransactionDrill): Promise<void> {
-    return this.#complete('the drill ends', runTransactionDrill(drill, this.#context))
+    return this.#steps.complete('the drill ends', runTransactionDrill(drill, this.#context))
   }
 
   /** For a healed cluster whose other clients have stopped writing. */
   async finish(): Promise<void> {
     const context = this.#context
     const stopped = this.#workload?.then((workload) => workload.finish(context.newClient()))
-    if (stopped !== undefined) await this.#complete('a healed cluster commits transactions', stopped)
-    await this.#runUntil('every transaction ends', () => findUnfinished(context))
+    if (stopped !== undefined) await this.#steps.complete('a healed cluster commits transactions', stopped)
+    await this.#steps.until('every transaction ends', () => findUnfinished(context))
     // A drill has few batches, so a fetch can start at each of them.
     const maxFetchBytes = stopped === undefined ? 1 : 2000
-    await this.#complete('replicas can be read and no offset stays pending', audit(context, maxFetchBytes))
+    await this.#steps.complete('replicas can be read and no offset stays pending', audit(context, maxFetchBytes))
   }
 
   #checkPeriodically(): void {
     checkPartitions(this.#context)
     this.#context.world.network.scheduler.schedule(CHECK_INTERVAL_MS, () => this.#checkPeriodically())
-  }
-
-  #complete(invariant: string, step: Promise<void>): Promise<void> {
-    let obstacle: string | undefined = `not within ${LIMIT_MS} ms`
-    step.then(
-      () => (obstacle = undefined),
-      (error: unknown) => this.#context.ledger.fail(invariant, asError(error).stack ?? ''),
-    )
-    return this.#runUntil(invariant, () => obstacle)
-  }
-
-  async #runUntil(invariant: string, findObstacle: () => string | undefined): Promise<void> {
-    const { scheduler } = this.#context.world.network
-    await scheduler.run(scheduler.nowMs + LIMIT_MS, () => this.#hasFailed() || findObstacle() === undefined)
-    const obstacle = findObstacle()
-    if (obstacle !== undefined) this.#context.ledger.fail(invariant, obstacle)
   }
 }

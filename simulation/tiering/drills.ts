@@ -1,0 +1,425 @@
+/**
+ * The failures that the rules of docs/design/tiered-storage.md exist for, each arranged step by step. The invariants of a tiered
+ * run hold throughout, and at the end every replica must serve the expected records.
+ */
+import assert from 'node:assert/strict'
+import { ErrorCode } from '../../broker/protocol/error-codes.ts'
+import { snapshotFileName } from '../../broker/storage/producer/producer-snapshot.ts'
+import { randomInt } from '../../common/random.ts'
+import type { DiskOperation } from '../../common/testing/memory-disk.ts'
+import type { BrokerNode } from '../broker-node.ts'
+import type { BucketRequest } from './bucket.ts'
+import { DrillCluster, TOPIC } from './drill-cluster.ts'
+import type { TieringInvariants } from './invariants.ts'
+
+const DRILLS = {
+  outage,
+  lateWrites,
+  stoppedUploads,
+  newReplica,
+  gap,
+  overtakenUpload,
+  fullDisk,
+  missingSnapshot,
+  manyObjects,
+  uncleanElection,
+  lostMarkers,
+  divergedLeader,
+  deposedUploader,
+  lostOnlyReplica,
+  lostUnflushedRecords,
+  interruptedFollower,
+  interruptedLeader,
+  storeRollback,
+  staleRetention,
+}
+export type TieringDrill = keyof typeof DRILLS
+export const TIERING_DRILLS = Object.keys(DRILLS) as TieringDrill[]
+
+const UNCLEAN = { 'unclean.leader.election.enable': 'true' }
+
+/** Needs three brokers. */
+export async function runTieringDrill(drill: TieringDrill, invariants: TieringInvariants): Promise<void> {
+  const cluster = new DrillCluster(invariants)
+  await DRILLS[drill](cluster)
+  cluster.startAll()
+  await cluster.write()
+  await cluster.verify()
+}
+
+/**
+ * Leaves a committed and an aborted transaction open at the remote end, with their markers behind it. `beforeMarkers` runs once
+ * their records are replicated. Returns the step that lets the upload go on.
+ */
+async function straddleRemoteEnd(
+  cluster: DrillCluster,
+  beforeMarkers?: () => Promise<void>,
+): Promise<() => Promise<void>> {
+  const commit = await cluster.beginTransaction('commit')
+  const abort = await cluster.beginTransaction('abort')
+  await cluster.write(1)
+  const release = await cluster.beginTransaction('abort')
+  await beforeMarkers?.()
+  await commit()
+  await abort()
+  await cluster.untilUploaded()
+  return release
+}
+
+/** Without the bucket, brokers still take records, fail over, rejoin and start. */
+async function outage(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1, 2])
+  await cluster.write()
+  await cluster.untilOffloaded()
+  cluster.bucket.isDown = true
+  await cluster.write()
+  await cluster.fail(0)
+  await cluster.write()
+  cluster.startAll()
+  await cluster.untilInSync()
+  for (const brokerId of [0, 1, 2]) cluster.node(brokerId).crash(true)
+  cluster.startAll()
+  await cluster.write()
+  await cluster.untilInSync()
+  assert.equal(typeof (await cluster.fetch(0, 3)), 'object', 'local records are served')
+  await cluster.until('a remote read fails', async () => {
+    const outcome = await cluster.fetch(0, 0)
+    assert.notEqual(outcome, ErrorCode.OFFSET_OUT_OF_RANGE)
+    return outcome === ErrorCode.KAFKA_STORAGE_ERROR
+  })
+  cluster.bucket.isDown = false
+}
+
+/** B1, B7: writes take effect after their sender has given up on them, before or after its next steps. */
+async function lateWrites(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1, 2])
+  for (const call of ['swap', 'upload'] as const) {
+    for (const isOvertaken of [false, true]) {
+      const held = cluster.hold(call)
+      await cluster.write(1)
+      const write = await held
+      if (isOvertaken) {
+        await cluster.write(1)
+        await cluster.untilOffloaded()
+      } else {
+        // It arrives just before the write that replaces it.
+        await cluster.hold(call)
+      }
+      await write.land()
+      await cluster.untilUploaded()
+    }
+  }
+}
+
+/** B1: uploads are turned off while the write that lists an object is on its way, so no later upload decides its fate. */
+async function stoppedUploads(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0], { 'local.retention.ms': '-2' })
+  for (const lands of [true, false]) {
+    await cluster.setConfig('remote.log.copy.disable', 'false')
+    const held = cluster.hold('swap')
+    await cluster.write(1)
+    const write = await held
+    await cluster.setConfig('remote.log.copy.disable', 'true')
+    await cluster.sleep(3000)
+    if (lands) await write.land()
+  }
+}
+
+/** B3, B6: a replica with an empty disk copies only the tail, and then leads. */
+async function newReplica(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1, 2], { 'local.retention.ms': '-2' })
+  await cluster.write()
+  const release = await straddleRemoteEnd(cluster)
+  await cluster.fail(1)
+  cluster.wipe(1)
+  await cluster.untilInSync()
+  assert.equal(cluster.replica(1)?.log.localLogStartOffset, await cluster.remoteEnd())
+  await cluster.fail(0)
+  await release()
+}
+
+/** B3: records are deleted before their upload, and with them the marker of a transaction that is open at the remote end. */
+async function gap(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1, 2])
+  const release = await straddleRemoteEnd(cluster)
+  cluster.bucket.isDown = true
+  await release()
+  await cluster.write()
+  await cluster.deleteRecords((await cluster.leader()).highWatermark - 1)
+  cluster.bucket.isDown = false
+  await cluster.untilOffloaded()
+  await cluster.fail(1)
+  cluster.wipe(1)
+}
+
+/** B3: records are deleted during their upload, and the log forgets their epochs and aborts. */
+async function overtakenUpload(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0])
+  await cluster.write(1)
+  await cluster.untilOffloaded()
+  cluster.bucket.isDown = true
+  await cluster.write(1)
+  const abort = await cluster.beginTransaction('abort')
+  await cluster.write(2)
+  await cluster.sleep(1500)
+  const { highWatermark } = await cluster.leader()
+  cluster.bucket.isDown = false
+  await cluster.nextRequest('upload')
+  await cluster.deleteRecords(highWatermark)
+  await abort()
+}
+
+/** B4: segments that were never uploaded go below a log start that a full disk cannot record, and then the broker dies. */
+async function fullDisk(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0])
+  await cluster.write()
+  await cluster.untilOffloaded()
+  cluster.bucket.isDown = true
+  await cluster.write()
+  await cluster.sleep(1500)
+  const node = cluster.node(0)
+  const { log } = await cluster.leader()
+  node.isDiskFull = true
+  await assert.rejects(cluster.deleteRecords(log.highWatermark), { code: 'ENOSPC' })
+  await cluster.until('the deletion frees space', () => log.sizeBytes === 0)
+  await cluster.sleep(100)
+  node.crash(true)
+  node.isDiskFull = false
+  cluster.bucket.isDown = false
+}
+
+/** B4: the producer snapshot of a roll was not written, and later the log is truncated to there. */
+async function missingSnapshot(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1, 2])
+  const { disk, name } = cluster.node(0)
+  await cluster.write()
+  const leader = await cluster.leader()
+  const endOffset = leader.highWatermark
+  const snapshot = `${leader.log.folder}/${snapshotFileName(endOffset)}`
+  disk.setFault(({ operation, path }) => (operation === 'writev' && path.startsWith(snapshot) ? 'ENOSPC' : undefined))
+  const { network } = cluster.world
+  for (const brokerId of [1, 2]) network.cut(cluster.node(brokerId).name, name)
+  await cluster.sleep(1000)
+  await cluster.write(1, 1)
+  await cluster.sleep(1000)
+  await cluster.fail(0)
+  cluster.mayLose(leader, endOffset)
+  network.mendAll()
+}
+
+/** The oldest entries of the manifest move to pages, and some of those are deleted. */
+async function manyObjects(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0], { 'segment.ms': '10000' })
+  while (cluster.invariants.audit.objectCount < 300) {
+    await cluster.write(1)
+    await cluster.untilUploaded()
+  }
+  cluster.node(0).crash(true)
+  cluster.startAll()
+  await cluster.write(1)
+  await cluster.verify()
+  await cluster.deleteRecords(randomInt(cluster.world.random, 1, 290))
+}
+
+/** Brokers 0 and 1 die, and broker 2, which is out of sync, comes back alone. */
+async function electStaleReplica(cluster: DrillCluster, losesFrom?: number): Promise<void> {
+  const leader = await cluster.leader()
+  for (const brokerId of [0, 1]) cluster.node(brokerId).crash(true)
+  cluster.mayLose(leader, losesFrom)
+  cluster.node(2).start()
+  await cluster.until('an unclean election', async () => (await cluster.leader()).entry.leader === 2)
+}
+
+/** B5: the new leader's log ends before the remote end, where transactions are open. */
+async function uncleanElection(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1, 2], UNCLEAN)
+  await cluster.write()
+  await cluster.fail(2)
+  await straddleRemoteEnd(cluster)
+  await cluster.write()
+  await electStaleReplica(cluster)
+  await cluster.write(3, 1)
+  cluster.startAll()
+  await cluster.untilOffloaded()
+  // Once the ranges are downloaded, one response has the transactions and their new markers.
+  for (let i = 0; i < 3; i++) await cluster.fetch(2, 0, 10_000)
+}
+
+/** B5: the new leader has all that the bucket has, but not the markers that the bucket knows of. */
+async function lostMarkers(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1, 2], UNCLEAN)
+  let endOffset = 0
+  const release = await straddleRemoteEnd(cluster, async () => {
+    endOffset = (await cluster.leader()).highWatermark
+    await cluster.fail(2)
+  })
+  await electStaleReplica(cluster, endOffset)
+  cluster.startAll()
+  await release()
+}
+
+/** B4, B5: the new leader is longer than the bucket, with records that were never committed. */
+async function divergedLeader(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([2, 0, 1], UNCLEAN)
+  await cluster.write()
+  const { network } = cluster.world
+  for (const brokerId of [0, 1]) network.cut(cluster.node(brokerId).name, cluster.node(2).name)
+  await cluster.sleep(700)
+  const leader = await cluster.leader()
+  const { highWatermark } = leader
+  await cluster.write(8, 1)
+  await cluster.fail(2)
+  cluster.mayLose(leader, highWatermark)
+  network.mendAll()
+  await cluster.write()
+  await cluster.untilOffloaded()
+  await electStaleReplica(cluster)
+}
+
+/** B2: a leader that does not know of an unclean election goes on uploading what the new leader has replaced. */
+async function deposedUploader(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1, 2], UNCLEAN)
+  // With every other seed there is no manifest yet.
+  if (cluster.world.random.next() < 0.5) await cluster.write()
+  await cluster.untilUploaded()
+  await cluster.fail(2)
+  const deposed = cluster.node(0)
+  const held = cluster.hold('swap')
+  await cluster.write(1)
+  const write = await held
+  cluster.bucket.cutOff.add(deposed.name)
+  await cluster.write()
+  deposed.storeLink.isCut = true
+  cluster.node(1).crash(true)
+  cluster.mayLose(await cluster.leader())
+  cluster.node(2).start()
+  await cluster.until('an unclean election', async () => (await cluster.leader()).entry.leader === 2)
+  await write.land()
+  cluster.bucket.cutOff.clear()
+  await cluster.sleep(11_000)
+  await cluster.write(2, 1)
+  deposed.storeLink.isCut = false
+}
+
+/** B5: the only replica loses its disk. */
+async function lostOnlyReplica(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0], UNCLEAN)
+  await cluster.write()
+  await straddleRemoteEnd(cluster)
+  cluster.mayLose(await cluster.leader())
+  cluster.bucket.isDown = true
+  cluster.wipe(0)
+  const written = cluster.write(1)
+  await cluster.sleep(15_000)
+  cluster.bucket.isDown = false
+  await written
+}
+
+/** B5: with relaxed flushing, one replica or all three lose records that are in the bucket already. */
+async function lostUnflushedRecords(cluster: DrillCluster): Promise<void> {
+  const assignment = cluster.world.random.next() < 0.5 ? [0] : [0, 1, 2]
+  await cluster.createTopic(assignment, { 'flush.messages': '1000', 'segment.ms': '600000' })
+  for (let round = 0; round < 2; round++) {
+    await cluster.write(10)
+    await cluster.untilUploaded()
+    for (const brokerId of assignment) cluster.node(brokerId).crash(true)
+    cluster.startAll()
+  }
+}
+
+/** B6: a follower that is behind the leader's local start crashes at each step of starting at the remote end. */
+async function interruptedFollower(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1, 2])
+  await atEachStep(cluster, cluster.node(2), async () => {
+    await cluster.write(1)
+    await cluster.fail(2)
+    await cluster.write(1)
+    await cluster.untilOffloaded()
+    if (cluster.world.random.next() < 0.3) cluster.node(2).loseDisk()
+  })
+}
+
+/** B5, B6: the same for a leader, which also has transactions to end. */
+async function interruptedLeader(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0], UNCLEAN)
+  await atEachStep(cluster, cluster.node(0), async () => {
+    await straddleRemoteEnd(cluster)
+    cluster.mayLose(await cluster.leader())
+    cluster.node(0).crash(true)
+    cluster.node(0).loseDisk()
+  })
+}
+
+const CHANGES: readonly DiskOperation[] = ['writev', 'datasync', 'truncate', 'rename', 'remove', 'syncFolder']
+/** A run crashes at every fifth step, from a random one on. */
+const STEP_STRIDE = 5
+
+/** `fallBehind` leaves the broker down. It then starts, reads a trailer, and crashes some disk changes later. */
+async function atEachStep(cluster: DrillCluster, node: BrokerNode, fallBehind: () => Promise<void>): Promise<void> {
+  const { random, network } = cluster.world
+  for (let step = randomInt(random, 0, STEP_STRIDE - 1); ; step += STEP_STRIDE) {
+    await fallBehind()
+    const { process, disk, brokerId } = node
+    let stepsLeft = step
+    const onRequest = ({ sender, call }: BucketRequest): void => {
+      if (sender !== node.name || call !== 'read') return
+      disk.setFault(({ operation, path }) => {
+        if (CHANGES.includes(operation) && isOfTopic(path) && stepsLeft-- === 0) {
+          network.scheduler.schedule(0, () => node.crash(random.next() < 0.5))
+        }
+        return undefined
+      })
+    }
+    cluster.bucket.requestListeners.add(onRequest)
+    node.start()
+    await cluster.until('a crash or a start at the remote end', () => {
+      const replica = cluster.replica(brokerId)
+      const isServing = replica?.isLeader === true || replica?.entry.isr.includes(brokerId) === true
+      return process.isDead || (isServing && stepsLeft < step)
+    })
+    cluster.bucket.requestListeners.delete(onRequest)
+    disk.setFault(undefined)
+    if (!process.isDead) return
+    node.start()
+    await cluster.write(1)
+    await cluster.verify()
+  }
+}
+
+/** Its own files, and the checkpoints that all logs share. */
+function isOfTopic(path: string): boolean {
+  return path.includes(TOPIC) || path.includes('checkpoint')
+}
+
+/** B2: the store goes back, and only the manifest shows the later epochs, because they have no records. */
+async function storeRollback(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1, 2])
+  await cluster.write()
+  await cluster.untilUploaded()
+  const { store } = cluster.world
+  store.backUp()
+  cluster.bucket.isDown = true
+  await cluster.write()
+  for (let failovers = randomInt(cluster.world.random, 2, 5); failovers > 0; failovers--) {
+    await cluster.fail((await cluster.leader()).entry.leader)
+    cluster.startAll()
+    await cluster.untilInSync()
+  }
+  cluster.bucket.isDown = false
+  await cluster.untilOffloaded()
+  for (const brokerId of [0, 1, 2]) cluster.node(brokerId).crash(false)
+  cluster.invariants.cluster.ledger.storeWentBack()
+  await store.restore()
+}
+
+/** B7: retention was raised, which the brokers' watches have not delivered. */
+async function staleRetention(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1, 2], { 'retention.ms': '10000' })
+  await cluster.write()
+  await cluster.untilOffloaded()
+  const links = [0, 1, 2].map((brokerId) => cluster.node(brokerId).storeLink)
+  for (const link of links) link.silentKind = 'Topic'
+  await cluster.setConfig('retention.ms', '-1')
+  await cluster.sleep(12_000)
+  for (const link of links) link.silentKind = undefined
+}
