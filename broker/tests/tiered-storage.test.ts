@@ -131,6 +131,17 @@ describe('tiered storage', function () {
     assert.deepEqual(await consume(log), [1, 2, 3, 4, 5, 6, 7, 8, 9, 12, 13, 14, 15])
   })
 
+  it('dates a backlog that never empties by its oldest records', async () => {
+    await start()
+    const pendingSince: (number | undefined)[] = []
+    objectStore.before = async (call) => {
+      if (call === 'upload' && pendingSince.push(log.remote?.pendingSinceMs) <= 6) await produce(3)
+    }
+    await produce(5)
+    await until(() => pendingSince.length > 6)
+    assert.ok((pendingSince[6] ?? 0) > (pendingSince[1] ?? Infinity), pendingSince.join())
+  })
+
   it('applies total retention to objects, and deletes them', async () => {
     await start({ 'retention.bytes': '2000000' })
     await produce(20)

@@ -17,6 +17,8 @@ export class Uploader {
   readonly #remote: RemoteLog
   readonly #writer: ManifestWriter
   readonly #context: TieringContext
+  /** Records from `offset` on were committed after `atMs`. It dates a backlog that never empties. */
+  #mark: { readonly offset: number; readonly atMs: number } | undefined
 
   constructor(log: UnifiedLog, remote: RemoteLog, writer: ManifestWriter, context: TieringContext) {
     this.#log = log
@@ -29,6 +31,7 @@ export class Uploader {
   notePending(): void {
     const remote = this.#remote
     const isPending = this.#log.config.tiering === 'uploading' && remote.pendingOffset < this.#log.highWatermark
+    if (!isPending) this.#mark = undefined
     remote.pendingSinceMs = isPending ? (remote.pendingSinceMs ?? this.#context.clock.monotonicMs()) : undefined
   }
 
@@ -52,6 +55,7 @@ export class Uploader {
     const baseOffset = Math.max(base.endOffset, base.logStartOffset)
     const name = extentName(baseOffset, base.revision, randomUuid(random), 'log')
     const builder = new ObjectBuilder(log, baseOffset, await this.#remote.lastTrailer(base))
+    const mark = (this.#mark ??= { offset: log.highWatermark, atMs: clock.monotonicMs() })
     await checkWritable()
     try {
       await uploadSlots(() => {
@@ -76,7 +80,10 @@ export class Uploader {
       objectCount: base.objectCount + 1,
     })
     // What is left arrived during the upload, unless the object was full.
-    if (!builder.isFull) this.#remote.pendingSinceMs = undefined
+    if (!builder.isFull || endOffset >= mark.offset) {
+      this.#remote.pendingSinceMs = builder.isFull ? mark.atMs : undefined
+      this.#mark = undefined
+    }
     this.notePending()
   }
 
