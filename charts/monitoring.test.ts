@@ -13,6 +13,7 @@ import { openLocalStore } from '../store/local/local-store.ts'
 import { LOCAL_NAMESPACE } from '../crds/types/resource.ts'
 import { BrokerServer, defaultListener } from '../broker/broker-server.ts'
 import { tlsMetrics } from '../broker/metrics/tls-metrics.ts'
+import { MemoryObjectStore } from '../broker/storage/remote/testing/memory-object-store.ts'
 import { freePort } from '../common/testing/net.ts'
 import { startControllers } from '../operator/controllers/controller-manager.ts'
 import { OperatorMetrics } from '../operator/kubernetes/metrics.ts'
@@ -74,7 +75,7 @@ async function brokerMetrics(): Promise<ReadonlySet<string>> {
       ...{ brokerId: 0, clusterId: 'Cluster-0', folder: '/data/broker-0', version: '0', config },
       ...{ host: HOST, advertisedHost: HOST, listeners: [defaultListener(port, HOST)], httpPort: port + 1 },
     },
-    { ...dependencies, store },
+    { ...dependencies, store, objectStore: new MemoryObjectStore() },
   )
   try {
     await server.listen()

@@ -38,6 +38,11 @@ export class Problems {
     return first
   }
 
+  /** Each once. */
+  get reasons(): readonly TieringReason[] {
+    return [...new Set(this.#problems.values().map(({ reason }) => reason))]
+  }
+
   /** Calls `listener` when {@link first} changes; returns what ends that. */
   subscribe(listener: () => void): () => void {
     this.#listeners.add(listener)

@@ -26,10 +26,12 @@ export class MetricsText {
   }
 
   async chunks(): Promise<Iterable<string>> {
-    const { broker, brokerId, groups } = this.#sources
+    const { broker, brokerId, groups, clock } = this.#sources
     const { metadata, replicas, configs } = broker
     const maxSeries = configs.current.get('ottla.metrics.group.series.max')
     await broker.ends.refresh(topicsOf(groups))
+    const byTier =
+      broker.tiering && (await import('../metrics/tiering-metrics.ts')).tieringMetrics(broker, broker.tiering, clock)
     const byPartition = partitionMetrics({ brokerId, metadata, replicas })
     const byGroup = groupMetrics({ groups, metadata, ends: broker.ends.all(), maxSeries })
     const ofBroker = `${await this.#registry.metrics()}\n`
@@ -37,6 +39,7 @@ export class MetricsText {
       ofBroker,
       byPartition,
       byGroup,
+      byTier ?? [],
       quotaMetrics(broker.quotas),
       auditMetrics(broker.access?.audit),
       tlsMetrics(this.#sources.certificates?.()),

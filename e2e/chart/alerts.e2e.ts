@@ -145,6 +145,49 @@ const CASES: readonly Case[] = [
     silent: [30, 40, 120],
   },
   {
+    alert: 'OttlaUploadLag',
+    // With an interval of an hour, one topic is ten minutes overdue at minute 10, and the other never.
+    series: {
+      [`ottla_tiered_upload_interval_seconds{${OF_BROKER}}`]: '3600x60',
+      [`ottla_tiered_upload_lag_seconds{${OF_BROKER},topic="orders"}`]: '3601+60x39 0x20',
+      [`ottla_tiered_upload_lag_seconds{${OF_BROKER},topic="quiet"}`]: '0+60x60',
+    },
+    fires: [15, 39],
+    silent: [14, 41, 60],
+  },
+  {
+    alert: 'OttlaTieredStorageFails',
+    // It fails from minute 10 to minute 39, except at minute 20.
+    series: {
+      [`ottla_tiered_problem{${OF_BROKER},reason="Unavailable"}`]: '_x10 1x9 stale 1x18 stale',
+      [`ottla_tiered_problem{${OF_OTHER},reason="Throttled"}`]: '1 stale',
+      [`ottla_tiered_problem{${OF_OTHER},reason="Fenced"}`]: '1x60',
+    },
+    fires: [15, 20, 22, 39],
+    silent: [6, 14, 42],
+  },
+  {
+    alert: 'OttlaBucketBackupStale',
+    // Another broker takes over at minute 40.
+    series: {
+      [`ottla_tiered_backup_age_seconds{${OF_BROKER}}`]: '1+60x60',
+      [`ottla_tiered_backup_age_seconds{${OF_OTHER}}`]: '_x40 60x20',
+      [`ottla_tiered_backup_interval_seconds{${OF_BROKER}}`]: '300x60',
+      [`ottla_tiered_backup_interval_seconds{${OF_OTHER}}`]: '300x60',
+    },
+    fires: [25, 39],
+    silent: [24, 41],
+  },
+  {
+    alert: 'OttlaBucketFenced',
+    series: {
+      [`ottla_tiered_problem{${OF_BROKER},reason="Fenced"}`]: '_x10 1x29 stale',
+      [`ottla_tiered_problem{${OF_OTHER},reason="Unavailable"}`]: '1x60',
+    },
+    fires: [11, 39],
+    silent: [10, 41],
+  },
+  {
     alert: 'OttlaNoOperator',
     series: { 'ottla_operator_leader{pod="a"}': '1x9 0x29 0x20', 'ottla_operator_leader{pod="b"}': '0x9 0x29 1x20' },
     fires: [14, 39],

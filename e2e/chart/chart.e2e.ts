@@ -130,7 +130,7 @@ describe('the chart', () => {
     )
     assert.deepEqual([count(full, 'PodMonitor'), count(full, 'PrometheusRule')], [2, 1])
     const shown = full.filter(({ metadata }) => metadata.name.includes('-dashboard-'))
-    assert.equal(shown.length, 3)
+    assert.equal(shown.length, 4)
     for (const { data = {} } of shown) for (const text of Object.values(data)) assert.ok(JSON.parse(text))
   })
 

@@ -5,6 +5,7 @@ import { createBrokerMetrics } from '../../broker/metrics/broker-metrics.ts'
 import { groupMetrics } from '../../broker/metrics/group-metrics.ts'
 import { partitionMetrics } from '../../broker/metrics/partition-metrics.ts'
 import { quotaMetrics } from '../../broker/metrics/quota-metrics.ts'
+import { tieringMetrics } from '../../broker/metrics/tiering-metrics.ts'
 import { tlsMetrics } from '../../broker/metrics/tls-metrics.ts'
 import { systemClock } from '../../common/clock.ts'
 import { OperatorMetrics } from '../../operator/kubernetes/metrics.ts'
@@ -39,7 +40,7 @@ export function metricReference(): string {
 export function metricSections(): Map<string, { readonly note: string; readonly metrics: readonly Metric[] }> {
   const operator = new OperatorMetrics(systemClock, unread)
   operator.addApiContact(unread)
-  const { partitions, groups, quotas, security } = exampleScrapes()
+  const { partitions, groups, quotas, tiering, security } = exampleScrapes()
   return new Map(
     Object.entries({
       Broker: {
@@ -58,6 +59,10 @@ export function metricSections(): Map<string, { readonly note: string; readonly 
         note: 'Exported for each active user, client id or pair that has a [quota](../operate/quotas.md), in the unit of that quota.',
         metrics: scraped(quotas),
       },
+      'Tiered storage': {
+        note: 'Exported with [tiered storage](../use/tiered-storage.md). Series with a `topic` cover the partitions that the broker leads. `kafka_log_log_size` is the size on the volume.',
+        metrics: scraped(tiering),
+      },
       Security: { note: 'Exported when security is configured.', metrics: scraped(security) },
       Operator: { note: "The `strimzi_*` metrics serve Strimzi's dashboards.", metrics: registered(operator.registry) },
     }),
@@ -73,7 +78,7 @@ function registered(registry: Registry): Metric[] {
 }
 
 /** These metrics have no registry and declare no labels, so each is rendered from the least state that gives it a series. */
-function exampleScrapes(): Record<'partitions' | 'groups' | 'quotas' | 'security', Iterable<string>> {
+function exampleScrapes(): Record<'partitions' | 'groups' | 'quotas' | 'tiering' | 'security', Iterable<string>> {
   const entry = { leader: 0, replicas: [0], isr: [0] }
   const metadata = {
     brokers: () => [{ brokerId: 0 }],
@@ -87,17 +92,19 @@ function exampleScrapes(): Record<'partitions' | 'groups' | 'quotas' | 'security
     partition: 0,
     isLeader: true,
     stats,
-    log: { ...log, sizeBytes: 0, segmentCount: 1 },
+    log: { ...log, sizeBytes: 0, segmentCount: 1, remote: stats },
   }
   const replicas = { partitions: () => [replica], formerStats: () => stats }
   const group = { groupId: 'g', memberCount: 0, offsets: () => [{ topicName: 't', partition: 0, offset: 0 }] }
   const groups = { groups: () => [group] }
   const use = { quota: 'q', user: 'u', clientId: 'c', limit: 0, rate: 0, throttledCount: 0, throttledMs: 0 }
+  const broker = { replicas, configs: { current: { get: () => 0 } }, backup: { savedAtMs: 0 } }
   const certificate = { current: { leaf: { validToDate: new Date(0) } } }
   return {
     partitions: partitionMetrics({ brokerId: 0, metadata, replicas } as never),
     groups: groupMetrics({ groups, metadata, ends: new Map([['t', [0]]]), maxSeries: 1 } as never),
     quotas: quotaMetrics({ uses: () => [use] } as never),
+    tiering: tieringMetrics(broker as never, { stats, problems: { reasons: ['r'] } } as never, systemClock),
     security: [
       ...auditMetrics({ counts: { Allowed: 0 } } as never),
       ...tlsMetrics(new Map([['l', certificate as never]])),

@@ -74,7 +74,7 @@ groups:
           summary: 'The volume of {{ $labels.pod }} has {{ $value | humanizePercentage }} free'
           description: >-
             Producers are refused before it is full. Raise spec.storage.size of the Cluster, or keep less: retention.ms and
-            retention.bytes of the largest topics.
+            retention.bytes of the largest topics, or local.retention.* of tiered ones.
           runbook: docs/operate/monitoring.md#ottlarunningoutofspace
 
       - alert: OttlaOfflineLogDirectory
@@ -158,6 +158,55 @@ groups:
             No record has come for fifteen minutes, while there were some in the hour before. Look whether producers run and
             reach the brokers, if they should.
           runbook: docs/operate/monitoring.md#ottlanomessages
+
+  - name: ottla-tiered-storage
+    rules:
+      - alert: OttlaUploadLag
+        expr: >-
+          max by (namespace, ottla_cluster, topic) (
+            ottla_tiered_upload_lag_seconds - ignoring (topic) group_left () ottla_tiered_upload_interval_seconds
+          ) > 600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Uploads of {{ $labels.topic }} in {{ $labels.ottla_cluster }} are {{ $value | humanizeDuration }} overdue'
+          description: >-
+            Records stay on the volumes until they are uploaded, and a restore from the bucket would lack them. The store is
+            failing or too slow, or uploads are throttled.
+          runbook: docs/operate/monitoring.md#ottlauploadlag
+
+      - alert: OttlaTieredStorageFails
+        # The range bridges the moments in which a request succeeds, or fails for another reason.
+        expr: max by (namespace, ottla_cluster, reason) (max_over_time(ottla_tiered_problem{reason!="Fenced"}[2m]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Tiered storage of {{ $labels.ottla_cluster }} fails: {{ $labels.reason }}'
+          description: >-
+            Uploads or reads of old records fail, and the volumes may fill. The Cluster's conditions have the error: kubectl
+            describe clusters -n {{ $labels.namespace }}.
+          runbook: docs/operate/monitoring.md#ottlatieredstoragefails
+
+      - alert: OttlaBucketBackupStale
+        expr: min by (namespace, ottla_cluster) (ottla_tiered_backup_age_seconds - ottla_tiered_backup_interval_seconds) > 900
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The metadata backup of {{ $labels.ottla_cluster }} is {{ $value | humanizeDuration }} overdue'
+          description: >-
+            A restore from the bucket would lack newer topics, configs and group offsets. The brokers' logs have the error.
+          runbook: docs/operate/monitoring.md#ottlabucketbackupstale
+
+      - alert: OttlaBucketFenced
+        expr: max by (namespace, ottla_cluster) (ottla_tiered_problem{reason="Fenced"})
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Another cluster has taken over the bucket of {{ $labels.ottla_cluster }}'
+          description: >-
+            It was restored from this cluster's bucket. This cluster no longer uploads, so what clients write to it reaches
+            neither the bucket nor the restored cluster.
+          runbook: docs/operate/monitoring.md#ottlabucketfenced
 
   - name: ottla-operator
     rules:

@@ -1,0 +1,110 @@
+/** The metrics of tiered storage, per broker and per topic. Imported only by a broker that has it. */
+import type { Clock } from '../../common/clock.ts'
+import type { Broker } from '../broker.ts'
+import type { Tiering } from '../tiering/tiering.ts'
+import { familiesText, labelsOf, labelText, type MetricFamily } from './metric-family.ts'
+
+type Stats = Tiering['stats']
+
+interface BrokerRow {
+  readonly stats: Stats
+  readonly uploadIntervalMs: number
+  readonly backupIntervalMs: number
+  readonly backupAgeMs: number | undefined
+}
+
+/** The sums over the partitions that this broker leads. */
+interface TopicRow {
+  readonly labels: string
+  sizeBytes: number
+  objectCount: number
+  pendingBytes: number
+  lagMs: number
+}
+
+const NO_RECORDS = { sizeBytes: 0, objectCount: 0, pendingBytes: 0, lagMs: 0 }
+const KAFKA_PREFIX = 'kafka_server_brokertopicmetrics_remote'
+
+const counter = (stat: keyof Stats, help: string): MetricFamily<BrokerRow> => ({
+  name: `${KAFKA_PREFIX}${stat.toLowerCase()}_total`,
+  type: 'counter',
+  help,
+  value: ({ stats }) => stats[stat],
+})
+
+const gauge = <Row>(name: string, help: string, value: MetricFamily<Row>['value']): MetricFamily<Row> => ({
+  name,
+  type: 'gauge',
+  help,
+  value,
+})
+
+const BROKER_FAMILIES: readonly MetricFamily<BrokerRow>[] = [
+  counter('copyBytes', 'Bytes uploaded'),
+  counter('copyRequests', 'Uploads of objects'),
+  counter('copyErrors', 'Uploads of objects that failed'),
+  counter('fetchBytes', 'Bytes read from the bucket'),
+  counter('fetchRequests', 'Ranged reads of objects'),
+  counter('fetchErrors', 'Ranged reads of objects that failed'),
+  counter('deleteRequests', 'Deletions of objects'),
+  counter('deleteErrors', 'Deletions of objects that failed'),
+  gauge(
+    'ottla_tiered_upload_interval_seconds',
+    'ottla.remote.upload.interval.ms',
+    (row) => row.uploadIntervalMs / 1000,
+  ),
+  gauge(
+    'ottla_tiered_backup_interval_seconds',
+    'ottla.remote.backup.interval.ms',
+    (row) => row.backupIntervalMs / 1000,
+  ),
+  gauge(
+    'ottla_tiered_backup_age_seconds',
+    "Time since the bucket's metadata backup was saved; only from the broker that saves it",
+    ({ backupAgeMs }) => (backupAgeMs === undefined ? undefined : backupAgeMs / 1000),
+  ),
+]
+
+const PROBLEM_FAMILY = gauge<string>('ottla_tiered_problem', '1 while a fault is unresolved; otherwise absent', () => 1)
+
+const TOPIC_FAMILIES: readonly MetricFamily<TopicRow>[] = [
+  gauge(`${KAFKA_PREFIX}logsizebytes`, 'Bytes in the bucket', (row) => row.sizeBytes),
+  gauge(`${KAFKA_PREFIX}logmetadatacount`, 'Objects with records in the bucket', (row) => row.objectCount),
+  gauge(`${KAFKA_PREFIX}copylagbytes`, 'Bytes that wait for their upload', (row) => row.pendingBytes),
+  gauge(
+    'ottla_tiered_upload_lag_seconds',
+    'How long the oldest pending record has waited for its upload; a new leader starts at 0',
+    (row) => row.lagMs / 1000,
+  ),
+]
+
+/** The text as of the call. */
+export function tieringMetrics(broker: Broker, { stats, problems }: Tiering, clock: Clock): readonly string[] {
+  const savedAtMs = broker.backup?.savedAtMs
+  const row: BrokerRow = {
+    stats,
+    uploadIntervalMs: broker.configs.current.get('ottla.remote.upload.interval.ms'),
+    backupIntervalMs: broker.configs.current.get('ottla.remote.backup.interval.ms'),
+    backupAgeMs: savedAtMs === undefined ? undefined : Math.max(0, clock.wallMs() - savedAtMs),
+  }
+  return [
+    ...familiesText(BROKER_FAMILIES, [row], () => ''),
+    ...familiesText([PROBLEM_FAMILY], problems.reasons, (reason) => labelText({ reason })),
+    ...familiesText(TOPIC_FAMILIES, topicRows(broker, clock.monotonicMs()), labelsOf),
+  ]
+}
+
+function topicRows({ replicas }: Broker, nowMs: number): TopicRow[] {
+  const rows = new Map<string, TopicRow>()
+  for (const { topicName, isLeader, log } of replicas.partitions()) {
+    const remote = isLeader ? log.remote : undefined
+    if (remote === undefined) continue
+    const row = rows.get(topicName) ?? { labels: labelText({ topic: topicName }), ...NO_RECORDS }
+    rows.set(topicName, row)
+    row.sizeBytes += remote.sizeBytes
+    row.objectCount += remote.objectCount
+    row.pendingBytes += remote.pendingBytes
+    row.lagMs = Math.max(row.lagMs, nowMs - (remote.pendingSinceMs ?? nowMs))
+  }
+  return [...rows.values()]
+}
