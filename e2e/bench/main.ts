@@ -26,6 +26,7 @@ import { publish, renderReport } from './output/publish.ts'
 import { type Bench, type BenchContext, manyPartitions, recovery, restingMemory, startup } from './parts.ts'
 import { readResults, ResultsFile } from './results.ts'
 import { slowDisk } from './slow-disk.ts'
+import { tiering } from './tiering/tiering.ts'
 import { transactionalIds, transactions } from './transactions.ts'
 
 interface SidePart {
@@ -55,6 +56,7 @@ const sideParts: Readonly<Partial<Record<Part, SidePart>>> = {
   acls: { run: acls, brokers: 'none' },
   console: { run: webConsole, brokers: 'none' },
   'slow-disk': { run: slowDisk, brokers: 'none' },
+  tiering: { run: tiering, brokers: 'none' },
 } satisfies Record<Exclude<Part, Cell['part']>, SidePart>
 
 /** Returns the path of the results. */

@@ -25,6 +25,7 @@ export const allParts = [
   'acls',
   'console',
   'slow-disk',
+  'tiering',
 ] as const
 
 export type Part = (typeof allParts)[number]
@@ -52,6 +53,8 @@ export interface BenchOptions {
   readonly idleLimitMs: number
   /** The checkout that the part `baseline` compares with. Default: the released version. */
   readonly baseline: string | undefined
+  /** What the replaced broker of the part `tiering` holds. */
+  readonly tieredGigabytes: number
   /** Saved results to report, instead of measuring. */
   readonly report: readonly string[] | undefined
   /** Write the report into the documentation. */
@@ -66,6 +69,7 @@ export const usage = `usage: node e2e/bench/main.ts [OPTION...]
   --rounds N       measurements of each kind, taken in turn (default: up to 5, as the schedule allows)
   --idle-limit S   how long to wait for idle cores before measuring (default 1; 120 with --only and without --quick)
   --baseline DIR   an earlier checkout, with its dependencies, for the part baseline (default: the released version)
+  --tiered-gb N    the size of the replaced broker in the part tiering (default 10); it needs four times that on disk
   --report FILE    report the results.json of an earlier run instead of measuring; repeat it to combine runs
   --docs           also write the figures and plots into docs/reference/performance.md and README.md`
 
@@ -81,6 +85,7 @@ export function parseOptions(args: readonly string[]): BenchOptions {
       docs: { type: 'boolean', default: false },
       contestants: { type: 'string' },
       baseline: { type: 'string' },
+      'tiered-gb': { type: 'string' },
       rounds: { type: 'string' },
       'idle-limit': { type: 'string' },
     },
@@ -102,6 +107,8 @@ export function parseOptions(args: readonly string[]): BenchOptions {
     rounds: positive('--rounds', values.rounds ?? (values.quick ? '1' : '5')),
     quick: values.quick,
     baseline: values.baseline,
+    tieredGigabytes:
+      values.quick && values['tiered-gb'] === undefined ? 0.2 : positive('--tiered-gb', values['tiered-gb'] ?? '10'),
     idleLimitMs:
       positive('--idle-limit', values['idle-limit'] ?? (values.quick || values.only === undefined ? '1' : '120')) *
       1000,

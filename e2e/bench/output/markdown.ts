@@ -61,6 +61,19 @@ export function manualSection(results: Results, plots: readonly Plot[]): string 
   ])
 }
 
+/** The measurements of tiered storage, which have no counterpart in Kafka. */
+export function tieringSection(results: Results): string {
+  const rows = measurementRows(results).map(({ label, figure, spread }) => {
+    const [what = '', name = ''] = label.split(': ')
+    return [what, name, figure.unit, spreadText(spread('ottla-fsync'))]
+  })
+  const withoutRepeats = rows.map(([what = '', ...rest], index) => [what === rows[index - 1]?.[0] ? '' : what, ...rest])
+  return paragraphs([
+    `Measured on ${results.machine}.`,
+    table(['Workload', 'Figure', 'Unit', 'Median (range)'], withoutRepeats, 3),
+  ])
+}
+
 function comparison(results: Results, plots: readonly Plot[]): string[] {
   const { kafkaVersion, machine, failures } = results
   return [

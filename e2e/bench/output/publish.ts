@@ -4,8 +4,9 @@ import { dirname, join, posix } from 'node:path'
 
 import { format, resolveConfig } from 'prettier'
 
+import type { Measurement } from '../measure.ts'
 import type { Results } from '../results.ts'
-import { manualSection, markdownReport } from './markdown.ts'
+import { manualSection, markdownReport, tieringSection } from './markdown.ts'
 import { createPlots, type Plot } from './plots.ts'
 import { headline } from './summary.ts'
 
@@ -22,10 +23,25 @@ export function renderReport(results: Results, directory: string): string {
   return markdownReport(results, writePlots(results, directory, '.'))
 }
 
-/** Replaces the generated blocks of the performance page and of the README in the checkout at `root`. */
+/** Replaces the generated blocks of the performance page and of the README in the checkout at `root`, as far as the run covers them. */
 export async function publish(results: Results, root: string): Promise<void> {
   if (results.quick) throw new Error('--docs refuses the results of --quick: Kafka was not warmed up')
   const page = join(root, 'docs/reference/performance.md')
+  const isTiering = ({ part }: Measurement): boolean => part === 'tiering'
+  const tiering = results.measurements.filter(isTiering)
+  const failure = results.failures.find((each) => each.startsWith('tiering'))
+  if (failure !== undefined) throw new Error(`--docs refuses a run that failed: ${failure}`)
+  if (tiering.length === 0 || results.cells.length > 0) {
+    await publishComparison(
+      { ...results, measurements: results.measurements.filter((each) => !isTiering(each)) },
+      root,
+      page,
+    )
+  }
+  if (tiering.length > 0) await replaceBlock(page, 'tiering', tieringSection({ ...results, measurements: tiering }))
+}
+
+async function publishComparison(results: Results, root: string, page: string): Promise<void> {
   // First, because it refuses an incomplete run.
   const summary = headline(results)
   await replaceBlock(join(root, 'README.md'), 'headline', summary)
