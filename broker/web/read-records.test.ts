@@ -21,6 +21,7 @@ const limitsOf = (more: Partial<ReadRecordsLimits> = {}): ReadRecordsLimits => (
 class BatchLog implements ReadableRecords {
   readonly batches: Buffer[]
   logStartOffset: number
+  readonly localLogStartOffset = 0
   highWatermark: number
   reads = 0
   held = 0

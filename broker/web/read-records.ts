@@ -41,6 +41,8 @@ export interface RecordView {
 /** What is needed of a log; a UnifiedLog is one. */
 export interface ReadableRecords {
   readonly logStartOffset: number
+  readonly localLogStartOffset: number
+  readonly remote?: { readonly endOffset: number; readonly sizeBytes: number } | undefined
   readonly highWatermark: number
   read(
     startOffset: number,
@@ -91,7 +93,7 @@ export async function readNewestRecords(
     const endOffset = log.highWatermark
     const startOffset = Math.max(log.logStartOffset, endOffset - distance)
     if (startOffset >= endOffset) break
-    const isTooMuch = log.estimateBytesBetween(startOffset, endOffset) > limits.maxBytes
+    const isTooMuch = estimateBytes(log, startOffset, endOffset) > limits.maxBytes
     if (isTooMuch && endOffset - startOffset > 1 && best === undefined) {
       distance = Math.ceil((endOffset - startOffset) / 4)
       continue
@@ -144,7 +146,7 @@ export async function searchRecords(
   const isTail = startOffset === undefined
   let first = Math.max(logStartOffset, startOffset ?? highWatermark - limits.maxOffsets)
   const end = Math.min(highWatermark, first + limits.maxOffsets)
-  while (isTail && end - first > 1 && log.estimateBytesBetween(first, end) > limits.maxBytes)
+  while (isTail && end - first > 1 && estimateBytes(log, first, end) > limits.maxBytes)
     first += Math.ceil((end - first) / 4)
   const { records, notes, nextOffset } = await scanRecords(
     log,
@@ -160,6 +162,15 @@ export async function searchRecords(
     : reached === highWatermark || records.length >= limits.maxRecords
   if (isComplete || reached <= first) return { records, notes }
   return { records, notes: [`Searched only offsets ${first} to ${reached - 1} of partition ${partition}.`, ...notes] }
+}
+
+/** In tiered storage, from the average size of an offset. A scan keeps to its limit even if this is too low. */
+function estimateBytes(log: ReadableRecords, startOffset: number, endOffset: number): number {
+  const { logStartOffset, localLogStartOffset, remote } = log
+  const localBytes = log.estimateBytesBetween(Math.max(startOffset, localLogStartOffset), endOffset)
+  const remoteCount = Math.min(endOffset, localLogStartOffset) - startOffset
+  if (remoteCount <= 0 || remote === undefined || remote.endOffset <= logStartOffset) return localBytes
+  return localBytes + (remoteCount * remote.sizeBytes) / (remote.endOffset - logStartOffset)
 }
 
 /** Says that there are older records that would have been wanted. */
@@ -194,12 +205,20 @@ async function scanRecords(
   const notes: string[] = []
   let bytesLeft = limits.maxBytes
   let offset = startOffset
+  let end: Scan['end'] = 'complete'
   let turnEndMs = performance.now() + TURN_MS
   while (offset < endOffset) {
     if (kept === 'first' && records.length >= limits.maxRecords) break
     const result = await read(log, offset, endOffset, bytesLeft)
     if (!result.ok) {
-      notes.push(`Partition ${partition} can't be read at offset ${offset}: ${result.message}.`)
+      const source = result.isRemote === true ? ' from tiered storage' : ''
+      notes.push(`Partition ${partition} can't be read${source} at offset ${offset}: ${result.message}.`)
+      // The newest records do not depend on the bucket.
+      if (kept === 'newest' && result.isRemote === true && offset < log.localLogStartOffset) {
+        offset = log.localLogStartOffset
+        end = 'failed'
+        continue
+      }
       return { records, notes, nextOffset: offset, end: 'failed' }
     }
     try {
@@ -207,7 +226,7 @@ async function scanRecords(
         for (const position of recordBatch.batchPositions(buffer)) {
           if (kept === 'first' && records.length >= limits.maxRecords) break
           const transaction = recordBatch.isTransactional(buffer, position)
-            ? await outcomeOf(log, buffer, position)
+            ? await outcomeOf(log, buffer, position, result.remoteAborts)
             : undefined
           const range = { partition, startOffset: offset, endOffset, transaction }
           const problem = addRecords(buffer, position, range, limits, kept, records)
@@ -232,17 +251,24 @@ async function scanRecords(
     bytesLeft -= result.sizeBytes
     offset = result.nextOffset
   }
-  return { records, notes, nextOffset: offset, end: 'complete' }
+  return { records, notes, nextOffset: offset, end }
 }
 
-async function outcomeOf(log: ReadableRecords, buffer: Buffer, position: number): Promise<RecordView['transaction']> {
+async function outcomeOf(
+  log: ReadableRecords,
+  buffer: Buffer,
+  position: number,
+  remoteAborts: readonly AbortedTxn[] | undefined,
+): Promise<RecordView['transaction']> {
   if (recordBatch.isControlBatch(buffer, position)) return undefined
   const producerId = recordBatch.producerId(buffer, position)
   const offset = recordBatch.baseOffset(buffer, position)
   const openFrom = log.producerEntry(producerId)?.currentTxnFirstOffset ?? -1
   if (openFrom >= 0 && openFrom <= offset) return 'open'
-  const aborted = await log.abortedTransactions(offset, offset + 1)
-  return aborted.some((txn) => txn.producerId === producerId) ? 'aborted' : 'committed'
+  const aborted = remoteAborts ?? (await log.abortedTransactions(offset, offset + 1))
+  const holdsBatch = (txn: AbortedTxn): boolean =>
+    txn.producerId === producerId && txn.firstOffset <= offset && offset <= txn.lastOffset
+  return aborted.some(holdsBatch) ? 'aborted' : 'committed'
 }
 
 /** Adds the records of one batch; returns a sentence where it can't be looked into. */

@@ -6,6 +6,7 @@
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { Partition } from '../../replication/partition.ts'
+import { ObjectStoreError } from '../../storage/remote/object-store.ts'
 import { readNewestRecords, readRecordsFrom, searchRecords, type RecordView } from '../read-records.ts'
 import type { ApiSources } from '../web-sources.ts'
 import { ApiError, invalidArgument } from './api-error.ts'
@@ -35,6 +36,8 @@ const MAX_NOTES = 10
 const MAX_PARTITIONS = 64
 const MAX_SEARCH_LENGTH = 1000
 const MAX_SEARCHED_OFFSETS = 200_000
+/** Less than a peer waits for this broker's share, and than the object store's own deadline. */
+const MAX_READ_MS = 8000
 
 export async function readRecords(
   sources: ApiSources,
@@ -87,8 +90,14 @@ export async function readRecords(
   return sources.readGate.run(async () => {
     const { replicas, notes } = chooseReplicas(sources, topicName, indexes)
     let records: readonly RecordView[] = []
+    const deadlineMs = sources.clock.monotonicMs() + MAX_READ_MS
     for (const replica of replicas) {
-      const found = await read(replica, replicas.length)
+      const reading = read(replica, replicas.length).catch((error: unknown) => noteStoreFailure(replica, error))
+      const found = await within(deadlineMs - sources.clock.monotonicMs(), reading)
+      if (found === undefined) {
+        notes.unshift(timeoutNote(replica, replica !== replicas.at(-1)))
+        break
+      }
       if (found.notes.length > 0 && replicas.length > 1) notes.unshift('Choose a partition to have more of it read.')
       notes.push(...found.notes)
       records = mergeRecords([{ records, notes: [] }, found], query).records
@@ -96,6 +105,30 @@ export async function readRecords(
     }
     return mergeRecords([{ records, notes }], query)
   })
+}
+
+/** Time and transaction look-ups throw where a read returns its failure. */
+function noteStoreFailure({ partition }: Partition, error: unknown): RecordsView {
+  if (!(error instanceof ObjectStoreError)) throw error
+  return { records: [], notes: [`Partition ${partition} can't be read from tiered storage: ${error.message}.`] }
+}
+
+/** Undefined if the time runs out. The read then ends by itself. */
+function within(timeoutMs: number, reading: Promise<RecordsView>): Promise<RecordsView | undefined> {
+  const late = Promise.withResolvers<undefined>()
+  const timer = setTimeout(() => late.resolve(undefined), Math.max(0, timeoutMs))
+  return Promise.race([reading, late.promise]).finally(() => clearTimeout(timer))
+}
+
+function timeoutNote({ partition, log }: Partition, hasOthers: boolean): string {
+  const { logStartOffset, localLogStartOffset } = log
+  return [
+    `Reading stopped at partition ${partition} after ${MAX_READ_MS / 1000} s.`,
+    ...(logStartOffset < localLogStartOffset
+      ? [`Its offsets below ${localLogStartOffset} are in tiered storage, which may be slow or unavailable.`]
+      : []),
+    ...(hasOthers ? ['Choose a partition to see the others.'] : []),
+  ].join(' ')
 }
 
 /** Sorts one partition by offset and several by time, and applies the limit. */

@@ -29,7 +29,12 @@ export interface TopicSummary {
   readonly underReplicatedCount: number
   /** Offsets between the start and the end of the partitions: includes markers, aborted and compacted records. */
   readonly records: number
+  /** On the leaders' disks. */
   readonly sizeBytes: number
+  /** It has, or has had, tiered storage. */
+  readonly isTiered: boolean
+  /** In tiered storage. Recent records count here and in `sizeBytes`. */
+  readonly remoteSizeBytes: number
   /** Since the broker's start. */
   readonly recordsIn: number
   readonly bytesIn: number
@@ -66,6 +71,19 @@ export interface PartitionView {
   readonly logEndOffset: number | null
   readonly sizeBytes: number | null
   readonly segmentCount: number | null
+  /** Records below it are only in tiered storage. */
+  readonly localLogStartOffset: number | null
+  /** Also null without tiered storage. */
+  readonly remote: RemoteView | null
+}
+
+export interface RemoteView {
+  /** The offset after the last uploaded record; -1: there is none, or the leader has not read the bucket yet. */
+  readonly endOffset: number
+  readonly sizeBytes: number
+  readonly objectCount: number
+  /** Waiting for their upload. */
+  readonly pendingBytes: number
 }
 
 export interface FollowerView {
@@ -122,8 +140,10 @@ export function findTopic({ broker }: ApiSources, name: string): TopicImage {
 
 function summaryOf(sources: ApiSources, { name, topicId, partitions }: TopicImage): TopicSummary {
   const sums = { ledHereCount: 0, offlineCount: 0, underReplicatedCount: 0 }
-  const led = { records: 0, sizeBytes: 0, recordsIn: 0, bytesIn: 0, bytesOut: 0 }
+  const led = { records: 0, sizeBytes: 0, remoteSizeBytes: 0, recordsIn: 0, bytesIn: 0, bytesOut: 0 }
+  let isTiered = false
   for (const [index, entry] of partitions) {
+    if (entry.tiered === true) isTiered = true
     if (entry.leader === NO_LEADER) sums.offlineCount++
     if (isUnderReplicated(entry)) sums.underReplicatedCount++
     const replica = sources.broker.replicas.partition(name, index)
@@ -137,8 +157,17 @@ function summaryOf(sources: ApiSources, { name, topicId, partitions }: TopicImag
     sums.ledHereCount++
     led.records += Math.max(0, log.highWatermark - log.logStartOffset)
     led.sizeBytes += log.sizeBytes
+    led.remoteSizeBytes += log.remote?.sizeBytes ?? 0
   }
-  return { name, topicId, isInternal: isInternalTopic(name), partitionCount: partitions.size, ...sums, ...led }
+  return {
+    name,
+    topicId,
+    isInternal: isInternalTopic(name),
+    isTiered,
+    partitionCount: partitions.size,
+    ...sums,
+    ...led,
+  }
 }
 
 function partitionView(
@@ -169,8 +198,17 @@ function partitionView(
       logEndOffset: log?.logEndOffset ?? null,
       sizeBytes: log?.sizeBytes ?? null,
       segmentCount: log?.segmentCount ?? null,
+      localLogStartOffset: log?.localLogStartOffset ?? null,
+      remote: remoteView(replica),
     },
   ]
+}
+
+function remoteView(leader: Partition | undefined): RemoteView | null {
+  const remote = leader?.log.remote
+  if (remote === undefined) return null
+  const { endOffset, sizeBytes, objectCount, pendingBytes } = remote
+  return { endOffset, sizeBytes, objectCount, pendingBytes }
 }
 
 function lagOf(leader: Partition | undefined, brokerId: number): number | null {

@@ -16,7 +16,7 @@ export type ClusterTopic = TopicView & Coverage & { readonly canProduce: boolean
 export type ClusterGroup = GroupDetails & { readonly canReset: boolean }
 
 const COUNTERS = ['sizeBytes', 'recordsIn', 'bytesIn', 'bytesOut'] as const
-const TOPIC_SUMS = [...COUNTERS, 'records', 'ledHereCount'] as const
+const TOPIC_SUMS = [...COUNTERS, 'records', 'ledHereCount', 'remoteSizeBytes'] as const
 
 export async function clusterOverview(sources: ApiSources, startedMs: number): Promise<ClusterOverview> {
   // Taken first, so that a slow peer does not separate `monotonicMs` from the counters.
@@ -44,7 +44,7 @@ export async function clusterTopic(sources: ApiSources, query: URLSearchParams):
   return {
     ...own,
     ...sum(current, TOPIC_SUMS),
-    partitions: own.partitions.map((view) => byIndex.get(view.partition) ?? view),
+    partitions: own.partitions.map((view) => ({ ...view, ...byIndex.get(view.partition) })),
     canProduce: !own.isInternal && canWrite(sources, 'Write', 'Topic', own.name),
     missingBrokers,
   }
@@ -104,10 +104,11 @@ function mergePages<Row>(
   return { ...sum(pages, ['total']), next: hasMore ? (merged.names.at(-1) ?? null) : null, rows }
 }
 
+/** An older broker's share lacks newer fields. */
 function sum<Key extends string>(
-  rows: readonly Record<NoInfer<Key>, number>[],
+  rows: readonly Partial<Record<NoInfer<Key>, number>>[],
   keys: readonly Key[],
 ): Record<Key, number> {
-  const sums = keys.map((key) => [key, rows.reduce((total, row) => total + row[key], 0)])
+  const sums = keys.map((key) => [key, rows.reduce((total, row) => total + (row[key] ?? 0), 0)])
   return Object.fromEntries(sums) as Record<Key, number>
 }

@@ -17,6 +17,7 @@ import { h, replace, setText } from './dom.js'
  * @property {(row: Row) => string} [tone] a class of the cell
  * @property {(row: Row) => readonly Part[]} [parts] what is shown, in pieces, instead of a text
  * @property {(row: Row) => Button} [button] what is shown is a button
+ * @property {(row: Row) => boolean} [appliesTo] the column is shown only if it applies to some row
  * @property {boolean} [isNumeric]
  * @property {boolean} [isMinor] hidden where there is little room
  */
@@ -41,7 +42,10 @@ const STEP = 200
 export class Table {
   /** @type {HTMLElement} */
   element
-  #columns
+  #allColumns
+  /** Those that are shown. @type {readonly Column<Row>[]} */
+  #columns = []
+  #headRow = h('tr')
   #keyOf
   #onSort
   /** @type {Row[]} */
@@ -67,28 +71,22 @@ export class Table {
    * @param {(sort: { column: string, isDescending: boolean }) => void} [options.onSort]
    */
   constructor({ caption, columns, keyOf, sort, onSort }) {
-    this.#columns = columns
+    this.#allColumns = columns
     this.#keyOf = keyOf
     this.#sort = columns.some(({ id }) => id === sort.column)
       ? sort
       : { column: columns[0]?.id ?? '', isDescending: false }
     this.#onSort = onSort
-    const heads = columns.map((column) => {
+    for (const column of columns) {
       const head = h(
         'th',
         { scope: 'col', class: classOf(column), title: column.hint },
         h('button', { type: 'button', click: () => this.#sortBy(column) }, column.title),
       )
       this.#heads.set(column.id, head)
-      return head
-    })
-    const table = h(
-      'table',
-      {},
-      h('caption', { class: 'hidden' }, caption),
-      h('thead', {}, h('tr', {}, ...heads)),
-      this.#body,
-    )
+    }
+    this.#chooseColumns()
+    const table = h('table', {}, h('caption', { class: 'hidden' }, caption), h('thead', {}, this.#headRow), this.#body)
     this.element = h('div', { class: 'table' }, table, this.#sentinel)
     const observer = new IntersectionObserver(
       (entries) => {
@@ -113,6 +111,7 @@ export class Table {
   /** @param {readonly Row[]} rows */
   update(rows) {
     this.#rows = [...rows]
+    this.#chooseColumns()
     this.#arrange()
   }
 
@@ -134,6 +133,14 @@ export class Table {
     this.#arrange()
   }
 
+  #chooseColumns() {
+    const columns = this.#allColumns.filter(({ appliesTo }) => appliesTo === undefined || this.#rows.some(appliesTo))
+    if (columns.length === this.#columns.length && columns.every((column, i) => column === this.#columns[i])) return
+    this.#columns = columns
+    this.#known.clear()
+    replace(this.#headRow, ...columns.map(({ id }) => this.#heads.get(id)))
+  }
+
   #markSort() {
     for (const [id, head] of this.#heads) {
       if (id === this.#sort.column) head.setAttribute('aria-sort', this.#sort.isDescending ? 'descending' : 'ascending')
@@ -144,7 +151,7 @@ export class Table {
   #arrange() {
     const [name] = this.#columns
     const { column: id, isDescending } = this.#sort
-    const column = this.#columns.find((each) => each.id === id)
+    const column = this.#allColumns.find((each) => each.id === id)
     if (name === undefined || column === undefined) return
     const matching =
       this.#filter === ''

@@ -62,7 +62,8 @@ export function topicView({ path, params }) {
     if (topic.underReplicatedCount > 0) partitions.push(`${topic.underReplicatedCount} under-replicated`)
     numbers.set('Partitions', partitions.join(', '), isBad ? 'bad' : '')
     numbers.set('Offsets', known(topic, formatCount(topic.records)))
-    numbers.set('Size', known(topic, formatBytes(topic.sizeBytes)))
+    const [local, remote] = [topic.sizeBytes, topic.remoteSizeBytes].map((bytes) => known(topic, formatBytes(bytes)))
+    numbers.set('Size', topic.isTiered ? `${local} local, ${remote} remote` : (local ?? ''))
     numbers.set('In', byteRate(rates.perSecond('topic', 'in')))
     numbers.set('Out', byteRate(rates.perSecond('topic', 'out')))
     throughput.add(rates.perSecond('topic', 'in'), rates.perSecond('topic', 'out'))
@@ -111,6 +112,7 @@ function panelOf(tab, name, params) {
 /** @param {string} name @returns {Panel} */
 function partitionsPanel(name) {
   const offset = (/** @type {number | null} */ value) => (value === null ? '–' : formatCount(value))
+  let isTiered = false
   /** @type {Table<Partition>} */
   const table = new Table({
     caption: 'Partitions',
@@ -162,6 +164,15 @@ function partitionsPanel(name) {
         isNumeric: true,
       },
       {
+        id: 'local-start',
+        title: 'Local start',
+        hint: 'Records below this offset are only in tiered storage',
+        value: (row) => row.localLogStartOffset ?? undefined,
+        text: (row) => offset(row.localLogStartOffset),
+        appliesTo: () => isTiered,
+        isNumeric: true,
+      },
+      {
         id: 'end',
         title: 'End',
         hint: 'High watermark: the offset after the last committed record',
@@ -183,6 +194,19 @@ function partitionsPanel(name) {
         title: 'Size',
         value: (row) => row.sizeBytes ?? undefined,
         text: (row) => (row.sizeBytes === null ? '–' : formatBytes(row.sizeBytes)),
+        isNumeric: true,
+      },
+      {
+        id: 'remote',
+        title: 'Remote',
+        hint: 'Size in tiered storage',
+        value: (row) => row.remote?.sizeBytes,
+        text: ({ remote }) => (remote === null ? '–' : formatBytes(remote.sizeBytes)),
+        tip: ({ remote }) =>
+          remote === null
+            ? ''
+            : `uploaded below offset ${formatCount(remote.endOffset)}; ${formatBytes(remote.pendingBytes)} pending`,
+        appliesTo: () => isTiered,
         isNumeric: true,
       },
       {
@@ -209,6 +233,7 @@ function partitionsPanel(name) {
         partitions.push(...more.partitions)
         next = more.nextPartition
       }
+      isTiered = topic.isTiered
       table.update(partitions)
       count = partitions.length
       const isElsewhere = topic.ledHereCount + topic.offlineCount < topic.partitionCount

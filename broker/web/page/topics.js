@@ -43,6 +43,15 @@ export function topicsView({ params }) {
         isNumeric: true,
       },
       {
+        id: 'remote',
+        title: 'Remote',
+        hint: 'Size in tiered storage',
+        value: (row) => row.remoteSizeBytes,
+        text: (row) => (row.isTiered ? known(row, formatBytes(row.remoteSizeBytes)) : '–'),
+        appliesTo: (row) => row.isTiered,
+        isNumeric: true,
+      },
+      {
         id: 'in',
         title: 'In',
         hint: 'Bytes a second from producers, over the last seconds',
