@@ -445,7 +445,12 @@ export class Broker {
 
   async #startTiering(): Promise<void> {
     const { objectStore } = this.#dependencies
-    if (objectStore === undefined) return
+    if (objectStore === undefined) {
+      const log = [...this.logs.logs()].find((each) => each.logStartOffset < each.localLogStartOffset)
+      const message = 'tiered storage is not configured, so the records in the bucket cannot be read'
+      if (log) this.#dependencies.logger.error({ partition: log.topicPartition }, message)
+      return
+    }
     const { Tiering } = await import('./tiering/tiering.ts')
     const { metadata, replicas, configs, groups } = this
     const state = metadata.cluster

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { silentLogger, type Logger } from '../../common/logger.ts'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import { fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts'
@@ -35,8 +36,9 @@ describe('tiered storage', function () {
   afterEach(() => cluster.close())
 
   async function until(condition: () => boolean): Promise<void> {
-    for (const end = performance.now() + 30_000; !condition(); await sleep(2)) {
+    for (const end = performance.now() + 30_000; !condition();) {
       assert.ok(performance.now() < end, `${condition.toString()}: ${JSON.stringify(cluster.broker.tiering?.problem)}`)
+      await sleep(2)
     }
   }
 
@@ -104,6 +106,19 @@ describe('tiered storage', function () {
     assert.deepEqual([log.logStartOffset, log.localLogStartOffset], [0, 18])
     assert.deepEqual(await fetch(4, 30_000), { errorCode: 0, sizeBytes: (2 * written.length) / 20 })
     assert.ok((await readAll(log, 0, 100)).equals(written))
+  })
+
+  it('reports a start without the bucket, and resets no consumer', async () => {
+    await start()
+    await produce(4)
+    await whenOffloaded()
+    await cluster.close()
+    const errors: string[] = []
+    const logger: Logger = { ...silentLogger, error: (_, message) => errors.push(message), child: () => logger }
+    cluster = await TestCluster.start({ disk, logger, config: CONFIG })
+    assert.match(errors.join(), /tiered storage is not configured/)
+    await until(() => cluster.broker.replicas.partition('t', 0)?.isLeader === true)
+    assert.equal((await fetch(0, 0)).errorCode, ErrorCode.KAFKA_STORAGE_ERROR)
   })
 
   it('lists offsets by time and by tier', async () => {
