@@ -1,7 +1,7 @@
 /** Configures the SDK's client, and replaces it when the credential or CA files change. */
 import { X509Certificate } from 'node:crypto'
 import { createReadStream } from 'node:fs'
-import { Agent as HttpAgent, type ClientRequest, type IncomingMessage } from 'node:http'
+import { Agent as HttpAgent, type ClientRequest } from 'node:http'
 import { Agent as HttpsAgent } from 'node:https'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
@@ -16,8 +16,10 @@ const MAX_FILE_BYTES = 1024 * 1024
 /** For responses other than objects. A page of 1,000 keys of the greatest length fits. */
 const MAX_RESPONSE_BYTES = 4 * 1024 * 1024
 const CONNECTION_TIMEOUT_MS = 10_000
+/** For the credential chain's requests to STS, which the deadlines of calls do not cancel. */
+const SOCKET_TIMEOUT_MS = 60_000
 /** Idle connections are closed before servers do it, since a request on a closed one fails and is not retried. */
-const AGENT_OPTIONS = { keepAlive: true, maxSockets: 64, timeout: 4000 }
+const AGENT_OPTIONS = { keepAlive: true, maxSockets: 256, timeout: 4000 }
 
 interface Files {
   readonly ca: string | undefined
@@ -74,6 +76,7 @@ function createClient({ region, endpoint, forcePathStyle, caFile }: S3Settings, 
     logger: { debug: ignore, info: ignore, warn: ignore, error: ignore },
     requestHandler: {
       connectionTimeout: CONNECTION_TIMEOUT_MS,
+      socketTimeout: SOCKET_TIMEOUT_MS,
       httpAgent: new HttpAgent(AGENT_OPTIONS),
       httpsAgent: new HttpsAgent({ ...AGENT_OPTIONS, ...(ca && { secureContext: trusting(ca, caFile) }) }),
     },
@@ -93,7 +96,7 @@ function createClient({ region, endpoint, forcePathStyle, caFile }: S3Settings, 
         const result = await next(args)
         const response = result.response as { statusCode: number; body: Readable }
         if (commandName !== 'GetObjectCommand' || response.statusCode >= 300)
-          response.body = Readable.from([await readResponse(response.body as IncomingMessage)], { objectMode: false })
+          response.body = Readable.from([await readResponse(response.body)], { objectMode: false })
         return result
       },
     { step: 'deserialize', priority: 'low' },
@@ -102,7 +105,7 @@ function createClient({ region, endpoint, forcePathStyle, caFile }: S3Settings, 
 }
 
 /** The SDK would collect a response of any size. */
-async function readResponse(response: IncomingMessage & { req?: ClientRequest }): Promise<Buffer> {
+async function readResponse(response: Readable & { req?: ClientRequest }): Promise<Buffer> {
   const chunks: Buffer[] = []
   let sizeBytes = 0
   for await (const chunk of response as AsyncIterable<Buffer>) {

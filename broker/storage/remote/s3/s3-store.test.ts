@@ -259,10 +259,10 @@ describe('S3Store', () => {
   })
 
   it('starts another thread after one has died', async () => {
-    const started = once(process, 'worker') as Promise<[Worker]>
+    const started = new Promise<Worker>((resolve) => process.once('worker', resolve))
     const restarting = open()
     const failed = assert.rejects(restarting.delete('key'), { reason: 'Unavailable', message: /thread ended/ })
-    await (await started)[0].terminate()
+    await (await started).terminate()
     await failed
     await restarting.delete('key')
   })
@@ -286,18 +286,38 @@ describe('S3Store', () => {
     assert.equal(requests[0]?.request.headers['x-amz-security-token'], 'aws_session_token')
   })
 
-  it("without credential files, takes a pod's identity from the SDK's chain", async () => {
-    process.env['AWS_CONTAINER_CREDENTIALS_FULL_URI'] = `${endpoint}/identity`
-    const chained = new S3Store({ bucket: 'bucket', endpoint, forcePathStyle: true }, time)
-    try {
-      const identity = { AccessKeyId: 'POD', SecretAccessKey: SECRET, Token: 't', Expiration: '2999-01-01T00:00:00Z' }
-      respond = refusal(403, 'AccessDenied')
-      await assert.rejects(chained.delete('key'), { reason: 'AccessDenied', message: /credential chain/ })
-      respond = (response) => response.end(JSON.stringify(identity))
-      await chained.delete('key')
-      assert.match(requests.at(-1)?.request.headers.authorization ?? '', /Credential=POD\//)
-    } finally {
-      await chained.close()
-    }
-  })
+  const Expiration = '2999-01-01T00:00:00Z'
+  const identities = {
+    'EKS Pod Identity': {
+      environment: () => ({ AWS_CONTAINER_CREDENTIALS_FULL_URI: `${endpoint}/identity` }),
+      answer: JSON.stringify({ AccessKeyId: 'POD', SecretAccessKey: SECRET, Token: 't', Expiration }),
+    },
+    IRSA: {
+      environment: () => ({
+        AWS_ENDPOINT_URL_STS: endpoint,
+        AWS_ROLE_ARN: 'arn:aws:iam::111122223333:role/ottla',
+        AWS_WEB_IDENTITY_TOKEN_FILE: join(directory, 'AWS_SECRET_ACCESS_KEY'),
+      }),
+      answer: `<Response><AssumeRoleWithWebIdentityResult><Credentials><AccessKeyId>POD</AccessKeyId>
+        <SecretAccessKey>${SECRET}</SecretAccessKey><SessionToken>t</SessionToken><Expiration>${Expiration}</Expiration>
+        </Credentials></AssumeRoleWithWebIdentityResult></Response>`,
+    },
+  }
+  for (const [name, { environment, answer }] of Object.entries(identities)) {
+    it(`without credential files, uses ${name}, also after it was refused`, async () => {
+      const restore = isolateAwsEnvironment(join(directory, 'none'))
+      Object.assign(process.env, environment())
+      const chained = new S3Store({ bucket: 'bucket', endpoint, forcePathStyle: true }, time)
+      try {
+        respond = refusal(403, 'AccessDenied')
+        assert.equal(await reasonOf(chained.delete('key')), 'AccessDenied')
+        respond = (response, { method }) => response.end(method === 'DELETE' ? '' : answer)
+        await chained.delete('key')
+        assert.match(requests.at(-1)?.request.headers.authorization ?? '', /Credential=POD\//)
+      } finally {
+        restore()
+        await chained.close()
+      }
+    })
+  }
 })
