@@ -9,7 +9,7 @@ import { VERSION } from '../../common/version.ts'
 import { FILES } from '../../scripts/release/target.ts'
 import { buildRelease } from '../release/script.ts'
 import { baseImageRoot } from './base-image.ts'
-import { assertRoundTrip } from './round-trip.ts'
+import { assertReachesBucket, assertRoundTrip } from './round-trip.ts'
 
 const ARCHITECTURE = process.arch === 'x64' ? 'amd64' : process.arch
 
@@ -64,6 +64,8 @@ describe('the image of the Dockerfile', () => {
     const { User, Entrypoint, Cmd } = image.OCIv1.config
     assert.equal(User, '65532:65532')
     await assertRoundTrip('chroot', [`--userspec=${User}`, root, ...Entrypoint, 'start', '--data-dir', '/tmp/data'])
+    const tiered = [`--userspec=${User}`, root, ...Entrypoint, 'start', '/tmp/s3.yaml', '--data-dir', '/tmp/tiered']
+    await assertReachesBucket('chroot', tiered, join(root, 'tmp/s3.yaml'))
     const command = ['chroot', `--userspec=${User}`, root, ...Entrypoint, ...Cmd, '--host', '127.0.0.1']
     await assertRoundTrip('env', [
       'KAFKA_PROCESS_ROLES=broker,controller',

@@ -7,7 +7,7 @@ import { installPackages } from '../../scripts/launchers/apt.ts'
 import { makeRunFolder, rootFolder } from '../lib/paths.ts'
 import { runProgram, runProgramOk } from '../../common/testing/process.ts'
 import { nodeRelease } from './node-releases.ts'
-import { assertRoundTrip } from './round-trip.ts'
+import { assertReachesBucket, assertRoundTrip } from './round-trip.ts'
 
 const SUPPORTED = ['24.0.0', process.versions.node]
 const TOO_OLD = '20.0.0'
@@ -61,6 +61,7 @@ for (const [source, install] of Object.entries(SOURCES)) {
       it(`round-trips records, and loads every command, on Node.js ${version}`, async () => {
         const options = { cwd: mkdtempSync(join(folder, 'run-')), env: await withNode(version) }
         await assertRoundTrip(installed.program, ['start'], options)
+        await assertReachesBucket(installed.program, ['start', 's3.yaml'], join(options.cwd, 's3.yaml'), options)
         for (const command of ['broker', 'brokers', 'operator', 'hook']) {
           assert.match((await runProgramOk(installed.program, [command, '--help'], options)).stdout, /^Usage/)
         }

@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
+import { createServer } from 'node:http'
 import { freePort } from '../../common/testing/net.ts'
 import { LongProcess, runProgramOk, type LongProcessOptions } from '../../common/testing/process.ts'
 
@@ -30,4 +32,38 @@ export async function assertRoundTrip(
     await ottla.stop()
   }
   assert.equal(ottla.exited?.code, 0, ottla.recentErrors())
+}
+
+/**
+ * Runs an `ottla start` command line with a bucket on a mock, and waits for a signed request: the S3 thread and the SDK are
+ * installed. `configFile` is written, and the command line must name it.
+ */
+export async function assertReachesBucket(
+  command: string,
+  args: readonly string[],
+  configFile: string,
+  options: LongProcessOptions = {},
+): Promise<void> {
+  const port = await freePort(3)
+  const signed = Promise.withResolvers<string>()
+  const bucket = createServer((request, response) => {
+    signed.resolve(request.headers.authorization ?? '')
+    response.writeHead(503).end()
+  }).listen(port + 2, '127.0.0.1')
+  const s3 = { bucket: 'bucket', endpoint: `http://127.0.0.1:${port + 2}`, forcePathStyle: true }
+  writeFileSync(configFile, JSON.stringify({ port, httpPort: port + 1, tieredStorage: { s3 } }))
+  const keys = { AWS_PROFILE: '', AWS_ACCESS_KEY_ID: 'dummy', AWS_SECRET_ACCESS_KEY: 'dummy' }
+  const ottla = new LongProcess(command, args, {
+    ...options,
+    env: { ...options.env, ...keys, AWS_EC2_METADATA_DISABLED: 'true' },
+    onErrorLine: (line) => {
+      if (line.includes('"reason"')) signed.resolve(line)
+    },
+  })
+  try {
+    assert.match(await Promise.race([signed.promise, ottla.exit.then(() => ottla.recentErrors())]), /Credential=dummy/)
+  } finally {
+    await ottla.stop()
+    bucket.close().closeAllConnections()
+  }
 }
