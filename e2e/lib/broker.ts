@@ -41,6 +41,8 @@ export interface BrokerProcess {
 }
 
 export interface StartOptions {
+  /** Ottla only: gets each line of its log. */
+  readonly onLogLine?: (line: string) => void
   /** More arguments for `ottla start`. */
   readonly args?: readonly string[]
   /** Topics and how many of their partitions must have a leader before it counts as serving. */

@@ -64,6 +64,7 @@ export class OttlaBroker implements BrokerProcess {
       {
         cwd: rootFolder,
         env: options.env ?? {},
+        onErrorLine: (line) => options.onLogLine?.(line),
         onLine: (line) => {
           this.#output.push(line)
           if (line.includes('ready') && line.includes(this.bootstrap)) announceReady()

@@ -1,40 +1,32 @@
 /** The S3 store against a real server. */
 import assert from 'node:assert/strict'
-import { rmSync } from 'node:fs'
 import { ListMultipartUploadsCommand } from '@aws-sdk/client-s3'
 import { systemClock } from '../../common/clock.ts'
 import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
 import { TimingWheel } from '../../common/timing-wheel.ts'
 import { S3Store } from '../../broker/storage/remote/s3/s3-store.ts'
 import { keysOf, testObjectStore } from '../../broker/storage/remote/testing/object-store-contract.ts'
-import { SeaweedFs } from '../../scripts/launchers/seaweedfs.ts'
-import { makeRunFolder } from '../lib/paths.ts'
+import type { SeaweedFs } from '../../scripts/launchers/seaweedfs.ts'
+import { world } from './hooks.ts'
 
 describe('S3Store on SeaweedFS', () => {
   const timers = new TimingWheel(systemClock)
-  let directory: string
   let server: SeaweedFs
   let prefixCount = 0
 
-  before(async () => (server = await SeaweedFs.start((directory = makeRunFolder('seaweedfs')))))
-  after(async () => {
-    timers.close()
-    await server.kill()
-    rmSync(directory, { recursive: true })
-  })
+  before(() => (server = world().seaweedFs))
+  after(() => timers.close())
 
   describe('contract', () => {
     testObjectStore(() => {
       const prefix = `contract/${prefixCount++}`
       return () => new S3Store({ ...server.settings, prefix }, timers)
     })
-  })
 
-  it('has left no unfinished upload', async () => {
-    const { Uploads = [] } = await server.client.send(
-      new ListMultipartUploadsCommand({ Bucket: server.settings.bucket }),
-    )
-    assert.deepEqual(Uploads, [])
+    it('has left no unfinished upload', async () => {
+      const command = new ListMultipartUploadsCommand({ Bucket: server.settings.bucket, Prefix: 'contract/' })
+      assert.deepEqual((await server.client.send(command)).Uploads ?? [], [])
+    })
   })
 
   it('lists more than one page, also after the server was killed', async () => {

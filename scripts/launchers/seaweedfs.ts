@@ -88,15 +88,17 @@ export class SeaweedFs {
     const options = { cwd: this.#directory, onLine: log, onErrorLine: log }
     const server = new LongProcess(await installSeaweedFs(), this.#args, options)
     this.#process = server
-    for (const endMs = performance.now() + START_TIMEOUT_MS; ; await sleep(200)) {
+    for (const endMs = performance.now() + START_TIMEOUT_MS; ;) {
       try {
         await this.#write()
         return
       } catch (error) {
-        if (server.exited === undefined && performance.now() < endMs) continue
-        await this.kill()
-        throw new Error(`SeaweedFS did not start:\n${server.recentErrors()}`, { cause: error })
+        if (server.exited !== undefined || performance.now() > endMs) {
+          await this.kill()
+          throw new Error(`SeaweedFS did not start:\n${server.recentErrors()}`, { cause: error })
+        }
       }
+      await sleep(200)
     }
   }
 
@@ -107,8 +109,9 @@ export class SeaweedFs {
     this.client.destroy()
   }
 
+  /** A write that arrives during the start may hang. */
   async #write(): Promise<void> {
-    const options = { abortSignal: AbortSignal.timeout(20_000) }
+    const options = { abortSignal: AbortSignal.timeout(3000) }
     await this.client.send(new CreateBucketCommand({ Bucket: BUCKET }), options).catch((error: unknown) => {
       if (!(error as Error).name.startsWith('BucketAlready')) throw error
     })
