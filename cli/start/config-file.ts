@@ -44,11 +44,14 @@ async function readProperties(path: string, text: string, settings: Settings): P
 
 function readYaml(path: string, document: Readonly<Record<string, unknown>>, settings: Settings): void {
   const { config, security, listeners, users, tieredStorage, ...options } = document
-  if (tieredStorage !== undefined) settings.tieredStorage = { value: tieredStorage, origin: `${path}: tieredStorage` }
+  // A Cluster has it inside `tieredStorage`.
+  const { restoreFrom, ...store } = isMap(tieredStorage) ? tieredStorage : {}
+  const value = restoreFrom === undefined ? tieredStorage : store
+  if (value !== undefined) settings.tieredStorage = { value, origin: `${path}: tieredStorage` }
   if ([security, listeners, users].some((each) => each !== undefined))
     settings.securityKeys = { path, security, listeners, users }
   const precedence = Precedence.file
-  for (const [key, item] of Object.entries(options)) {
+  for (const [key, item] of Object.entries({ ...(restoreFrom !== undefined && { restoreFrom }), ...options })) {
     const name = OPTION_NAMES.find((each) => each === key)
     if (name === undefined) {
       settings.problems.push(`${path}: unknown key '${key}' (${hintFor(key)})`)

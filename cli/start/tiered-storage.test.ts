@@ -33,6 +33,12 @@ describe('the settings of tiered storage', () => {
     await assert.rejects(parse('', 'ottla.yaml'), /must be a directory/)
   })
 
+  it('take the id of a cluster to restore only with a store', async () => {
+    await assert.rejects(parse('restoreFrom: id'), /restoreFrom needs --tiered-storage-dir/)
+    await assert.rejects(parse('restoreFrom: ../id', 'b'), /restoreFrom must be the id of the cluster/)
+    await assert.rejects(parse('tieredStorage: {s3: {bucket: b}, restoreFrom: ../id}'), /restoreFrom must be the id/)
+  })
+
   it('take S3 from the file and from the variable', async () => {
     const s3 = { bucket: 'b-1', prefix: 'a/b/', region: 'auto', endpoint: 'http://[::1]:9000', forcePathStyle: true }
     assert.deepEqual(await parse(`tieredStorage: ${JSON.stringify({ s3 })}`), { s3 })

@@ -65,8 +65,7 @@ export class ClusterBackup {
     this.initialOffsets =
       options.state.spec.ownership?.replaces === undefined
         ? undefined
-        : async (shard, replica, isWanted) =>
-            shard.isRestored ? [] : await restoredOffsets(options, this.#peers, replica, isWanted)
+        : async (shard, replica, isWanted) => (shard.isRestored ? [] : await this.#restoreOffsets(replica, isWanted))
   }
 
   /** On the broker that saves the metadata: when it last did, or else began to try, by the wall clock. */
@@ -168,6 +167,7 @@ export class ClusterBackup {
     let isDone = true
     await forEachConcurrently(indexes, CONCURRENT_SHARDS, async (index) => {
       const replica = replicas.partition(GROUP_METADATA_TOPIC, index)
+      if (replica?.isLeader !== true) this.#options.report(restoreTaskOf(index), undefined)
       // A log that never had a record is unused, or was lost.
       if (replica?.isLeader !== true || replica.log.nextOffset === 0) return
       const position = `${replica.leaderEpoch} ${replica.log.nextOffset}`
@@ -178,10 +178,26 @@ export class ClusterBackup {
     return isDone
   }
 
+  async #restoreOffsets(replica: Partition, isWanted: () => boolean): Promise<GroupRecord[]> {
+    const { report } = this.#options
+    try {
+      const records = await restoredOffsets(this.#options, this.#peers, replica, isWanted)
+      report(restoreTaskOf(replica.partition), undefined)
+      return records
+    } catch (error) {
+      report(restoreTaskOf(replica.partition), error)
+      throw error
+    }
+  }
+
   async #sweep(): Promise<boolean> {
     if (this.#writer !== undefined) await this.deletedTopics.sweep(this.#writer.savedAtMs ?? 0)
     return true
   }
+}
+
+function restoreTaskOf(partition: number): string {
+  return `offsets restore ${partition}`
 }
 
 function task(name: string, work: Task['work']): Task {

@@ -324,7 +324,7 @@ export class ClusterController {
     const brokers = Math.max(cluster.spec.brokers, volumeCount)
     // A pinned image may be too old to report its volume. If it is not, its brokers request the recovery themselves.
     const isRecovery =
-      (volumeCount > 0 || restoreFrom !== undefined) && (cluster.spec.image ?? defaultImage) === defaultImage
+      restoreFrom !== undefined || (volumeCount > 0 && (cluster.spec.image ?? defaultImage) === defaultImage)
     return await store.create({
       kind: 'ClusterState',
       metadata: { ...ref, labels: { [CLUSTER_LABEL]: cluster.metadata.name } },

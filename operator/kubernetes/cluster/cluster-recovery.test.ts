@@ -34,3 +34,36 @@ describe('a Cluster over existing PVCs', () => {
     assert.equal(await world.reason('Ready'), 'BrokersReady')
   })
 })
+
+describe('a Cluster with restoreFrom', () => {
+  const s3 = { bucket: 'bucket' }
+  let world: TestWorld
+  afterEach(() => world.store.close())
+  const state = async () => (await world.store.get('ClusterState', STATE))?.spec ?? assert.fail()
+
+  it('starts with a recovery, to which a corrected id is passed on', async () => {
+    world = new TestWorld({ image: 'ottla:pinned', tieredStorage: { s3, restoreFrom: 'typo' } })
+    await world.rounds(4)
+    assert.partialDeepStrictEqual(await state(), { recovery: {}, restoreFrom: 'typo' })
+    assert.equal(await world.reason('Ready'), 'Recovering')
+    await world.change({ tieredStorage: { s3, restoreFrom: 'right' } })
+    await world.rounds(1)
+    assert.equal((await state()).restoreFrom, 'right')
+  })
+
+  it('is not ready if it names another cluster than the one that runs', async () => {
+    world = new TestWorld({ tieredStorage: { s3 } })
+    await world.rounds(4)
+    const { clusterId } = await state()
+    for (const [restoreFrom, reason] of [
+      ['other', 'NotRestored'],
+      [clusterId, 'BrokersReady'],
+      [undefined, 'BrokersReady'],
+    ]) {
+      await world.change({ tieredStorage: { s3, ...(restoreFrom && { restoreFrom }) } })
+      await world.rounds(2)
+      const now = await state()
+      assert.deepEqual([await world.reason('Ready'), now.restoreFrom, now.recovery], [reason, restoreFrom, undefined])
+    }
+  })
+})
