@@ -126,7 +126,13 @@ export class BrokerNode {
     this.#broker = broker
     network.attach(this.name, process, broker.processor)
     const volume = { brokerId: this.brokerId, folder: '/data', disk: this.#disk }
-    awaitMetadata({ ...volume, store: ownStore, timers: process, logger: loggerOf(this.name) })
+    awaitMetadata({
+      ...volume,
+      store: ownStore,
+      objectStore: bucket?.connect(process),
+      timers: process,
+      logger: loggerOf(this.name),
+    })
       .then(() => broker.join({ [LISTENER]: endpointOf(this.brokerId) }))
       .then(
         () => {

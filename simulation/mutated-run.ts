@@ -28,19 +28,22 @@ registerHooks({
 
 const { simulate } = await import('./simulation.ts')
 const { runDeletionDrill } = await import('./deletion-drills.ts')
+const { violationOfBucketDrill } = await import('./recovery/bucket-drills.ts')
 if (unapplied.size > 0) throw new Error(`${[...unapplied.keys()].join()} was not loaded`)
 let found: { seed: number; violation: string } | undefined
 for (let seed = 1; seed <= mutation.seeds && found === undefined; seed++) {
   const { violation } =
-    mutation.deletion !== undefined
-      ? await runDeletionDrill(mutation.deletion, seed, mutation.brokers)
-      : await simulate({
-          seed,
-          brokers: mutation.brokers,
-          cut: mutation.cut,
-          transactions: mutation.transaction ?? false,
-          tiering: mutation.tiering ?? false,
-        })
+    mutation.restore !== undefined
+      ? await violationOfBucketDrill(mutation.restore, seed)
+      : mutation.deletion !== undefined
+        ? await runDeletionDrill(mutation.deletion, seed, mutation.brokers)
+        : await simulate({
+            seed,
+            brokers: mutation.brokers,
+            cut: mutation.cut,
+            transactions: mutation.transaction ?? false,
+            tiering: mutation.tiering ?? false,
+          })
   if (violation !== undefined) found = { seed, violation: violation.message.slice(0, 200) }
 }
 console.log(JSON.stringify(found ?? null))

@@ -5,6 +5,8 @@
 import type { Cut } from './cut-drill.ts'
 import type { DeletionDrill } from './deletion-drills.ts'
 import { JOURNAL_MUTATIONS } from './journal-mutations.ts'
+import type { BucketDrill } from './recovery/bucket-drills.ts'
+import { BUCKET_MUTATIONS } from './recovery/bucket-mutations.ts'
 import type { TieringDrill } from './tiering/drills.ts'
 import { TIERING_MUTATIONS } from './tiering/mutations.ts'
 import type { TransactionDrill } from './transactions/drills.ts'
@@ -27,6 +29,8 @@ export interface Mutation extends SourceEdit {
   readonly seeds: number
   /** The cut drill that has to find it, in place of random faults. */
   readonly cut?: Cut
+  /** The restore drill that has to find it, in place of random faults. */
+  readonly restore?: BucketDrill
   /** The deletion drill that has to find it, in place of random faults. */
   readonly deletion?: DeletionDrill
   /** The transaction drill that has to find it, in place of random faults. */
@@ -255,6 +259,7 @@ export const MUTATIONS: readonly Mutation[] = [
     deletion: 'internalTopic',
     seeds: 2,
   },
+  ...BUCKET_MUTATIONS,
   ...JOURNAL_MUTATIONS,
   ...TRANSACTION_MUTATIONS,
   ...TIERING_MUTATIONS,

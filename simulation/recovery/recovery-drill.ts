@@ -5,7 +5,7 @@ import { offsetCommitRequest, offsetCommitResponse } from '../../broker/protocol
 import { offsetFetchRequest, offsetFetchResponse } from '../../broker/protocol/messages/09-offset-fetch.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import { silentLogger } from '../../common/logger.ts'
-import { SeededRandom } from '../../common/random.ts'
+import { SeededRandom, type Random } from '../../common/random.ts'
 import { clusterStateRef, type ClusterState } from '../../crds/types/cluster-state.ts'
 import { NO_LEADER, type PartitionEntry } from '../../crds/types/partition-slice.ts'
 import { LOCAL_NAMESPACE, refOf } from '../../crds/types/resource.ts'
@@ -21,6 +21,7 @@ import { OperatorNode } from '../operator-node.ts'
 import { Scheduler } from '../scheduler.ts'
 import { SimProcess } from '../sim-process.ts'
 import { StoreServer } from '../store-server.ts'
+import { SimBucket } from '../tiering/bucket.ts'
 import { Trace } from '../trace.ts'
 import { Workload } from '../workload.ts'
 
@@ -40,14 +41,19 @@ export class RecoveryDrill {
   readonly operator: OperatorNode
   /** Outlives every disaster, and ignores leader epochs that go back, as Kafka's clients do. */
   readonly client: SimClient
-  readonly #scheduler = new Scheduler()
+  readonly #scheduler: Scheduler
   readonly #reader: Workload
   /** By topic: the values that each of its partitions has acknowledged. */
-  readonly #written = new Map<string, { topicId: string; partitions: number; values: string[] }>()
+  readonly #written: Map<string, { topicId: string; partitions: number; values: string[] }>
 
-  /** Runs `script` on simulated time, against a cluster that has just started. */
-  static async run(brokerCount: number, script: (drill: RecoveryDrill) => Promise<void>, seed = 1): Promise<void> {
-    const drill = new RecoveryDrill(brokerCount, seed)
+  /** Runs `script` on simulated time, against a cluster that has just started. With `bucketConfig`, it has tiered storage. */
+  static async run(
+    brokerCount: number,
+    script: (drill: RecoveryDrill) => Promise<void>,
+    seed = 1,
+    bucketConfig?: Record<string, string>,
+  ): Promise<void> {
+    const drill = new RecoveryDrill(brokerCount, new SeededRandom(seed), bucketConfig)
     const finished = drill.#begin().then(() => script(drill))
     let isFinished = false
     void Promise.allSettled([finished]).then(() => (isFinished = true))
@@ -55,9 +61,16 @@ export class RecoveryDrill {
     await finished
   }
 
-  private constructor(brokerCount: number, seed: number) {
-    const random = new SeededRandom(seed)
-    const trace = new Trace(this.#scheduler, 20)
+  private constructor(
+    brokerCount: number,
+    random: Random,
+    bucketConfig?: Record<string, string>,
+    former?: RecoveryDrill,
+  ) {
+    this.#scheduler = former ? former.#scheduler : new Scheduler()
+    this.#written = new Map(former ? structuredClone(former.#written) : [])
+    Object.assign(this.config, bucketConfig)
+    const trace = former?.world.trace ?? new Trace(this.#scheduler, 20)
     const network = new SimNetwork(this.#scheduler, random)
     this.world = {
       network,
@@ -68,6 +81,7 @@ export class RecoveryDrill {
       diskFaults: { errorRate: 0, slowRate: 0 },
       config: this.config,
       loggerOf: () => silentLogger,
+      bucket: former?.world.bucket ?? (bucketConfig && new SimBucket(this.#scheduler, random, trace)),
     }
     this.brokers = Array.from({ length: brokerCount }, (_, brokerId) => new BrokerNode(brokerId, this.world))
     this.operator = new OperatorNode('operator', this.world)
@@ -110,6 +124,21 @@ export class RecoveryDrill {
     for (const node of this.brokers) if (!late.includes(node.brokerId)) node.start()
   }
 
+  /** Installs a second cluster, with its own store, volumes and network, on the same bucket. */
+  async installAnother(spec: Partial<ClusterState['spec']>): Promise<RecoveryDrill> {
+    const next = new RecoveryDrill(this.brokers.length, this.world.random, this.config, this)
+    await next.world.store.start()
+    const initial = { clusterId: 'new-id', brokers: this.brokers.length, config: {}, nextProducerId: 0 }
+    await next.store.create({ kind: 'ClusterState', metadata: STATE, spec: { ...initial, ...spec } })
+    await next.install()
+    return next
+  }
+
+  /** The values that {@link verify} expects in each partition. */
+  values(name: string): string[] {
+    return this.#written.get(name)?.values ?? assert.fail(`no topic ${name}`)
+  }
+
   async applyTopic(name: string, spec: Partial<TopicSpec> = {}): Promise<void> {
     const metadata = { namespace: LOCAL_NAMESPACE, name, labels: { team: 'a' } }
     await this.store.create({ kind: 'Topic', metadata, spec: { partitions: 5, replicas: 3, config: {}, ...spec } })
@@ -132,6 +161,11 @@ export class RecoveryDrill {
 
   /** Appends a record to every partition, and commits the number of such rounds as a group offset. */
   async write(name: string): Promise<void> {
+    await this.append(name)
+    await this.commit(name, this.values(name).length)
+  }
+
+  async append(name: string): Promise<void> {
     const { client } = this
     const { partitions, values, topicId } = this.#written.get(name) ?? assert.fail(`no topic ${name}`)
     const value = `${topicId}:${values.length}`
@@ -142,13 +176,15 @@ export class RecoveryDrill {
       })
     }
     values.push(value)
-    const topics = [
-      { name, partitions: [{ partitionIndex: 0, committedOffset: values.length, committedMetadata: null }] },
-    ]
+  }
+
+  async commit(name: string, committedOffset: number, groupId = GROUP): Promise<void> {
+    const { client } = this
+    const topics = [{ name, partitions: [{ partitionIndex: 0, committedOffset, committedMetadata: null }] }]
     await this.until('a commit', async () => {
-      const body = { groupId: GROUP, memberId: '', topics }
+      const body = { groupId, memberId: '', topics }
       return await client.call(
-        await this.#coordinator(),
+        await this.#coordinator(groupId),
         OFFSET_COMMIT,
         body,
         (answer) => answer.topics[0]?.partitions[0]?.errorCode === 0,
@@ -169,25 +205,36 @@ export class RecoveryDrill {
     for (const name of names) {
       const { topicId, partitions, values } = this.#written.get(name) ?? assert.fail(`no topic ${name}`)
       for (let index = 0; index < partitions; index++) {
-        const { records } = await this.until(`a read of ${name}-${index}`, async () => {
+        const records = new Map<number, string>()
+        let offset = 0
+        await this.until(`a read of ${name}-${index}`, async () => {
           const topic = await this.client.topic(name)
           const leaderId = topic?.leaders.get(index)
           if (topic === undefined || leaderId === undefined) return undefined
           assert.equal(topic.topicId, topicId)
           const isCommitted = this.broker(leaderId).broker?.replicas.partition(name, index)?.isEndOffsetKnown === true
-          return isCommitted && (await this.#reader.fetch(this.client, topic, index, 0, 0))
+          const read = isCommitted ? await this.#reader.fetch(this.client, topic, index, offset, 0) : undefined
+          if (read === undefined) return undefined
+          // A read from the bucket takes several fetches.
+          for (const [at, value] of read.records) records.set(at, value)
+          offset = read.nextOffset
+          return offset >= read.highWatermark
         })
         // A write that timed out was sent again.
         assert.deepEqual([...new Set(records.values())], values, `${name}-${index}`)
       }
-      const body = { groupId: GROUP, topics: [{ name, partitionIndexes: [0] }], requireStable: false }
-      const offset = await this.until('the group offset', async () =>
-        this.client.call(await this.#coordinator(), OFFSET_FETCH, body, ({ errorCode, topics }) =>
-          errorCode === 0 ? topics[0]?.partitions[0]?.committedOffset : undefined,
-        ),
-      )
-      assert.equal(offset, values.length, `the group offset of ${name}`)
+      assert.equal(await this.committed(name), values.length, `the group offset of ${name}`)
     }
+  }
+
+  /** The first answer about partition 0. */
+  committed(name: string, groupId = GROUP): Promise<number | bigint> {
+    const body = { groupId, topics: [{ name, partitionIndexes: [0] }], requireStable: false }
+    return this.until('the group offset', async () =>
+      this.client.call(await this.#coordinator(groupId), OFFSET_FETCH, body, ({ errorCode, topics }) =>
+        errorCode === 0 ? topics[0]?.partitions[0]?.committedOffset : undefined,
+      ),
+    )
   }
 
   async untilInSync(): Promise<void> {
@@ -241,8 +288,8 @@ export class RecoveryDrill {
     assert.fail(`timed out waiting for: ${what}\n${found}\n${this.world.trace.lastLines.join('\n')}`)
   }
 
-  #coordinator(): Promise<number> {
-    return this.until('a coordinator', () => this.client.coordinator(GROUP))
+  #coordinator(groupId: string): Promise<number> {
+    return this.until('a coordinator', () => this.client.coordinator(groupId))
   }
 
   async #begin(): Promise<void> {

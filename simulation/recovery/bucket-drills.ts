@@ -1,0 +1,313 @@
+/** Disasters that leave only the bucket (docs/design/recovery.md, V16 to V21). */
+import assert from 'node:assert/strict'
+import { getObject, metadataKey } from '../../broker/recovery/bucket/backup-objects.ts'
+// Loaded ahead, since a first import takes real time.
+import '../../broker/recovery/bucket/read-backup.ts'
+import { ObjectStoreError } from '../../broker/storage/remote/object-store.ts'
+import type { ObjectStoreCall } from '../../broker/storage/remote/testing/memory-object-store.ts'
+import { asError } from '../../common/as-error.ts'
+import { randomInt } from '../../common/random.ts'
+import { isTieringFinalized } from '../../crds/rules/features.ts'
+import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
+import type { MetadataSnapshot } from '../../crds/types/volume-contents.ts'
+import { CLUSTER_ID } from '../broker-node.ts'
+import type { SimBucket } from '../tiering/bucket.ts'
+import { RecoveryDrill, STATE } from './recovery-drill.ts'
+
+const CONFIG = {
+  'ottla.remote.backup.interval.ms': '3000',
+  'ottla.remote.upload.interval.ms': '0',
+  'remote.log.manager.task.interval.ms': '1000',
+  // The offsets of twenty groups need several batches.
+  'message.max.bytes': '600',
+}
+const TIERED = { partitions: 2, config: { 'remote.storage.enable': 'true' } }
+const RESTORE = { restoreFrom: CLUSTER_ID, recovery: {} }
+/** Long enough for uploads and backups. */
+const SETTLE_MS = 8000
+
+const bucketOf = ({ world }: RecoveryDrill): SimBucket => world.bucket ?? assert.fail('no bucket')
+const keysOf = (drill: RecoveryDrill, part: string): string[] =>
+  [...bucketOf(drill).contents.objects.keys()].filter((key) => key.includes(part))
+const problemsOf = ({ brokers }: RecoveryDrill): string[] =>
+  brokers.flatMap(({ broker }) => broker?.tiering?.problem?.reason ?? [])
+const topicIdOf = async (drill: RecoveryDrill, name: string): Promise<string> =>
+  (await drill.topic(name))?.status?.topicId ?? assert.fail(`no topic ${name}`)
+
+async function savedMetadata(drill: RecoveryDrill): Promise<MetadataSnapshot> {
+  const { value } = await getObject<MetadataSnapshot>(bucketOf(drill).contents, metadataKey(CLUSTER_ID))
+  return value ?? assert.fail('no backup')
+}
+
+/** Until the next call, the bucket fails the calls that match. */
+function refuse(drill: RecoveryDrill, matches: (call: ObjectStoreCall, key: string) => boolean = () => false): void {
+  bucketOf(drill).contents.before = (call, key) => {
+    if (matches(call, key)) throw new ObjectStoreError('Unavailable', 'refused')
+  }
+}
+
+/** Three records in each partition of `orders`, in the bucket with their group offset. */
+async function fill(drill: RecoveryDrill): Promise<void> {
+  await drill.until('tiering', async () => isTieringFinalized(await drill.store.get('ClusterState', STATE)))
+  await drill.createTopic('orders', TIERED)
+  await drill.write('orders')
+  await drill.write('orders')
+  await drill.client.sleep(SETTLE_MS)
+}
+
+async function loseEverything(drill: RecoveryDrill): Promise<RecoveryDrill> {
+  await drill.loseKubernetes(0)
+  refuse(drill)
+  return await drill.installAnother(RESTORE)
+}
+
+const DRILLS = {
+  async lossOfEverything(old) {
+    await fill(old)
+    await old.createTopic('table', { partitions: 1, config: { 'cleanup.policy': 'compact' } })
+    const ordersId = await topicIdOf(old, 'orders')
+    refuse(old, (call, key) => call === 'upload' && key.includes(ordersId))
+    await old.write('orders')
+    await old.write('orders')
+    await old.client.sleep(SETTLE_MS)
+    const before = await old.state()
+    const drill = await loseEverything(old)
+    drill.values('orders').length = 3
+    drill.values('table').length = 0
+
+    // New records take the offsets of the lost ones before the group's shard has loaded.
+    refuse(drill, (_, key) => key.includes('/groups/'))
+    for (const name of ['orders', 'orders', 'orders', 'table', 'table']) await drill.append(name)
+    await drill.until('the problem', () => problemsOf(drill).includes('Unavailable'))
+    refuse(drill, (call, key) => call === 'swap' && key.includes('/groups/'))
+    assert.equal(await drill.committed('orders'), 3)
+    assert.equal(await drill.committed('table'), 0)
+    assert.deepEqual((await drill.topic('table'))?.spec.config, { 'cleanup.policy': 'compact' })
+    assert.equal((await drill.topic('orders'))?.status?.tiered, true)
+    assert.ok((await drill.state()).nextProducerId >= before.nextProducerId + 1e11)
+
+    // The bucket still has the old cluster's offsets.
+    await drill.write('orders')
+    await drill.write('table')
+    for (const node of drill.brokers) node.crash(true)
+    for (const node of drill.brokers) node.start()
+    await drill.verify()
+  },
+
+  async laterDisasters(old) {
+    await fill(old)
+    const drill = await loseEverything(old)
+    await drill.verify()
+    await drill.createTopic('plain')
+    await drill.write('orders')
+    await drill.untilInSync()
+    await drill.loseKubernetes()
+    drill.broker(1).loseDisk()
+    bucketOf(drill).isDown = true
+    const spec = { clusterId: 'other', brokers: 3, config: {}, nextProducerId: 0, ...RESTORE }
+    await drill.store.create({ kind: 'ClusterState', metadata: STATE, spec })
+    await drill.install()
+    await drill.verify(['plain'])
+    const { tiered, mustClaim } = (await drill.entries())['orders-0'] ?? {}
+    assert.deepEqual([tiered, mustClaim], [true, true])
+    bucketOf(drill).isDown = false
+    await drill.write('orders')
+    await drill.verify()
+    await drill.client.sleep(SETTLE_MS)
+    assert.deepEqual(problemsOf(drill), [])
+    await (await loseEverything(drill)).verify(['orders'])
+  },
+
+  async lossBeforeFirstBackup(old) {
+    await fill(old)
+    await old.commit('orders', 5, 'ahead')
+    await old.client.sleep(SETTLE_MS)
+    const first = await loseEverything(old)
+    refuse(first, (call, key) => call === 'swap' && /metadata|groups/.test(key))
+    for (let round = 0; round < 3; round++) await first.append('orders')
+    await first.client.sleep(SETTLE_MS)
+    const { nextProducerId } = await first.state()
+    const second = await loseEverything(first)
+    assert.equal(await second.committed('orders', 'ahead'), 3)
+    await second.write('orders')
+    await second.verify()
+    assert.ok((await second.state()).nextProducerId > nextProducerId + 1e10)
+  },
+
+  async crashes(old) {
+    await fill(old)
+    const groups = Array.from({ length: 20 }, (_, index) => `group-${index}`)
+    for (const group of groups) await old.commit('orders', 2, group)
+    await old.client.sleep(SETTLE_MS)
+    const drill = await loseEverything(old)
+    const { random, store } = drill.world
+    const bucket = bucketOf(drill)
+    Object.assign(bucket.faults, { throttleRate: 0.05, lostReplyRate: 0.1 })
+    const crash = (brokerId: number): void => {
+      drill.broker(brokerId).crash(random.next() < 0.5)
+      drill.broker(brokerId).start()
+    }
+    // Some coordinators end while they append the offsets.
+    let crashesLeft = 3
+    bucket.contents.before = (call, key) => {
+      const index = call === 'get' ? /\/groups\/.*\/(\d+)$/.exec(key)?.[1] : undefined
+      const node = drill.brokers.find(
+        ({ broker }) => broker?.replicas.partitionOf(`__consumer_offsets-${index}`)?.isLeader,
+      )
+      if (node !== undefined && crashesLeft-- > 0)
+        drill.client.process.schedule(randomInt(random, 1, 30), () => crash(node.brokerId))
+    }
+    for (let count = 0; count < 8; count++) {
+      await drill.client.sleep(randomInt(random, 20, 1200))
+      const victim = randomInt(random, 0, 4)
+      if (victim < 3) crash(victim)
+      else if (victim === 3) {
+        drill.operator.crash()
+        drill.operator.start()
+      } else {
+        store.crash(true)
+        await store.start()
+      }
+    }
+    await drill.verify()
+    for (const group of groups) assert.equal(await drill.committed('orders', group), 2, group)
+  },
+
+  async oldClusterRuns(old) {
+    await fill(old)
+    await old.createTopic('audit', TIERED)
+    await old.client.sleep(SETTLE_MS)
+    const drill = await old.installAnother(RESTORE)
+    await drill.verify()
+    await drill.loseKubernetes(SETTLE_MS)
+    const writes: string[] = []
+    bucketOf(old).onWrite = ({ call, key }) => writes.push(`${call} ${key}`)
+    await old.write('orders')
+    await old.deleteTopic('audit')
+    await old.client.sleep(SETTLE_MS)
+    assert.deepEqual(writes, [])
+    assert.deepEqual(problemsOf(old), ['Fenced', 'Fenced', 'Fenced'])
+    await old.verify()
+  },
+
+  async emptyClusterWithSameId(old) {
+    await fill(old)
+    await old.loseKubernetes(0)
+    const before = await savedMetadata(old)
+    const empty = await old.installAnother({ clusterId: CLUSTER_ID })
+    await empty.client.sleep(SETTLE_MS)
+    assert.deepEqual(await savedMetadata(old), before)
+    assert.ok(problemsOf(empty).includes('Fenced'))
+  },
+
+  async wrongId(old) {
+    await fill(old)
+    await old.loseKubernetes(0)
+    const drill = await old.installAnother({ restoreFrom: 'typo' })
+    await drill.client.sleep(40_000)
+    assert.match((await drill.state()).recovery?.waitingFor ?? '', /no backup of cluster typo, but of Cluster-0/)
+    assert.ok(drill.brokers.every(({ broker }) => broker === undefined))
+    await drill.store.patch('ClusterState', STATE, [{ op: 'add', path: '/spec/restoreFrom', value: CLUSTER_ID }])
+    await drill.verify()
+  },
+
+  async deletedAfterBackup(old) {
+    await fill(old)
+    await old.createTopic('audit', TIERED)
+    await old.createTopic('plain')
+    await old.client.sleep(SETTLE_MS)
+    const auditId = await topicIdOf(old, 'audit')
+    const recorded = async (): Promise<string> => Object.values((await old.state()).deletions?.topics ?? {}).join()
+    bucketOf(old).isDown = true
+    await old.deleteTopic('audit')
+    await old.deleteTopic('plain')
+    await old.client.sleep(2 * SETTLE_MS)
+    assert.equal(await recorded(), 'audit')
+    refuse(old, (call) => call === 'swap' || call === 'delete')
+    bucketOf(old).isDown = false
+    await old.until('the confirmation', async () => (await recorded()) === '')
+    assert.ok((await savedMetadata(old)).topics.some(({ name }) => name === 'audit'))
+
+    const drill = await loseEverything(old)
+    await drill.verify()
+    assert.equal(await drill.topic('audit'), undefined)
+    await drill.until('the sweep', () => keysOf(drill, `/${auditId}/`).length === 0)
+    assert.equal(keysOf(drill, `/deleted/${auditId}`).length, 1)
+  },
+
+  async markerOfLiveTopic(drill) {
+    await fill(drill)
+    const ordersId = await topicIdOf(drill, 'orders')
+    const objects = keysOf(drill, `/${ordersId}/`)
+    bucketOf(drill).contents.objects.set(`${CLUSTER_ID}/deleted/${ordersId}`, Buffer.alloc(0))
+    await drill.client.sleep(SETTLE_MS)
+    assert.deepEqual(keysOf(drill, ordersId), objects)
+    await (await loseEverything(drill)).verify()
+  },
+
+  async lostEntries(drill) {
+    await fill(drill)
+    const slices = await drill.store.list('PartitionSlice')
+    for (const { metadata, spec } of slices) {
+      const removals = Object.keys(spec.entries).filter((key) => key.startsWith('orders'))
+      if (removals.length === 0) continue
+      await drill.store.patch('PartitionSlice', metadata, [
+        ...removals.map((key) => ({ op: 'remove', path: `/spec/entries/${key}` }) as const),
+        { op: 'add', path: '/spec/allocationEpoch', value: spec.allocationEpoch + 1 },
+      ])
+    }
+    await drill.client.sleep(SETTLE_MS)
+    await (await loseEverything(drill)).verify()
+  },
+
+  async staleBroker(drill) {
+    await fill(drill)
+    drill.broker(0).storeLink.isCut = true
+    const ref = { namespace: LOCAL_NAMESPACE, name: 'orders' }
+    await drill.store.patch('Topic', ref, [{ op: 'add', path: '/spec/config/retention.ms', value: '-1' }])
+    const retention = async (): Promise<unknown> =>
+      (await savedMetadata(drill)).topics.find(({ name }) => name === 'orders')?.resource?.spec.config['retention.ms']
+    await drill.until('the next backup', async () => (await retention()) === '-1')
+    for (let check = 0; check < 100; check++) {
+      await drill.client.sleep(100)
+      assert.equal(await retention(), '-1')
+    }
+  },
+
+  async deposedCoordinator(drill) {
+    await fill(drill)
+    const { promise: isReleased, resolve: release } = Promise.withResolvers<undefined>()
+    const coordinator = await drill.until('a coordinator', () => drill.client.coordinator('readers'))
+    let isHeld = false
+    bucketOf(drill).contents.before = (call, key) => {
+      if (isHeld || call !== 'get' || !key.includes('/groups/')) return undefined
+      isHeld = true
+      return isReleased
+    }
+    await drill.write('orders')
+    await drill.until('a save', () => isHeld)
+    drill.broker(coordinator).storeLink.isCut = true
+    await drill.until('a failover', async () =>
+      Object.values(await drill.entries()).every(({ leader }) => leader !== coordinator),
+    )
+    await drill.write('orders')
+    await drill.client.sleep(SETTLE_MS)
+    release(undefined)
+    await drill.client.sleep(1000)
+    await (await loseEverything(drill)).verify()
+  },
+} satisfies Record<string, (drill: RecoveryDrill) => Promise<void>>
+
+export type BucketDrill = keyof typeof DRILLS
+
+export function runBucketDrill(name: BucketDrill, seed = 1): Promise<void> {
+  return RecoveryDrill.run(3, (drill) => DRILLS[name](drill), seed, CONFIG)
+}
+
+/** As `mutated-run.ts` wants it. */
+export function violationOfBucketDrill(name: BucketDrill, seed: number): Promise<{ violation?: Error }> {
+  return runBucketDrill(name, seed).then(
+    () => ({}),
+    (error: unknown) => ({ violation: asError(error) }),
+  )
+}

@@ -1,0 +1,25 @@
+import { runBucketDrill, type BucketDrill } from './bucket-drills.ts'
+
+const CASES: Record<Exclude<BucketDrill, 'crashes'>, string> = {
+  lossOfEverything: 'brings back records and configs, and group offsets once, lowered to the restored records',
+  laterDisasters: 'leaves a later recovery to the volumes, stays the owner, and can be restored again',
+  lossBeforeFirstBackup: 'repeats no producer id and skips no record when a restored cluster is lost before its backup',
+  oldClusterRuns: 'fences the old cluster, which goes on serving',
+  emptyClusterWithSameId: 'keeps the backup from an empty cluster with the same id',
+  wrongId: 'lists the clusters in the bucket for a wrong id, and waits for the right one',
+  deletedAfterBackup: 'leaves out a topic that was deleted after the last backup, and erases its objects',
+  markerOfLiveTopic: 'withdraws the marker of a topic that has entries',
+  lostEntries: 'keeps a tiered topic whose entries were lost',
+  staleBroker: 'takes no metadata from a broker that is cut off',
+  deposedCoordinator: 'takes no offsets from a deposed coordinator',
+}
+
+describe('restore from the bucket', function () {
+  this.timeout(120_000)
+
+  for (const [drill, title] of Object.entries(CASES)) it(title, () => runBucketDrill(drill as BucketDrill))
+
+  for (let seed = 1; seed <= Number(process.env['OTTLA_RESTORE_SEEDS'] ?? 2); seed++) {
+    it(`survives crashes during the restore, seed ${seed}`, () => runBucketDrill('crashes', seed))
+  }
+})
