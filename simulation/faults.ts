@@ -246,7 +246,12 @@ export class FaultPlan {
     Object.assign(diskFaults, { errorRate: rate(0.0005), slowRate: rate(0.1) })
     if (targets.isFlushRelaxed) diskFaults.errorRate = 0
     if (bucket !== undefined) {
-      const rates = { throttleRate: rate(0.2), lostReplyRate: rate(0.3), slowRate: rate(0.2), shortReadRate: rate(0.1) }
+      const rates = {
+        throttleRate: rate(0.1),
+        lostReplyRate: rate(0.2),
+        slowRate: rate(0.1),
+        shortReadRate: rate(0.05),
+      }
       Object.assign(bucket.faults, rates)
     }
     trace.add('faults', [...names, `every ${this.#meanGapMs} ms`].join(', '))

@@ -4,6 +4,7 @@ import { ErrorCode } from '../../broker/protocol/error-codes.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import type { Partition } from '../../broker/replication/partition.ts'
 import { randomInt } from '../../common/random.ts'
+import { clusterStateRef } from '../../crds/types/cluster-state.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { Admin } from '../admin.ts'
 import type { BrokerNode, World } from '../broker-node.ts'
@@ -58,6 +59,15 @@ export class DrillCluster {
     const operation = { op: 'add', path: `/spec/config/${name}`, value } as const
     await this.world.store.current?.patch('Topic', { namespace: LOCAL_NAMESPACE, name: TOPIC }, [operation])
     this.invariants.plans.set(TOPIC, { ...plan, configs: { ...plan.configs, [name]: value } })
+  }
+
+  async setTaskInterval(ms: number): Promise<void> {
+    const operation = {
+      op: 'add',
+      path: '/spec/config/remote.log.manager.task.interval.ms',
+      value: String(ms),
+    } as const
+    await this.world.store.current?.patch('ClusterState', clusterStateRef(LOCAL_NAMESPACE), [operation])
   }
 
   node(brokerId: number): BrokerNode {
@@ -232,9 +242,10 @@ export class DrillCluster {
 
   async until<T>(what: string, probe: () => Promise<T | false | undefined> | T | false | undefined): Promise<T> {
     const { scheduler } = this.world.network
-    for (const endMs = scheduler.nowMs + PATIENCE_MS; scheduler.nowMs < endMs; await this.sleep(50)) {
+    for (const endMs = scheduler.nowMs + PATIENCE_MS; scheduler.nowMs < endMs;) {
       const found = await probe()
       if (found !== undefined && found !== false) return found
+      await this.sleep(50)
     }
     const entries = this.invariants.cluster.brokers.map(({ brokerId }) => this.replica(brokerId)?.entry)
     assert.fail(`not within ${PATIENCE_MS} ms: ${what}; ${JSON.stringify(entries.find((entry) => entry))}`)

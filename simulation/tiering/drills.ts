@@ -31,6 +31,7 @@ const DRILLS = {
   interruptedFollower,
   interruptedLeader,
   storeRollback,
+  recoveryBehindRemoteEnd,
   staleRetention,
 }
 export type TieringDrill = keyof typeof DRILLS
@@ -116,6 +117,9 @@ async function stoppedUploads(cluster: DrillCluster): Promise<void> {
   await cluster.createTopic([0], { 'local.retention.ms': '-2' })
   for (const lands of [true, false]) {
     await cluster.setConfig('remote.log.copy.disable', 'false')
+    await cluster.write(1)
+    await cluster.untilUploaded()
+    await cluster.sleep(100)
     const held = cluster.hold('swap')
     await cluster.write(1)
     const write = await held
@@ -210,10 +214,12 @@ async function missingSnapshot(cluster: DrillCluster): Promise<void> {
 /** The oldest entries of the manifest move to pages, and some of those are deleted. */
 async function manyObjects(cluster: DrillCluster): Promise<void> {
   await cluster.createTopic([0], { 'segment.ms': '10000' })
+  await cluster.setTaskInterval(20)
   while (cluster.invariants.audit.objectCount < 300) {
     await cluster.write(1)
     await cluster.untilUploaded()
   }
+  await cluster.setTaskInterval(200)
   cluster.node(0).crash(true)
   cluster.startAll()
   await cluster.write(1)
@@ -247,7 +253,7 @@ async function uncleanElection(cluster: DrillCluster): Promise<void> {
 
 /** B5: the new leader has all that the bucket has, but not the markers that the bucket knows of. */
 async function lostMarkers(cluster: DrillCluster): Promise<void> {
-  await cluster.createTopic([0, 1, 2], UNCLEAN)
+  await cluster.createTopic([0, 1, 2], { ...UNCLEAN, 'local.retention.ms': '-2' })
   let endOffset = 0
   const release = await straddleRemoteEnd(cluster, async () => {
     endOffset = (await cluster.leader()).highWatermark
@@ -391,25 +397,53 @@ function isOfTopic(path: string): boolean {
   return path.includes(TOPIC) || path.includes('checkpoint')
 }
 
+/** Raises the leader epoch beyond what the restarts after a rollback reach. */
+async function failOverOften(cluster: DrillCluster): Promise<void> {
+  for (let failovers = 0; failovers < 4; failovers++) {
+    const { leader, leaderEpoch } = (await cluster.leader()).entry
+    cluster.node(leader).crash(false)
+    cluster.node(leader).start()
+    await cluster.until('a failover', async () => {
+      const { entry } = await cluster.leader()
+      return entry.leaderEpoch > leaderEpoch && entry.isr.includes(leader) && entry.isr.length > 1
+    })
+  }
+}
+
+async function rollBackStore(cluster: DrillCluster): Promise<void> {
+  for (const brokerId of [0, 1, 2]) cluster.node(brokerId).crash(false)
+  cluster.invariants.cluster.ledger.storeWentBack()
+  await cluster.world.store.restore()
+}
+
 /** B2: the store goes back, and only the manifest shows the later epochs, because they have no records. */
 async function storeRollback(cluster: DrillCluster): Promise<void> {
   await cluster.createTopic([0, 1, 2])
   await cluster.write()
   await cluster.untilUploaded()
-  const { store } = cluster.world
-  store.backUp()
+  cluster.world.store.backUp()
   cluster.bucket.isDown = true
   await cluster.write()
-  for (let failovers = randomInt(cluster.world.random, 2, 5); failovers > 0; failovers--) {
-    await cluster.fail((await cluster.leader()).entry.leader)
-    cluster.startAll()
-    await cluster.untilInSync()
-  }
+  await failOverOften(cluster)
   cluster.bucket.isDown = false
   await cluster.untilOffloaded()
-  for (const brokerId of [0, 1, 2]) cluster.node(brokerId).crash(false)
-  cluster.invariants.cluster.ledger.storeWentBack()
-  await store.restore()
+  await rollBackStore(cluster)
+}
+
+/** B2, B5: the store goes back to an ISR whose only surviving disk is behind the remote end. */
+async function recoveryBehindRemoteEnd(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1, 2])
+  await cluster.write()
+  cluster.world.store.backUp()
+  await cluster.fail(2)
+  await failOverOften(cluster)
+  await cluster.write()
+  await cluster.untilOffloaded()
+  const remoteEnd = await cluster.remoteEnd()
+  await rollBackStore(cluster)
+  for (const brokerId of [0, 1]) cluster.node(brokerId).loseDisk()
+  cluster.startAll()
+  await cluster.until('a recovery', async () => (await cluster.leader()).log.nextOffset === remoteEnd)
 }
 
 /** B7: retention was raised, which the brokers' watches have not delivered. */

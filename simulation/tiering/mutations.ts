@@ -48,7 +48,7 @@ const ROWS = [
     file: 'broker/storage/remote/object-builder.ts',
     find: 'lastStableOffset: upperBoundOffset',
     replace: 'highWatermark: upperBoundOffset',
-    tiering: 'overtakenUpload',
+    tiering: 'newReplica',
   },
   {
     name: 'B3: a trailer knows only the producers of its own object',
@@ -135,11 +135,11 @@ const ROWS = [
     tiering: 'newReplica',
   },
   {
-    name: 'B6: a log that starts at the remote end is not marked first',
+    name: 'B6: a crash may leave an empty log whose start is the remote end',
     file: 'broker/storage/log/log-rollback.ts',
-    find: 'if (history !== undefined) await markTiered(log)',
-    replace: '',
-    tiering: 'interruptedLeader',
+    find: 'Math.max(before, offset)',
+    replace: 'Math.max(before, endOffset)',
+    tiering: 'interruptedFollower',
   },
   {
     name: 'B7: retention trusts the cached Topic',
