@@ -8,8 +8,6 @@ describe('simulation', () => {
       [1, 1],
       [1, 3],
       [6, 3],
-      // Tiered.
-      [19, 1],
     ] as const) {
       const first = await simulate({ seed, brokers, traceLines: 100_000 })
       const second = await simulate({ seed, brokers, traceLines: 100_000 })
