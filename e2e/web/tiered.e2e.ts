@@ -46,7 +46,7 @@ describe('the page with tiered storage', () => {
     assert.match(await tab.text('main thead'), /Size\s+Remote/i)
     await open('topics/events/partitions', '0 leads')
     await world().keepScreenshot(tab, 'tiered-partitions')
-    assert.match(await tab.text('.facts'), /B local, [\d.]+ Mi?B remote/)
+    assert.match(await tab.text('.facts'), /B local, [\d.]+\sMiB\sremote/)
     assert.match(await tab.text('main thead'), /Local start.*Remote/is)
     await open('topics/plain/partitions', '0 leads')
     assert.doesNotMatch(await tab.text('main'), /local|remote/i)
