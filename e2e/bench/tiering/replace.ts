@@ -13,6 +13,7 @@ import { compiledCheckout } from '../compiled.ts'
 import { syncFileSystem } from '../disk.ts'
 import { produce } from '../generator/producer.ts'
 import { checkError, openTopic, withConnection } from '../generator/topic.ts'
+import { LeaderClient } from '../leader-client.ts'
 import type { Address } from '../wire-client.ts'
 import {
   BULK,
@@ -23,7 +24,7 @@ import {
   PROMPT_CONFIG,
   record,
   type Scenario,
-  topicView,
+  untilFinalized,
   untilUploaded,
 } from './scenario.ts'
 
@@ -47,13 +48,15 @@ export async function replaceBroker(scenario: Scenario): Promise<void> {
   const [follower, directory] = [cluster.brokers[FOLLOWER], cluster.folders[FOLLOWER]]
   if (follower === undefined || directory === undefined) throw new Error(`there is no broker ${FOLLOWER}`)
   const [address] = parseBootstrap(cluster.bootstrap)
-  const webUrl = cluster.webUrlOf(LEADER)
+  // The console's API would wait for the starting follower.
+  const client = scenario.cleanup.adopt(new LeaderClient([address]), (opened) => opened.close())
+  await untilFinalized(address)
   await createAssignedTopic(address)
   const topic = await openTopic(address, TOPIC)
 
   const untilFollower = (isInSync: boolean): Promise<true> => {
     const probe = async (): Promise<true | undefined> =>
-      (await topicView(webUrl, TOPIC)).partitions.every(({ isr }) => isr.includes(FOLLOWER) === isInSync) || undefined
+      (await client.partitions(LEADER, TOPIC)).every(({ isr }) => isr.includes(FOLLOWER) === isInSync) || undefined
     return waitFor(`the follower to be ${isInSync ? 'in' : 'out of'} sync`, SYNC_TIMEOUT_MS, probe, 50)
   }
   const removeFollower = async (): Promise<void> => {
@@ -81,7 +84,7 @@ export async function replaceBroker(scenario: Scenario): Promise<void> {
     return [lower('without tiering', 's', plainSeconds)]
   })
   await enableTiering(address)
-  await untilUploaded(webUrl, TOPIC)
+  await untilUploaded(cluster.webUrlOf(LEADER), TOPIC)
   await record(scenario, what, scenario.rounds, pids, async () => {
     const seconds = await secondsToReplace()
     return [lower('with tiering', 's', seconds), higher('sooner by', 'times', plainSeconds / seconds)]

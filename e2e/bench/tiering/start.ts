@@ -48,7 +48,7 @@ export async function startWithS3(scenario: Scenario): Promise<void> {
 }
 
 export async function startWithObjects(scenario: Scenario): Promise<void> {
-  const count = scenario.options.quick ? 12 : 300
+  const count = scenario.options.quick ? 12 : 200
   const few = await startWithTopic(scenario, count)
   const many = await startWithTopic(scenario, FACTOR * count)
   const pids = (): number[] => [few.broker.pid, many.broker.pid]
