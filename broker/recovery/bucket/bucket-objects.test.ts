@@ -12,8 +12,8 @@ import { readBackup } from './read-backup.ts'
 const HOUR_MS = 3600_000
 const TOPIC_ID = 'A'.repeat(22)
 
-const stateOf = (ownership?: Ownership): ClusterState =>
-  ({ metadata: { uid: 'uid' }, spec: { clusterId: 'c', nextProducerId: 0, ownership } }) as unknown as ClusterState
+const stateOf = (ownership?: Ownership, uid = ownership?.id ?? 'uid'): ClusterState =>
+  ({ metadata: { uid }, spec: { clusterId: 'c', nextProducerId: 0, ownership } }) as unknown as ClusterState
 
 describe('the objects of a backup', () => {
   it('are never read wrong after a truncation or a flipped bit', async () => {
@@ -53,6 +53,15 @@ describe('the owner of a bucket', () => {
     const outcomes = await Promise.allSettled(restores)
     assert.deepEqual(outcomes.map(({ status }) => status).sort(), ['fulfilled', 'rejected'])
     await assert.rejects(checkOwner(bucket, stateOf()), { reason: 'Fenced' })
+  })
+
+  it('is the last of the clusters that were recovered from copies of the same volumes', async () => {
+    const bucket = new MemoryObjectStore()
+    const copyOf = (uid: string): ClusterState => stateOf({ id: 'uid' }, uid)
+    for (const state of [stateOf(), copyOf('first'), copyOf('second'), copyOf('second')])
+      await checkOwner(bucket, state)
+    for (const state of [stateOf(), copyOf('first')])
+      await assert.rejects(checkOwner(bucket, state), { reason: 'Fenced' })
   })
 })
 
