@@ -1,7 +1,8 @@
 /** What a leader does first if it may lack records that are in the bucket (B5). */
 import { encodeEndTransactionMarker } from '../protocol/records/control-record.ts'
 import type { Partition } from '../replication/partition.ts'
-import { NO_TXN } from '../storage/producer/producer-state.ts'
+import type { UnifiedLog } from '../storage/log/unified-log.ts'
+import { NO_TXN, type ProducerStateEntry } from '../storage/producer/producer-state.ts'
 import { matches, type Manifest, type Trailer } from '../storage/remote/manifest.ts'
 import { historyOf, type RemoteLog } from '../storage/remote/remote-log.ts'
 import type { ManifestWriter } from './manifest-writer.ts'
@@ -16,7 +17,9 @@ export async function claim(
 ): Promise<void> {
   const { log } = partition
   const manifest = await writer.write(await remote.folder.refresh())
-  const trailer = await remote.lastTrailer(manifest)
+  // A log that needs nothing from the trailer is served even if that is missing or damaged.
+  const isComplete = matches(log, manifest) && openBelow(log, manifest).length === 0
+  const trailer = isComplete ? undefined : await remote.lastTrailer(manifest)
   writer.checkElected()
   // A log of a later epoch that does not match has left the bucket's history. It is kept, and the mismatch is reported.
   if (!matches(log, manifest) && log.lastEpoch <= manifest.dataEpoch) {
@@ -39,18 +42,15 @@ export async function claim(
     endTieredTransactions(partition, manifest, trailer, clock.wallMs())
 }
 
+/** The producers whose open transactions began below the remote end. */
+function openBelow(log: UnifiedLog, { endOffset }: Manifest): Readonly<ProducerStateEntry>[] {
+  return [...log.activeProducers()].filter(({ currentTxnFirstOffset: first }) => first !== NO_TXN && first < endOffset)
+}
+
 /** Only stable records are uploaded, so a transaction that began below the remote end has had its marker. */
-function endTieredTransactions(
-  partition: Partition,
-  { endOffset }: Manifest,
-  { aborts }: Trailer,
-  timestamp: number,
-): void {
-  for (const { producerId, producerEpoch, coordinatorEpoch, currentTxnFirstOffset } of [
-    ...partition.log.activeProducers(),
-  ]) {
-    if (currentTxnFirstOffset === NO_TXN || currentTxnFirstOffset >= endOffset) continue
-    const isAborted = aborts.some((txn) => txn.producerId === producerId && txn.lastOffset >= endOffset)
+function endTieredTransactions(partition: Partition, manifest: Manifest, { aborts }: Trailer, timestamp: number): void {
+  for (const { producerId, producerEpoch, coordinatorEpoch } of openBelow(partition.log, manifest)) {
+    const isAborted = aborts.some((txn) => txn.producerId === producerId && txn.lastOffset >= manifest.endOffset)
     const marker = { type: isAborted ? 'ABORT' : 'COMMIT', coordinatorEpoch } as const
     const batch = encodeEndTransactionMarker({ marker, producerId, producerEpoch, timestamp })
     const outcome = partition.appendAsLeader(batch, 1, { origin: 'coordinator' })

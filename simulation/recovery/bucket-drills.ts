@@ -118,6 +118,16 @@ const DRILLS = {
     await (await loseEverything(drill)).verify(['orders'])
   },
 
+  async lostObjects(drill) {
+    await fill(drill)
+    await drill.loseKubernetes()
+    for (const key of keysOf(drill, '.log')) bucketOf(drill).contents.objects.delete(key)
+    await drill.install()
+    await drill.write('orders')
+    await drill.verify()
+    await drill.until('the problem', () => problemsOf(drill).includes('ObjectMissing'))
+  },
+
   async lossBeforeFirstBackup(old) {
     await fill(old)
     await old.commit('orders', 5, 'ahead')
