@@ -32,16 +32,16 @@ function cached(log: UnifiedLog): number | undefined {
   return known?.highWatermark === log.highWatermark && known.cutCount === log.cutCount ? known.endOffset : undefined
 }
 
-/** Undefined if a read fails, which the log reports. */
+/** Undefined if a read fails, which the log reports, or while a batch is being downloaded. */
 async function findRecordEnd(log: UnifiedLog): Promise<number | undefined> {
   let endOffset = log.highWatermark
   if (log.lastStableOffset < endOffset) return endOffset
   for (let count = 0, bytes = 0; count < MAX_BATCHES && bytes < MAX_BYTES && endOffset > log.logStartOffset; count++) {
-    const options = { maxBytes: 1, minOneMessage: true, upperBoundOffset: endOffset }
+    const options = { maxBytes: 1, minOneMessage: true, upperBoundOffset: endOffset, mayMiss: true }
     const [result, aborted] = await new Promise<[ReadResult, readonly { producerId: number }[]]>((resolve) => {
       log.readCommitted(endOffset - 1, options, (read, txns = []) => resolve([read, txns]))
     })
-    if (!result.ok) return undefined
+    if (!result.ok || (result.sizeBytes === 0 && endOffset <= log.localLogStartOffset)) return undefined
     const [batch] = result.buffers
     try {
       if (batch !== undefined && hasVisibleRecords(batch, aborted)) break

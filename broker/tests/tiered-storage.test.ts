@@ -6,6 +6,7 @@ import { ErrorCode } from '../protocol/error-codes.ts'
 import { fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts'
 import { listOffsetsRequest, listOffsetsResponse } from '../protocol/messages/02-list-offsets.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
+import { refreshRecordEnd } from '../replication/record-ends.ts'
 import type { UnifiedLog } from '../storage/log/unified-log.ts'
 import { ObjectStoreError } from '../storage/remote/object-store.ts'
 import { MemoryObjectStore } from '../storage/remote/testing/memory-object-store.ts'
@@ -62,11 +63,11 @@ describe('tiered storage', function () {
   }
 
   /** Appends batches of one record, whose timestamps follow their offsets. Returns their bytes. */
-  async function produce(count: number, valueBytes = 300_000): Promise<Buffer> {
+  async function produce(count: number, valueBytes = 300_000, timestamp = TIMESTAMP): Promise<Buffer> {
     const batches = Array.from({ length: count }, () => {
       const batch = encodeBatch({
         records: [
-          { timestamp: TIMESTAMP + log.nextOffset, key: null, value: Buffer.alloc(valueBytes, log.nextOffset) },
+          { timestamp: timestamp + log.nextOffset, key: null, value: Buffer.alloc(valueBytes, log.nextOffset) },
         ],
       })
       assert.ok(cluster.broker.replicas.partition('t', 0)?.appendAsLeader(batch, -1, {}).ok)
@@ -74,6 +75,11 @@ describe('tiered storage', function () {
     })
     await until(() => log.highWatermark === log.nextOffset)
     return Buffer.concat(batches)
+  }
+
+  async function setConfig(value: Record<string, string>): Promise<void> {
+    const ref = { namespace: cluster.store.namespace, name: 't' }
+    await cluster.store.patch('Topic', ref, [{ op: 'add', path: '/spec/config', value }])
   }
 
   const whenOffloaded = () => until(() => log.localLogStartOffset === log.activeBaseOffset && log.activeBaseOffset > 0)
@@ -146,6 +152,21 @@ describe('tiered storage', function () {
     assert.deepEqual(await consume(log), [1, 2, 3, 4, 5, 6, 7, 8, 9, 12, 13, 14, 15])
   })
 
+  it('measures lag without waiting for the bucket', async () => {
+    await start({ 'local.retention.ms': '1' })
+    write(log, 1, 'committed')
+    await produce(1)
+    await until(() => log.nextOffset === log.activeBaseOffset)
+    write(log, 1, 'COMMIT')
+    await until(() => log.localLogStartOffset === 3)
+    const outage = Promise.withResolvers<undefined>()
+    objectStore.before = () => outage.promise
+    assert.equal(await Promise.race([refreshRecordEnd(log), sleep(5000, 'waits', { ref: false })]), 3)
+    outage.resolve(undefined)
+    while ((await refreshRecordEnd(log)) === 3) await sleep(2)
+    assert.equal(await refreshRecordEnd(log), 2)
+  })
+
   it('dates a backlog that never empties by its oldest records', async () => {
     await start()
     const pendingSince: (number | undefined)[] = []
@@ -163,6 +184,35 @@ describe('tiered storage', function () {
     await until(() => log.logStartOffset === 12 && objectKeys().length === 2)
     assert.equal(log.remote?.objectCount, 2)
     assert.equal((await fetch(11, 0)).errorCode, ErrorCode.OFFSET_OUT_OF_RANGE)
+  })
+
+  it('applies local retention without a cleanup policy', async () => {
+    await start({ 'cleanup.policy': '' })
+    await produce(8)
+    await whenOffloaded()
+    assert.equal(log.logStartOffset, 0)
+  })
+
+  it('deletes the remote records when one change turns tiering off and compaction on', async () => {
+    await start()
+    await produce(8)
+    await whenOffloaded()
+    await setConfig({ 'remote.log.delete.on.disable': 'true', 'cleanup.policy': 'compact' })
+    await until(() => log.logStartOffset === 6 && objectKeys().length === 0)
+  })
+
+  it('keeps remote records until they expire, although uploads are off and a later segment is older', async () => {
+    await start()
+    await produce(3, 300_000, Date.now())
+    await produce(4)
+    await whenOffloaded()
+    const stopped = { 'remote.storage.enable': 'true', 'remote.log.copy.disable': 'true' }
+    await setConfig({ ...stopped, 'retention.ms': '3600000' })
+    await until(() => log.config.tiering === 'off')
+    await log.deleteOldSegments()
+    assert.equal(log.logStartOffset, 0)
+    await setConfig({ ...stopped, 'retention.ms': '1' })
+    await until(() => log.logStartOffset === 7)
   })
 
   it('moves old entries of the manifest to pages, and deletes those too', async () => {

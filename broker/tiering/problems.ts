@@ -25,7 +25,6 @@ export class Problems {
   readonly #logger: Logger
   /** By what has failed, oldest first. */
   readonly #problems = new Map<string, TieringProblem>()
-  readonly #listeners = new Set<() => void>()
   #isClosed = false
 
   constructor(logger: Logger) {
@@ -43,27 +42,18 @@ export class Problems {
     return [...new Set(this.#problems.values().map(({ reason }) => reason))]
   }
 
-  /** Calls `listener` when {@link first} changes; returns what ends that. */
-  subscribe(listener: () => void): () => void {
-    this.#listeners.add(listener)
-    return () => this.#listeners.delete(listener)
-  }
-
   /** Notes why `task` has failed, or with undefined that it works. */
   set(task: string, failure: unknown): void {
     if (this.#isClosed) return
-    const before = this.first
-    if (failure === undefined) this.#problems.delete(task)
-    else {
+    if (failure === undefined) {
+      if (this.#problems.delete(task) && this.#problems.size === 0) this.#logger.info({}, 'tiered storage works again')
+    } else {
       const error = asError(failure)
       const reason = error instanceof ObjectStoreError || error instanceof TieringError ? error.reason : 'Failed'
       if (this.#problems.get(task)?.reason === reason) return
       this.#problems.set(task, { reason, message: error.message })
       this.#logger.warn({ task, reason, err: error }, 'a task of tiered storage failed; it is tried again')
     }
-    if (this.first === before) return
-    if (this.first === undefined) this.#logger.info({}, 'tiered storage works again')
-    for (const listener of this.#listeners) listener()
   }
 
   /** What fails from now on does so because the broker stops. */

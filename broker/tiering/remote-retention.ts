@@ -11,6 +11,7 @@ import type { TieringContext } from './tiering-context.ts'
 const DELAYS_PER_SWEEP = 144
 const MIN_SWEEP_INTERVAL_MS = 60_000
 const CONCURRENT_DELETES = 8
+const NO_RETENTION = { retentionMs: -1, retentionBytes: -1 }
 
 export class RemoteRetention {
   readonly #partition: Partition
@@ -38,17 +39,16 @@ export class RemoteRetention {
   async expire(manifest: Manifest): Promise<void> {
     const { log } = this.#partition
     const { config } = log
-    if (!config.cleanupPolicy.delete) return
+    const { retentionMs, retentionBytes } = config.cleanupPolicy.delete ? config : NO_RETENTION
     const nowMs = this.#context.clock.wallMs()
     const pendingBytes = log.estimateBytesBetween(
       Math.max(manifest.endOffset, log.localLogStartOffset),
       log.highWatermark,
     )
-    let excessBytes = config.retentionBytes < 0 ? -1 : manifest.sizeBytes + pendingBytes - config.retentionBytes
+    let excessBytes = retentionBytes < 0 ? -1 : manifest.sizeBytes + pendingBytes - retentionBytes
     let startOffset = config.tiering === 'deleting' ? log.localLogStartOffset : log.logStartOffset
     for await (const { endOffset, sizeBytes, maxTimestamp, uploadedMs } of this.#folder.objects(manifest, 0)) {
-      const isTooOld =
-        config.retentionMs >= 0 && ageMs({ maxTimestamp, lastModifiedMs: uploadedMs }, nowMs) > config.retentionMs
+      const isTooOld = retentionMs >= 0 && ageMs({ maxTimestamp, lastModifiedMs: uploadedMs }, nowMs) > retentionMs
       if (endOffset > startOffset && !isTooOld && excessBytes < sizeBytes) break
       excessBytes -= sizeBytes
       startOffset = Math.max(startOffset, endOffset)

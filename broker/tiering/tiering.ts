@@ -100,11 +100,6 @@ export class Tiering {
     return this.bucket.stats
   }
 
-  /** Calls `listener` when {@link problem} changes; returns what ends that. */
-  subscribe(listener: () => void): () => void {
-    return this.problems.subscribe(listener)
-  }
-
   /** See `TieringContext.checkWritable`. */
   async checkWritable(): Promise<void> {
     this.#checkOpen()

@@ -51,7 +51,7 @@ const status = object<BrokerStatus>('State reported by the broker and the operat
     object<NonNullable<BrokerStatus['tieredStorage']>>('Present if the broker is configured for tiered storage.', {
       hasWritten: optional(truth('Whether this process has written to the bucket.')),
       problem: optional(
-        object<TieringProblem>('The most recent unresolved failure.', {
+        object<TieringProblem>('The oldest unresolved failure.', {
           reason: text('Its kind, such as AccessDenied.'),
           message: text('What failed.'),
         }),

@@ -76,10 +76,12 @@ async function unmarkTiered(log: LogCore): Promise<void> {
 }
 
 /** While a log uploads, its leader applies total retention to the objects (B7), and each replica local retention (B4). */
-function retentionOf({ config, remote, isMarkedTiered, checkpointer }: LogCore): Retention {
-  if (!config.cleanupPolicy.delete) return { ms: -1, bytes: -1, tieredEndOffset: undefined }
+function retentionOf({ config, remote, isMarkedTiered, checkpointer, logStartOffset, parts }: LogCore): Retention {
   if (remote === undefined || config.tiering !== 'uploading') {
-    return { ms: config.retentionMs, bytes: config.retentionBytes, tieredEndOffset: undefined }
+    if (!config.cleanupPolicy.delete) return { ms: -1, bytes: -1, tieredEndOffset: undefined }
+    // A segment takes the remote records before it along, and those may have later timestamps.
+    const hasRemotePart = logStartOffset < parts.segments.first.baseOffset
+    return { ms: hasRemotePart ? -1 : config.retentionMs, bytes: config.retentionBytes, tieredEndOffset: undefined }
   }
   const tieredEndOffset = isMarkedTiered ? Math.min(remote.endOffset, checkpointer.recoveryPoint) : -1
   return { ms: config.localRetentionMs, bytes: config.localRetentionBytes, tieredEndOffset }

@@ -5,7 +5,7 @@ metadata:
   name: brokers.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 27bf2644e0612f13
+    ottla.dev/definition: e5a92e45449fc561
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -185,7 +185,7 @@ spec:
                       description: Whether this process has written to the bucket.
                       type: boolean
                     problem:
-                      description: The most recent unresolved failure.
+                      description: The oldest unresolved failure.
                       type: object
                       required:
                         - reason
