@@ -21,7 +21,7 @@ const KEEP_MS = 60_000
 const MAX_WAITING = 1024
 
 export class DownloadCache {
-  readonly #maxBytes: number
+  readonly maxBytes: number
   readonly #clock: Clock
   readonly #timers: Timers
   /** Least recently used first. */
@@ -31,7 +31,7 @@ export class DownloadCache {
   #timer: TimerHandle | undefined
 
   constructor(maxBytes: number, clock: Clock, timers: Timers) {
-    this.#maxBytes = maxBytes
+    this.maxBytes = maxBytes
     this.#clock = clock
     this.#timers = timers
   }
@@ -46,7 +46,7 @@ export class DownloadCache {
     let neededBytes = 0
     for (const { sizeBytes, evictableAtMs } of this.#entries.values())
       if (evictableAtMs > nowMs) neededBytes += sizeBytes
-    return neededBytes < this.#maxBytes / 2
+    return neededBytes < this.maxBytes / 2
   }
 
   /** The value of `key`, downloaded once. A failure is not kept. */
@@ -100,7 +100,7 @@ export class DownloadCache {
   #admit(): void {
     for (let next = this.#waiting[0]; next !== undefined; next = this.#waiting[0]) {
       // A batch may be larger than the whole budget.
-      if (!this.#evictDownTo(Math.max(0, this.#maxBytes - next.sizeBytes))) {
+      if (!this.#evictDownTo(Math.max(0, this.maxBytes - next.sizeBytes))) {
         this.#timer ??= this.#timers.schedule(IDLE_MS / 4, () => {
           this.#timer = undefined
           this.#admit()

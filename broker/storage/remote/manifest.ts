@@ -41,6 +41,8 @@ export interface Manifest {
   readonly objects: readonly RemoteObject[]
 }
 
+export const RANGE_BYTES = 1024 * 1024
+
 export interface Trailer {
   /** The batches in runs of about 1 MiB: the offset and position after each, and its largest timestamp. */
   readonly ranges: readonly (readonly [endOffset: number, endPosition: number, maxTimestamp: number])[]

@@ -7,11 +7,10 @@ import { encodeSnapshot } from '../producer/producer-snapshot.ts'
 import type { ProducerStateManager } from '../producer/producer-state-manager.ts'
 import { NO_TXN, type ProducerStateEntry } from '../producer/producer-state.ts'
 import { encodeDocument } from './document.ts'
-import type { Trailer } from './manifest.ts'
+import { RANGE_BYTES, type Trailer } from './manifest.ts'
 import { MAX_DOCUMENT_BYTES } from './remote-folder.ts'
 
 export const MAX_OBJECT_BYTES = 256 * 1024 * 1024
-const RANGE_BYTES = 1024 * 1024
 /** An object ends early after this many, to keep its trailer small. */
 const MAX_ABORTS = 10_000
 

@@ -9,7 +9,7 @@ import { findInBatch } from '../log/time-search.ts'
 import type { UnifiedLog } from '../log/unified-log.ts'
 import type { AbortedTxn } from '../segment/transaction-index.ts'
 import type { DownloadCache } from './download-cache.ts'
-import type { Extent, Manifest } from './manifest.ts'
+import { RANGE_BYTES, type Extent, type Manifest, type Trailer } from './manifest.ts'
 import { isObjectStoreError, ObjectStoreError } from './object-store.ts'
 import type { RemoteFolder } from './remote-folder.ts'
 
@@ -24,18 +24,20 @@ export interface RemoteReaderDependencies {
   readonly onSettled: () => void
 }
 
-/** Checked batches of one object. */
+/** Checked batches of one object: one range of its trailer, or several that were read ahead together. */
 interface Range {
   readonly key: string
   readonly baseOffset: number
   readonly endOffset: number
   readonly batches: Buffer
   readonly aborts: readonly AbortedTxn[]
-  /** Where the next ranges begin. */
+  /** Where the next downloads begin. */
   readonly following: readonly number[]
 }
 
-const RANGES_AHEAD = 4
+const DOWNLOADS_AHEAD = 3
+/** Of one download that reads ahead. Large ones cost the store less, and in most clouds the user too. */
+const MAX_RANGES = 8
 const RETRY_MS = 1000
 /** A failure that no reader has run into again is forgotten after this. */
 const FAILURE_MS = 60_000
@@ -75,7 +77,7 @@ export class RemoteReader {
     const range = this.#cached(offset)
     if (range !== undefined) done(this.#serve(range, offset, options))
     else if (options.mayMiss === true) {
-      this.#startLoad(offset)
+      this.#startLoad(offset, 1)
       const failure = this.#failures.get(offset)
       done(failure === undefined ? nothingAt(offset) : failed(failure.error))
     } else {
@@ -172,26 +174,31 @@ export class RemoteReader {
     for (const offset of following) {
       if (offset >= this.#log.localLogStartOffset) return
       if (!this.#loads.has(offset) && !this.isLoaded(offset) && this.#dependencies.cache.hasRoom)
-        this.#startLoad(offset)
+        this.#startLoad(offset, this.#rangesAhead)
     }
   }
 
-  #startLoad(offset: number): void {
+  /** One download takes at most a sixteenth of the cache. */
+  get #rangesAhead(): number {
+    return Math.max(1, Math.min(MAX_RANGES, Math.floor(this.#dependencies.cache.maxBytes / 16 / RANGE_BYTES)))
+  }
+
+  #startLoad(offset: number, rangeCount: number): void {
     const failedAtMs = this.#failures.get(offset)?.atMs ?? -Infinity
     if (this.#loads.has(offset) || this.#dependencies.clock.monotonicMs() < failedAtMs + RETRY_MS) return
     // The next read finds the outcome in the cache or among the failures.
-    void Promise.allSettled([this.#load(offset)])
+    void Promise.allSettled([this.#load(offset, rangeCount)])
   }
 
-  #load(offset: number): Promise<Range> {
+  #load(offset: number, rangeCount = 1): Promise<Range> {
     let load = this.#loads.get(offset)
-    if (load === undefined) this.#loads.set(offset, (load = this.#loadAndNote(offset)))
+    if (load === undefined) this.#loads.set(offset, (load = this.#loadAndNote(offset, rangeCount)))
     return load
   }
 
-  async #loadAndNote(offset: number): Promise<Range> {
+  async #loadAndNote(offset: number, rangeCount: number): Promise<Range> {
     try {
-      const range = await this.#download(offset).catch(async (error: unknown) => {
+      const range = await this.#download(offset, rangeCount).catch(async (error: unknown) => {
         // Retention may have deleted it: the log start then passes the offset.
         if (isObjectStoreError(error, 'ObjectMissing')) await this.#dependencies.refresh()
         throw error
@@ -209,7 +216,8 @@ export class RemoteReader {
     }
   }
 
-  async #download(offset: number): Promise<Range> {
+  /** Several ranges end at a multiple of `rangeCount`, so that all readers ask for the same ones. */
+  async #download(offset: number, rangeCount: number): Promise<Range> {
     const folder = this.#folder
     const objects = folder.objects(await this.#manifestTo(offset + 1), offset)
     const { value: object } = await objects.next()
@@ -217,14 +225,15 @@ export class RemoteReader {
     const { ranges, aborts } = await folder.trailer(object)
     const index = ranges.findIndex(([rangeEnd]) => rangeEnd > offset)
     const [baseOffset, position] = ranges[index - 1] ?? [object.baseOffset, 0]
-    const [endOffset, endPosition] = ranges[index] ?? [object.endOffset, object.sizeBytes]
-    const following = ranges.slice(index, index + RANGES_AHEAD).map(([rangeEnd]) => rangeEnd)
+    const last = Math.min(ranges.length, (Math.floor(index / rangeCount) + 1) * rangeCount) - 1
+    const [endOffset, endPosition] = ranges[last] ?? [object.endOffset, object.sizeBytes]
+    const following = this.#boundaries(ranges, last).slice(0, DOWNLOADS_AHEAD)
     for await (const next of objects) {
-      if (following.length === RANGES_AHEAD) break
+      if (following.length === DOWNLOADS_AHEAD) break
       following.push(next.endOffset)
     }
     const objectKey = folder.prefix + object.name
-    const key = `${objectKey}@${position}`
+    const key = `${objectKey}@${position}-${endPosition}`
     const download = async (): Promise<Range> => {
       await this.#dependencies.throttle(endPosition - position)
       const batches = await folder.store.read(objectKey, position, endPosition - position)
@@ -240,6 +249,12 @@ export class RemoteReader {
       return range
     }
     return await this.#dependencies.cache.load(key, endPosition - position, download, () => this.#ranges.delete(key))
+  }
+
+  /** The end of the range `from`, and the ends of the downloads that would read ahead from there. */
+  #boundaries(ranges: Trailer['ranges'], from: number): number[] {
+    const isEnd = (i: number): boolean => i === from || i === ranges.length - 1 || (i + 1) % this.#rangesAhead === 0
+    return ranges.flatMap(([endOffset], i) => (i >= from && isEnd(i) ? [endOffset] : []))
   }
 
   async #manifestTo(endOffset: number): Promise<Manifest> {
