@@ -315,7 +315,10 @@ export class Broker {
     configs.subscribe(() => this.replicas.updateConfigs())
     this.reclaimer = new DataReclaimer({
       ...{ brokerId, store, metadata, logs, disk, timers, logger },
-      isUnmarked: (topicId) => this.backup?.deletedTopics.isUnmarked(topicId) === true,
+      // A broker without its bucket cannot write the marker, so the deletion stays ordered.
+      isUnmarked: (topicId) =>
+        this.backup?.deletedTopics.isUnmarked(topicId) ??
+        metadata.cluster?.spec.deletions?.tiered?.includes(topicId) === true,
       restoreInternalTopics: async () => {
         for (const name of INTERNAL_TOPICS) await restoreInternalTopic(store, metadata, topicToCreate(context, name))
       },

@@ -1,4 +1,5 @@
 /** ListOffsets, versions 1 to 11: latest, earliest, of the largest timestamp (KIP-734), of the tiers, and by timestamp. */
+import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
 import { InvariantError } from '../../common/invariant.ts'
 import { partitionKey } from '../../crds/types/partition-slice.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
@@ -11,6 +12,7 @@ import {
 import { refreshRecordEnd } from '../replication/record-ends.ts'
 import type { UnifiedLog } from '../storage/log/unified-log.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
+import { BucketDeadline } from './support/bucket-deadline.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import type { Int64 } from '../protocol/wire/int64.ts'
 import { distinctBy } from '../admin/duplicates.ts'
@@ -40,6 +42,10 @@ interface Found {
 }
 
 const NOTHING: Found = { errorCode: ErrorCode.NONE, timestamp: -1, offset: -1, leaderEpoch: -1 }
+const DUPLICATE: Found = { ...NOTHING, errorCode: ErrorCode.INVALID_REQUEST }
+const TIMED_OUT: Found = { ...NOTHING, errorCode: ErrorCode.REQUEST_TIMED_OUT }
+
+const CONCURRENT_LOOK_UPS = 16
 
 export function listOffsetsHandler(broker: BrokerContext): ApiHandler {
   return defineApi({
@@ -50,24 +56,28 @@ export function listOffsetsHandler(broker: BrokerContext): ApiHandler {
     response: listOffsetsResponse,
     handle: async (request, { apiVersion }) => {
       const duplicates = duplicatePartitions(request)
-      const topics = []
-      for (const [name, mentions] of Map.groupBy(request.topics, (topic) => topic.name)) {
+      const mentioned = [...Map.groupBy(request.topics, (topic) => topic.name)].map(([name, mentions]) => {
         const partitions = mentions.flatMap((topic) => topic.partitions)
-        const answers = []
-        for (const wanted of distinctBy(partitions, ({ partitionIndex }) => partitionIndex)) {
-          const found = duplicates.has(`${name}-${wanted.partitionIndex}`)
-            ? { ...NOTHING, errorCode: ErrorCode.INVALID_REQUEST }
-            : await findOrFail(broker, name, wanted, request, apiVersion)
-          const { leaderEpoch, ...answer } = found
-          answers.push({
-            partitionIndex: wanted.partitionIndex,
-            ...answer,
-            ...(apiVersion >= FIRST_VERSION_WITH_EPOCHS && { leaderEpoch }),
-          })
-        }
-        if (answers.length > 0) topics.push({ name, partitions: answers })
-      }
-      return { topics }
+        const distinct = distinctBy(partitions, ({ partitionIndex }) => partitionIndex)
+        return { name, lookUps: distinct.map((wanted) => ({ name, wanted, found: DUPLICATE })) }
+      })
+      const lookUps = mentioned.flatMap((topic) => topic.lookUps)
+      using deadline = new BucketDeadline(broker.timers, request.timeoutMs)
+      await forEachConcurrently(lookUps, CONCURRENT_LOOK_UPS, async (lookUp) => {
+        const { name, wanted } = lookUp
+        if (duplicates.has(`${name}-${wanted.partitionIndex}`)) return
+        const search = (): Promise<Found> => findOrFail(broker, name, wanted, request, apiVersion)
+        lookUp.found = mayNeedBucket(broker, name, wanted)
+          ? ((await deadline.run(search)) ?? TIMED_OUT)
+          : await search()
+      })
+      const answerOf = ({ wanted, found: { leaderEpoch, ...answer } }: (typeof lookUps)[number]) => ({
+        partitionIndex: wanted.partitionIndex,
+        ...answer,
+        ...(apiVersion >= FIRST_VERSION_WITH_EPOCHS && { leaderEpoch }),
+      })
+      const answered = mentioned.filter((topic) => topic.lookUps.length > 0)
+      return { topics: answered.map((topic) => ({ name: topic.name, partitions: topic.lookUps.map(answerOf) })) }
     },
     errorResponse: (request, errorCode) => ({
       topics: request.topics.map(({ name, partitions }) => ({
@@ -89,6 +99,11 @@ function duplicatePartitions(request: ListOffsetsRequest): Set<string> {
     }
   }
   return duplicates
+}
+
+function mayNeedBucket({ replicas }: BrokerContext, topicName: string, { partitionIndex, timestamp }: Wanted): boolean {
+  const isLocal = timestamp === LATEST || timestamp === EARLIEST || timestamp === EARLIEST_LOCAL
+  return !isLocal && replicas.partition(topicName, partitionIndex)?.log.remote !== undefined
 }
 
 /** As {@link find}; a partition that cannot be read keeps no offsets of others from the client. */

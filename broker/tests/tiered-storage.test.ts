@@ -127,6 +127,35 @@ describe('tiered storage', function () {
     assert.equal((await fetch(0, 0)).errorCode, ErrorCode.KAFKA_STORAGE_ERROR)
   })
 
+  it('reads ahead in large downloads, and fetches each byte once', async () => {
+    await start({ 'segment.bytes': String(20 * 1024 * 1024) })
+    const written = await produce(24, 1_000_000)
+    await whenOffloaded()
+    for (let offset = 0; offset < 20; offset++)
+      assert.equal((await fetch(offset, 30_000)).sizeBytes, written.length / 24)
+    const { fetchRequests = 0, fetchBytes = 0 } = cluster.broker.tiering?.stats ?? {}
+    assert.equal(fetchRequests, 5)
+    assert.equal(Math.round(fetchBytes / 1e6), 20)
+  })
+
+  it('ends a search by time at its timeout, and answers for other partitions', async () => {
+    await start()
+    await cluster.createTopic('u')
+    await produce(8)
+    await whenOffloaded()
+    objectStore.before = (call) => (call === 'read' ? new Promise(() => undefined) : undefined)
+    const topics = ['t', 'u'].map((name) => ({ name, partitions: [{ partitionIndex: 0, timestamp: 0 }] }))
+    const response = await cluster.call([listOffsetsRequest, listOffsetsResponse], 11, {
+      replicaId: -1,
+      timeoutMs: 20,
+      topics,
+    })
+    assert.deepEqual(
+      response.topics.map(({ partitions }) => partitions[0]?.errorCode),
+      [ErrorCode.REQUEST_TIMED_OUT, 0],
+    )
+  })
+
   it('lists offsets by time and by tier', async () => {
     await start()
     assert.deepEqual([await offsetFor(-5), await offsetFor(-6)], [-1, 0])

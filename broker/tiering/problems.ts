@@ -1,15 +1,11 @@
 /** What keeps tiered storage from working on this broker, for the log, the metrics and the Broker's status. */
 import { asError } from '../../common/as-error.ts'
 import type { Logger } from '../../common/logger.ts'
+import type { TieringProblem } from '../../crds/types/broker.ts'
 import { ObjectStoreError, type ObjectStoreErrorReason } from '../storage/remote/object-store.ts'
 
 /** `LogMismatch`: a log and its manifest disagree. `Failed`: anything else. */
 export type TieringReason = ObjectStoreErrorReason | 'LogMismatch' | 'Failed'
-
-export interface TieringProblem {
-  readonly reason: TieringReason
-  readonly message: string
-}
 
 export class TieringError extends Error {
   override readonly name = 'TieringError'
@@ -38,7 +34,7 @@ export class Problems {
   }
 
   /** Each once. */
-  get reasons(): readonly TieringReason[] {
+  get reasons(): readonly string[] {
     return [...new Set(this.#problems.values().map(({ reason }) => reason))]
   }
 

@@ -13,7 +13,7 @@ import { integer, list, object, oneOf, optional, text } from './schema.ts'
 
 const MAX_OVERLAP_SECONDS = 365 * 86_400
 
-export const secretName = (description: string) =>
+export const secretName = (description: string): ReturnType<typeof optional<string>> =>
   optional(text(description, { minSize: 1, maxSize: 253, pattern: /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/ }))
 
 export const listenerTls = object<ListenerTls>('Enables TLS. Requires `spec.security` and an explicit `port`.', {

@@ -70,7 +70,7 @@ export interface BrokerStatus {
   readonly conditions?: readonly Condition[]
 }
 
-/** A broker's most recent unresolved failure of tiered storage. */
+/** A broker's oldest unresolved failure of tiered storage. */
 export interface TieringProblem {
   readonly reason: string
   readonly message: string
