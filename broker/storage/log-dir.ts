@@ -16,7 +16,7 @@ export class DataDirError extends Error {
 }
 
 const LOCK_FILE = '.lock'
-const META_PROPERTIES = 'meta.properties'
+export const META_PROPERTIES = 'meta.properties'
 /** Ottla's own version of that file. Releases that would ignore its features refuse it. */
 const VERSION_WITH_FEATURES = '2'
 const FEATURE_PREFIX = 'feature.'

@@ -31,6 +31,8 @@ export interface StartOptions extends Addresses {
   readonly tieredStorage?: TieredStorage
   /** The id of a cluster in tiered storage. */
   readonly restoreFrom?: string
+  /** Whether to start although tiered storage lacks the records that were moved there. */
+  readonly allowsEmptyTieredStorage?: boolean
   /** To create before clients are served. */
   readonly topics: readonly InitialTopic[]
 }
@@ -51,6 +53,8 @@ stops and starts each by itself.
                        tieredStorage in the config file (docs/use/tiered-storage.md)
   --restore-from ID    on an empty data directory, restore the cluster with this id from tiered storage
                        (docs/operate/backup.md)
+  --allow-empty-tiered-storage
+                       start although tiered storage has lost this cluster's records
   --brokers N          how many brokers to run (default 1); with 3 or more, topics get 3 replicas, 2 of them in sync
                        at least for acks=all (default.replication.factor, min.insync.replicas)
   --set KEY=VALUE      a broker config by Kafka's name, such as log.retention.hours=24; may be repeated (or --override)
@@ -113,6 +117,7 @@ export async function parseStartOptions(
     ...(security && { security }),
     ...(tieredStorage && { tieredStorage }),
     ...(restoreFrom !== undefined && { restoreFrom }),
+    ...(flags.values['allow-empty-tiered-storage'] === true && { allowsEmptyTieredStorage: true }),
     ...(warning !== undefined && { warning }),
   }
 }
@@ -139,6 +144,7 @@ function parseFlags(args: readonly string[]) {
         'data-dir': { type: 'string' },
         'tiered-storage-dir': { type: 'string' },
         'restore-from': { type: 'string' },
+        'allow-empty-tiered-storage': { type: 'boolean' },
         brokers: { type: 'string' },
         set: { type: 'string', multiple: true },
         override: { type: 'string', multiple: true },

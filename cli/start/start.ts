@@ -74,7 +74,7 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
   const config = new BrokerConfig({ staticBroker: options.config, memoryLimitBytes: memoryLimitBytes() / brokerCount })
   const storedBrokers = await countBrokerDirectories(disk, dataDir)
   const { restoreFrom } = options
-  const objectStore = restoreFrom === undefined ? undefined : openStore?.()
+  const objectStore = openStore?.()
   closers.push(() => objectStore?.close())
   if (restoreFrom !== undefined && objectStore !== undefined && !hasData) {
     await (await import('./restore.ts')).checkBackup(objectStore, restoreFrom, brokerCount)
@@ -98,6 +98,10 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
   )
   // Read again: a recovery takes the cluster id from the brokers' directories.
   const cluster = await ensureCluster(store, brokerCount, storedBrokers)
+  if (objectStore !== undefined && options.allowsEmptyTieredStorage !== true) {
+    const folders = Array.from({ length: brokerCount }, (_, brokerId) => folderOf(brokerId))
+    await (await import('./check-bucket.ts')).checkBucket(objectStore, cluster.clusterId, folders, dependencies)
+  }
   await objectStore?.close()
   if (restoreFrom !== undefined && restoreFrom !== cluster.clusterId) {
     throw new UsageError(

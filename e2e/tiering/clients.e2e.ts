@@ -40,6 +40,17 @@ describe('a broker with --tiered-storage-dir', () => {
   })
   after(() => Promise.all([java.kill(), librdkafka.kill(), broker.stop()]))
 
+  it('refuses another directory once records have left the volume', async () => {
+    const topic = await offloadedTopic('moved', 2)
+    await broker.stop()
+    const args = ['--tiered-storage-dir', `${bucket}-typo`]
+    await assert.rejects(broker.start({ args }), /moved-0 has moved records to tiered storage/)
+    await broker.start({ args: [...args, '--allow-empty-tiered-storage'] })
+    await broker.stop()
+    await start()
+    await topic.assertReads(librdkafka, 0)
+  })
+
   it('serves records and time look-ups from both tiers, also after kill -9', async () => {
     const topic = await offloadedTopic('both', 4)
     await broker.kill()

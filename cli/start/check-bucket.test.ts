@@ -1,0 +1,39 @@
+import assert from 'node:assert/strict'
+import { silentLogger as logger } from '../../common/logger.ts'
+import { ManualTime } from '../../common/testing/manual-time.ts'
+import { MemoryDisk } from '../../common/testing/memory-disk.ts'
+import { ObjectStoreError } from '../../broker/storage/remote/object-store.ts'
+import { MemoryObjectStore } from '../../broker/storage/remote/testing/memory-object-store.ts'
+import { checkBucket } from './check-bucket.ts'
+
+describe('the check of the bucket at a start', () => {
+  let disk: MemoryDisk
+  let bucket: MemoryObjectStore
+  let timers: ManualTime
+  const check = (): Promise<void> => checkBucket(bucket, 'id', ['/new', '/broker'], { disk, timers, logger })
+
+  beforeEach(async () => {
+    ;[disk, bucket, timers] = [new MemoryDisk(), new MemoryObjectStore(), new ManualTime()]
+    await disk.makeFolder('/broker/orders-0')
+    for (const name of ['meta.properties', 'orders-0/tiered']) await disk.replaceFile(`/broker/${name}`, '')
+  })
+
+  it("refuses a bucket without the cluster's objects", async () => {
+    bucket.objects.set('other/owner', Buffer.alloc(1))
+    await assert.rejects(check(), /^UsageError: orders-0 has moved records to tiered storage.*nothing of cluster id:/)
+    bucket.objects.set('id/metadata', Buffer.alloc(1))
+    await assert.doesNotReject(check())
+  })
+
+  it('accepts an empty bucket while the volumes have all records', async () => {
+    await disk.remove('/broker/orders-0/tiered')
+    await assert.doesNotReject(check())
+  })
+
+  it('goes on if the bucket fails or does not answer', async () => {
+    bucket.before = () => Promise.reject(new ObjectStoreError('Unavailable', 'down'))
+    await assert.doesNotReject(check())
+    bucket.before = () => new Promise(() => void timers.advance(5000))
+    await assert.doesNotReject(check())
+  })
+})

@@ -1,0 +1,59 @@
+/**
+ * Refuses a bucket other than the one with the cluster's records, as after a typo, or with an unmounted volume. Brokers would
+ * upload to it and delete their local copies, and then neither bucket would have all records. On Kubernetes, the API server
+ * refuses the change.
+ */
+import { join } from 'node:path'
+import type { Disk } from '../../common/disk.ts'
+import type { Logger } from '../../common/logger.ts'
+import type { Timers } from '../../common/timers.ts'
+import { META_PROPERTIES } from '../../broker/storage/log-dir.ts'
+import { TIERED_MARK } from '../../broker/storage/log/remote-tier.ts'
+import { ObjectStoreError, type ObjectStore } from '../../broker/storage/remote/object-store.ts'
+import { UsageError } from '../shared/errors.ts'
+
+/** An outage of the bucket must not keep the brokers from serving. */
+const MAX_WAIT_MS = 5000
+
+/** `folders`: those of the brokers. Errors: UsageError. */
+export async function checkBucket(
+  bucket: ObjectStore,
+  clusterId: string,
+  folders: readonly string[],
+  { disk, timers, logger }: { readonly disk: Disk; readonly timers: Timers; readonly logger: Logger },
+): Promise<void> {
+  const partition = await findTieredLog(disk, folders)
+  if (partition === undefined) return
+  const { promise: timeout, reject } = Promise.withResolvers<never>()
+  const timer = timers.schedule(MAX_WAIT_MS, () => reject(new ObjectStoreError('Unavailable', 'no answer in time')))
+  try {
+    if (await Promise.race([hasKeys(bucket, `${clusterId}/`), timeout])) return
+  } catch (error) {
+    if (!(error instanceof ObjectStoreError)) throw error
+    logger.warn({ err: error }, "could not check that tiered storage has this cluster's records")
+    return
+  } finally {
+    timer.cancel()
+  }
+  throw new UsageError(
+    `${partition} has moved records to tiered storage, but the configured directory, or bucket and prefix, has nothing of cluster ${clusterId}: use the former one, or pass --allow-empty-tiered-storage if it is lost`,
+  )
+}
+
+/** The name of a log that has deleted segments because they were uploaded. */
+async function findTieredLog(disk: Disk, folders: readonly string[]): Promise<string | undefined> {
+  for (const folder of folders) {
+    if ((await disk.stat(join(folder, META_PROPERTIES))) === undefined) continue
+    for (const { name, isFolder } of await disk.list(folder)) {
+      if (isFolder && /-\d+$/.test(name) && (await disk.stat(join(folder, name, TIERED_MARK)))) return name
+    }
+  }
+  return undefined
+}
+
+async function hasKeys(bucket: ObjectStore, prefix: string): Promise<boolean> {
+  const keys = bucket.list(prefix)[Symbol.asyncIterator]()
+  const { done } = await keys.next()
+  await keys.return?.()
+  return done !== true
+}
