@@ -49,7 +49,10 @@ export const oidc: Schema<readonly OidcSettings[]> = {
 /** Checks parsed YAML, whose integers are bigints. Errors: {@link UsageError}. */
 export function checked<T>(schema: Schema<T>, value: unknown, at: string): T {
   const toJson = (key: string, item: unknown): unknown => {
-    if (item === null) throw new Error(`${key === '' ? at : `${at}: ${key}`} has no value; write {} for the defaults`)
+    if (item === null)
+      throw new Error(
+        `${key === '' ? at : `${at}: ${key}`} has no value; write {} for the defaults of a section, or else a value`,
+      )
     return typeof item === 'bigint' ? Number(item) : item
   }
   try {

@@ -49,6 +49,7 @@ describe('the settings of tiered storage', () => {
 
   for (const [fields, expected] of [
     ['region: r', /bucket/],
+    ['bucket: b, prefix: ', /prefix has no value;.* or else a value/],
     ['bucket: s3://b', /bucket: must be a bucket's name/],
     ['bucket: b, prefix: a/../b', /prefix: must be a path/],
     ['bucket: b, endpoint: "localhost:9000"', /endpoint: must be an http/],
