@@ -3,7 +3,9 @@ import { encodeEndTransactionMarker } from '../protocol/records/control-record.t
 import type { Partition } from '../replication/partition.ts'
 import type { UnifiedLog } from '../storage/log/unified-log.ts'
 import { NO_TXN, type ProducerStateEntry } from '../storage/producer/producer-state.ts'
-import { matches, type Manifest, type Trailer } from '../storage/remote/manifest.ts'
+import { MANIFEST_NAME, matches, revisionOf, type Manifest, type Trailer } from '../storage/remote/manifest.ts'
+import { ObjectStoreError } from '../storage/remote/object-store.ts'
+import type { RemoteFolder } from '../storage/remote/remote-folder.ts'
 import { historyOf, type RemoteLog } from '../storage/remote/remote-log.ts'
 import type { ManifestWriter } from './manifest-writer.ts'
 import type { TieringContext } from './tiering-context.ts'
@@ -16,7 +18,9 @@ export async function claim(
   { replicas, clock, logger }: TieringContext,
 ): Promise<void> {
   const { log } = partition
-  const manifest = await writer.write(await remote.folder.refresh())
+  const found = await remote.folder.refresh()
+  if (found.revision === 0 && log.nextOffset === 0) await refuseLostManifest(remote.folder)
+  const manifest = await writer.write(found)
   // A log that needs nothing from the trailer is served even if that is missing or damaged.
   const isComplete = matches(log, manifest) && openBelow(log, manifest).length === 0
   const trailer = isComplete ? undefined : await remote.lastTrailer(manifest)
@@ -40,6 +44,14 @@ export async function claim(
   writer.checkElected()
   if (trailer !== undefined && matches(log, manifest))
     endTieredTransactions(partition, manifest, trailer, clock.wallMs())
+}
+
+/** A new manifest would restore the partition as empty, and make garbage of its objects. */
+async function refuseLostManifest({ store, prefix }: RemoteFolder): Promise<void> {
+  for await (const key of store.list(prefix)) {
+    if ((revisionOf(key.slice(prefix.length)) ?? 0) === 0) continue
+    throw new ObjectStoreError('ObjectMissing', `${prefix}${MANIFEST_NAME} does not exist, although its objects do`)
+  }
 }
 
 /** The producers whose open transactions began below the remote end. */

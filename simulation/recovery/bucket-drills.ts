@@ -128,6 +128,22 @@ const DRILLS = {
     await drill.until('the problem', () => problemsOf(drill).includes('ObjectMissing'))
   },
 
+  async lostManifests(old) {
+    await fill(old)
+    await old.write('orders')
+    await old.client.sleep(SETTLE_MS)
+    await old.loseKubernetes(0)
+    const { objects } = bucketOf(old).contents
+    const manifests = [...objects].filter(([key]) => key.endsWith('/manifest'))
+    for (const [key] of manifests) objects.delete(key)
+    const drill = await old.installAnother(RESTORE)
+    await drill.until('the problem', () => problemsOf(drill).includes('ObjectMissing'))
+    await drill.client.sleep(SETTLE_MS)
+    assert.deepEqual(keysOf(drill, '/manifest'), [])
+    for (const [key, content] of manifests) objects.set(key, content)
+    await drill.verify()
+  },
+
   async lossBeforeFirstBackup(old) {
     await fill(old)
     await old.commit('orders', 5, 'ahead')

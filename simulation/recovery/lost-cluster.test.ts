@@ -4,6 +4,7 @@ const CASES: Record<Exclude<BucketDrill, 'crashes'>, string> = {
   lossOfEverything: 'brings back records and configs, and group offsets once, lowered to the restored records',
   laterDisasters: 'leaves a later recovery to the volumes, stays the owner, and can be restored again',
   lostObjects: 'serves the records on the volumes after a recovery, although the bucket has lost its objects',
+  lostManifests: 'waits for a missing manifest, and does not restore the partition as empty',
   lossBeforeFirstBackup: 'repeats no producer id and skips no record when a restored cluster is lost before its backup',
   oldClusterRuns: 'fences the old cluster, which goes on serving',
   emptyClusterWithSameId: 'keeps the backup from an empty cluster with the same id',

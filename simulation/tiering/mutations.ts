@@ -109,8 +109,8 @@ const ROWS = [
   {
     name: 'B5: a claim does not write the manifest',
     file: 'broker/tiering/claim.ts',
-    find: 'await writer.write(await remote.folder.refresh())',
-    replace: 'await remote.folder.refresh()',
+    find: 'await writer.write(found)',
+    replace: 'found',
     tiering: 'deposedUploader',
   },
   {
