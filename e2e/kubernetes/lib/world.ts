@@ -7,7 +7,7 @@ import { releasedCheckout, type Release } from '../../lib/released.ts'
 import { ClientPod } from './clients.ts'
 import { KubernetesCluster } from './cluster.ts'
 import { clientsImage, ottlaImage, releasedImage } from './images.ts'
-import { Objects } from './objects.ts'
+import { Objects, type Manifest } from './objects.ts'
 
 const CHART = join(rootFolder, 'charts', 'ottla')
 export const CLUSTER_NAME = 'ottla'
@@ -20,6 +20,8 @@ export interface WorldOptions {
   readonly brokers?: number
   /** Fields of the Cluster's spec. */
   readonly spec?: Readonly<Record<string, unknown>>
+  /** Applied in the Cluster's namespace before the chart is installed. */
+  readonly manifests?: readonly Manifest[]
   /** Installs that release's chart and image; {@link upgradeTo} moves on to this checkout's chart. */
   readonly release?: Release
   /** A values file of the chart, under the test's own values. */
@@ -73,7 +75,7 @@ export const mochaHooks = {
  * installation is left, and the next run goes on with it.
  */
 export async function openWorld(options: WorldOptions): Promise<World> {
-  const { name, brokers = 3, spec, release } = options
+  const { name, brokers = 3, spec, release, manifests = [] } = options
   const kubernetes = await KubernetesCluster.open()
   const chart = release ? join(await releasedCheckout(release.commit), 'charts', 'ottla') : CHART
   const [image, imageOfClients] = await Promise.all([
@@ -111,6 +113,7 @@ export async function openWorld(options: WorldOptions): Promise<World> {
   }
   await remove()
   await kubernetes.run('kubectl', ['create', 'namespace', name])
+  if (manifests.length > 0) await objects.apply(...manifests)
   // Pods are refused before Kubernetes has made it.
   await objects.until('serviceaccount', 'default', () => true, INSTALL_TIMEOUT_MS)
   const clients = await ClientPod.start(kubernetes, objects, {
