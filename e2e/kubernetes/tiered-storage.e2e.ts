@@ -1,18 +1,20 @@
 /** A secured cluster tiers to SeaweedFS, grows without copying, is lost with all its volumes, and is restored from the bucket. */
 import assert from 'node:assert/strict'
+import { rmSync } from 'node:fs'
 import { waitFor } from '../../common/testing/wait.ts'
 import type { Cluster } from '../../crds/types/cluster.ts'
 import type { ClusterS3 } from '../../crds/types/cluster-tiering.ts'
 import { API_VERSION } from '../../crds/types/resource.ts'
 import type { Topic } from '../../crds/types/topic.ts'
 import { SEAWEEDFS_CREDENTIALS } from '../../scripts/launchers/seaweedfs.ts'
-import type { WorkerClient } from '../interop/client.ts'
 import type { ToolName } from '../kafka/tools.ts'
+import { makeRunFolder } from '../lib/paths.ts'
 import { startBucket } from './lib/bucket.ts'
 import { BROKER_PODS, untilSettled } from './lib/changes.ts'
 import { ClientPod } from './lib/clients.ts'
 import { KubernetesCluster } from './lib/cluster.ts'
 import { stopAtFirstFailure } from './lib/diagnostics.ts'
+import { runCommands } from './lib/manual.ts'
 import type { Manifest, Pod } from './lib/objects.ts'
 import { createUser } from './lib/users.ts'
 import { CLUSTER_NAME, isTrue, openWorld, upgradeValues, type World } from './lib/world.ts'
@@ -21,18 +23,18 @@ const NAME = 'ottla-tiered'
 const BOOTSTRAP = `${CLUSTER_NAME}.${NAME}:9093`
 const LOGIN = ['--bootstrap-server', BOOTSTRAP, '--command-config', '/etc/kafka-user/client.properties']
 const TOPIC = 'orders'
-const PARTITIONS = [0, 1, 2, 3]
+const PARTITIONS = 4
 const VALUE_BYTES = 20_000
 const SEGMENT_BYTES = 1_048_576
-/** Of each partition. */
-const HISTORY = 300
-const TAIL = 2
+const HISTORY = 1000
+const TAIL = 20
 const READ_BEFORE = 500
 const TIMEOUT_MS = 180_000
 
-const keyOf = (partition: number, offset: number): string => `${partition}@${offset}`
-const recordOf = (key: string) => ({ key: btoa(key), value: btoa(key.padEnd(VALUE_BYTES, '.')) })
-const offsets = (from: number, count: number): number[] => Array.from({ length: count }, (_, i) => from + i)
+/** A record as the console tools read and print it. */
+const lineOf = (id: number): string => `${id}\t${String(id).padEnd(VALUE_BYTES, '.')}`
+const ids = (from: number, count: number): number[] => Array.from({ length: count }, (_, i) => from + i)
+const sorted = (numbers: readonly number[]): number[] => numbers.toSorted((a, b) => a - b)
 const keys = (secretAccessKey: string): Manifest => ({
   apiVersion: 'v1',
   kind: 'Secret',
@@ -45,8 +47,7 @@ describe('tiered storage on a secured cluster', () => {
   let s3: ClusterS3
   let world: World
   let admin: ClientPod
-  let worker: WorkerClient | undefined
-  let readBefore: string[]
+  let readBefore: number[]
   before(function () {
     if (process.env['KUBECONFIG']) this.skip()
   })
@@ -54,7 +55,6 @@ describe('tiered storage on a secured cluster', () => {
   after(() => cleanup.disposeAsync())
 
   const tool = (name: ToolName, args: string): Promise<string> => admin.run(name, [...LOGIN, ...args.split(' ')])
-  const client = (): WorkerClient => (worker ??= admin.startWorker(BOOTSTRAP))
   const untilCluster = (isSo: (cluster: Cluster) => boolean): Promise<Cluster> =>
     world.objects.until('cluster.ottla.dev', CLUSTER_NAME, isSo, TIMEOUT_MS)
   const conditionOf = ({ status }: Cluster) => status?.conditions?.find(({ type }) => type === 'TieredStorageReady')
@@ -84,12 +84,6 @@ describe('tiered storage on a secured cluster', () => {
     })
   }
 
-  async function remove(): Promise<void> {
-    await worker?.close()
-    worker = undefined
-    await world.remove()
-  }
-
   /** A kubelet refreshes the files of a pod that changes. */
   async function setKey(secretAccessKey: string): Promise<void> {
     await world.objects.apply(keys(secretAccessKey))
@@ -97,28 +91,31 @@ describe('tiered storage on a secured cluster', () => {
   }
 
   async function write(from: number, count: number): Promise<void> {
-    for (const partition of PARTITIONS) {
-      const records = offsets(from, count).map((offset) => ({ ...recordOf(keyOf(partition, offset)), headers: [] }))
-      const written = await client().write({ topic: TOPIC, partition, codec: 'none', records, idempotent: true })
-      assert.deepEqual(written, offsets(from, count))
-    }
+    const input = `${ids(from, count).map(lineOf).join('\n')}\n`
+    await admin.run('kafka-console-producer', [...LOGIN, '--topic', TOPIC, '--reader-property', 'parse.key=true'], { input })
   }
 
-  async function consume(count: number): Promise<string[]> {
-    const format = '--formatter-property print.key=true --formatter-property print.value=false'
-    const range = `--from-beginning --max-messages ${count} --timeout-ms 90000`
-    return (await tool('kafka-console-consumer', `--topic ${TOPIC} --group readers ${range} ${format}`))
-      .trim()
-      .split('\n')
+  /** Checks the values, and returns the ids. */
+  async function consume(count: number, group = 'readers'): Promise<number[]> {
+    const range = `--from-beginning --max-messages ${count} --timeout-ms 60000`
+    const text = await tool('kafka-console-consumer', `--topic ${TOPIC} --group ${group} ${range} --formatter-property print.key=true`)
+    const lines = text.trim().split('\n')
+    assert.ok(lines.every((line) => line === lineOf(parseInt(line))))
+    return lines.map((line) => parseInt(line))
   }
 
-  async function untilUploaded(endOffset: number): Promise<void> {
+  async function offsetsAt(time: string): Promise<number[]> {
+    const text = await tool('kafka-get-offsets', `--topic ${TOPIC} --time ${time}`)
+    return ids(0, PARTITIONS).map((partition) => Number(new RegExp(`:${partition}:(\\d+)$`, 'm').exec(text)?.[1] ?? -1))
+  }
+
+  async function untilUploaded(maxPending: number): Promise<void> {
+    const ends = await offsetsAt('latest')
     const probe = async (): Promise<true | undefined> => {
-      const text = await tool('kafka-get-offsets', `--topic ${TOPIC} --time latest-tiered`)
-      const uploaded = [...text.matchAll(/:(\d+)$/gm)].filter(([, last]) => Number(last) + 1 >= endOffset)
-      return uploaded.length === PARTITIONS.length ? true : undefined
+      const tiered = await offsetsAt('latest-tiered')
+      return tiered.every((last, partition) => last + 1 + maxPending >= (ends[partition] ?? NaN)) ? true : undefined
     }
-    await waitFor(`uploads up to offset ${endOffset}`, TIMEOUT_MS, probe, 1000)
+    await waitFor('the uploads', TIMEOUT_MS, probe, 1000)
   }
 
   it('starts without its Secret, and names it', async () => {
@@ -128,7 +125,7 @@ describe('tiered storage on a secured cluster', () => {
       credentialsSecretName: 'bucket',
     }
     await install({})
-    cleanup.defer(remove)
+    cleanup.defer(() => world.remove())
     assert.match(conditionOf(await untilReason('SecretMissing'))?.message ?? '', /Secret bucket .* does not exist/)
     assert.match(await world.objects.kubectl(['get', 'serviceaccounts', '-o', 'yaml']), /example.com\/role: tiering/)
     await tryPatch({ s3: { bucket: 'corrected' } })
@@ -136,11 +133,13 @@ describe('tiered storage on a secured cluster', () => {
   })
 
   it('shows a wrong key in the condition, and takes records meanwhile', async () => {
+    await setKey(SEAWEEDFS_CREDENTIALS.secretAccessKey)
+    await untilReason('BucketReady')
     await setKey('a-wrong-key')
     const config = { 'remote.storage.enable': true, 'segment.bytes': SEGMENT_BYTES }
-    const spec = { partitions: PARTITIONS.length, config }
+    const spec = { partitions: PARTITIONS, config }
     await world.objects.apply({ apiVersion: API_VERSION, kind: 'Topic', metadata: { name: TOPIC }, spec })
-    await world.objects.until<Topic>('topic', TOPIC, ({ status }) => status?.summary?.partitions === PARTITIONS.length)
+    await world.objects.until<Topic>('topic', TOPIC, ({ status }) => status?.summary?.partitions === PARTITIONS)
     await write(0, HISTORY)
     const cluster = await untilReason('AccessDenied')
     assert.ok(isTrue('Ready')(cluster))
@@ -152,7 +151,7 @@ describe('tiered storage on a secured cluster', () => {
     await setKey(SEAWEEDFS_CREDENTIALS.secretAccessKey)
     readBefore = await consume(READ_BEFORE)
     await untilReason('BucketReady')
-    await untilUploaded(HISTORY - Math.ceil(SEGMENT_BYTES / VALUE_BYTES))
+    await untilUploaded(Math.ceil(SEGMENT_BYTES / VALUE_BYTES))
     const pods = await world.objects.list<Pod>('pod', BROKER_PODS)
     assert.deepEqual(
       pods.map(({ status }) => status?.containerStatuses?.[0]?.restartCount),
@@ -161,8 +160,8 @@ describe('tiered storage on a secured cluster', () => {
     for (const change of [null, { s3: { bucket: 'other' } }, { s3: { prefix: null } }])
       await assert.rejects(tryPatch(change), /brokers have written to the bucket/)
     await tryPatch({ s3: { region: 'eu-west-1' } })
-    const turnOff = { topic: TOPIC, key: 'remote.storage.enable', value: 'false' }
-    await assert.rejects(client().call('alterConfig', turnOff), /INVALID_CONFIG.*invalid to disable remote storage/)
+    const turnOff = `--alter --topic ${TOPIC} --add-config remote.storage.enable=false`
+    await assert.rejects(tool('kafka-configs', turnOff), /It is invalid to disable remote storage/)
   })
 
   it('gives a fourth broker only the records that are not in the bucket', async () => {
@@ -180,9 +179,9 @@ describe('tiered storage on a secured cluster', () => {
       brokers
         .filter(({ broker }) => (broker === 3) === isNew)
         .flatMap(({ logDirs }) => logDirs.flatMap(({ partitions }) => partitions.map(({ size }) => size)))
-    assert.ok(Math.min(...sizesOf(false)) > HISTORY * VALUE_BYTES, text)
+    assert.ok(Math.min(...sizesOf(false)) > 3 * SEGMENT_BYTES, text)
     assert.ok(Math.max(...sizesOf(true)) > 0, text)
-    assert.ok(Math.max(...sizesOf(true)) < SEGMENT_BYTES + 2 * TAIL * VALUE_BYTES, text)
+    assert.ok(Math.max(...sizesOf(true)) < SEGMENT_BYTES + TAIL * VALUE_BYTES, text)
   })
 
   it('is restored after the loss of every volume and resource, and a group resumes at its offsets', async () => {
@@ -190,9 +189,9 @@ describe('tiered storage on a secured cluster', () => {
       'kafka-configs',
       '--alter --entity-type brokers --entity-default --add-config ottla.remote.upload.interval.ms=1000',
     )
-    await untilUploaded(HISTORY + TAIL)
+    await untilUploaded(0)
     const { status } = await untilReason('BucketReady')
-    await remove()
+    await world.remove()
     const phases = await world.kubernetes.run('kubectl', [
       'get',
       'pv',
@@ -202,18 +201,30 @@ describe('tiered storage on a secured cluster', () => {
     assert.doesNotMatch(phases, new RegExp(NAME))
     await install({ restoreFrom: status?.clusterId }, [keys(SEAWEEDFS_CREDENTIALS.secretAccessKey)])
     assert.equal((await untilReason('BucketReady')).status?.clusterId, status?.clusterId)
-    const all = PARTITIONS.flatMap((partition) => offsets(0, HISTORY + TAIL).map((offset) => keyOf(partition, offset)))
-    assert.deepEqual([...readBefore, ...(await consume(all.length - READ_BEFORE))].sort(), all.sort())
-    await untilSettled(world, 3)
+    assert.deepEqual(sorted([...readBefore, ...(await consume(HISTORY + TAIL - READ_BEFORE))]), ids(0, HISTORY + TAIL))
     await write(HISTORY + TAIL, 1)
-    const count = HISTORY + TAIL + 1
-    for (const partition of PARTITIONS) {
-      const records = await client().read({ topic: TOPIC, partition, offset: 0, count })
-      assert.deepEqual(
-        records.map(({ key, value }) => ({ key, value })),
-        offsets(0, count).map((offset) => recordOf(keyOf(partition, offset))),
-      )
-    }
+    assert.deepEqual(sorted(await consume(HISTORY + TAIL + 1, 'others')), ids(0, HISTORY + TAIL + 1))
+    await untilSettled(world, 3)
     assert.equal((await world.objects.get<Topic>('topic', TOPIC))?.status?.tiered, true)
+  })
+
+  it('is restored again, with the Users and Secrets of a backup file', async () => {
+    const cwd = cleanup.adopt(makeRunFolder('tiered-backup'), (path) => rmSync(path, { recursive: true }))
+    const login = (): Promise<string> =>
+      world.objects.kubectl(['get', 'secret', 'admin-kafka-user', '-o', 'jsonpath={.data.client\\.properties}'])
+    const loginBefore = await login()
+    const { status } = await untilReason('BucketReady')
+    await runCommands(world.kubernetes, cwd, 'ottla backup backup.json')
+    await untilUploaded(0)
+    await world.remove()
+    await runCommands(world.kubernetes, cwd, `ottla restore backup.json --from-bucket ${status?.clusterId ?? ''}`)
+    await world.install()
+    await untilReason('BucketReady')
+    await world.objects.until('user.ottla.dev', 'admin', isTrue('Ready'))
+    assert.equal(await login(), loginBefore)
+    const userSources = [{ secret: { name: 'admin-kafka-user' } }]
+    const pod = { name: 'admin', image: world.clientsImage, userSources }
+    admin = await ClientPod.start(world.kubernetes, world.objects, pod)
+    assert.deepEqual(sorted(await consume(HISTORY + TAIL + 1, 'late')), ids(0, HISTORY + TAIL + 1))
   })
 })
