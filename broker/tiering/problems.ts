@@ -46,9 +46,9 @@ export class Problems {
     } else {
       const error = asError(failure)
       const reason = error instanceof ObjectStoreError || error instanceof TieringError ? error.reason : 'Failed'
-      if (this.#problems.get(task)?.reason === reason) return
+      const isNew = this.#problems.get(task)?.reason !== reason
       this.#problems.set(task, { reason, message: error.message })
-      this.#logger.warn({ task, reason, err: error }, 'a task of tiered storage failed; it is tried again')
+      if (isNew) this.#logger.warn({ task, reason, err: error }, 'a task of tiered storage failed; it is tried again')
     }
   }
 

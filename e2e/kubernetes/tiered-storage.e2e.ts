@@ -92,13 +92,18 @@ describe('tiered storage on a secured cluster', () => {
 
   async function write(from: number, count: number): Promise<void> {
     const input = `${ids(from, count).map(lineOf).join('\n')}\n`
-    await admin.run('kafka-console-producer', [...LOGIN, '--topic', TOPIC, '--reader-property', 'parse.key=true'], { input })
+    await admin.run('kafka-console-producer', [...LOGIN, '--topic', TOPIC, '--reader-property', 'parse.key=true'], {
+      input,
+    })
   }
 
   /** Checks the values, and returns the ids. */
   async function consume(count: number, group = 'readers'): Promise<number[]> {
     const range = `--from-beginning --max-messages ${count} --timeout-ms 60000`
-    const text = await tool('kafka-console-consumer', `--topic ${TOPIC} --group ${group} ${range} --formatter-property print.key=true`)
+    const text = await tool(
+      'kafka-console-consumer',
+      `--topic ${TOPIC} --group ${group} ${range} --formatter-property print.key=true`,
+    )
     const lines = text.trim().split('\n')
     assert.ok(lines.every((line) => line === lineOf(parseInt(line))))
     return lines.map((line) => parseInt(line))
