@@ -41,7 +41,6 @@ export async function dumpLogFiles(tools: KafkaTools, dataFolder: string): Promi
   const passes: [files: readonly string[], flags: readonly string[]][] = [
     [files, ['--deep-iteration', '--print-data-log']],
     [indexes, ['--index-sanity-check']],
-    [files.filter((file) => /\.(index|timeindex)$/.test(file)), ['--verify-index-only']],
   ]
   for (const [chosen, flags] of passes) {
     for (const some of inChunks(chosen)) {
