@@ -94,7 +94,9 @@ export class TieringInvariants {
     history.endOffset = Math.max(history.endOffset, log.nextOffset)
     this.#checkLogStart(replica, log.logStartOffset, who)
     const remoteEnd = this.audit.remoteEnd(replica)
-    if (log.localLogStartOffset > Math.max(remoteEnd, ledger.retainedFrom(replica))) {
+    // The audit does not follow a deleted topic, to which a stale leader may still upload.
+    const isDeleted = !this.cluster.probe.hasTopicId(replica.topicId)
+    if (!isDeleted && log.localLogStartOffset > Math.max(remoteEnd, ledger.retainedFrom(replica))) {
       ledger.fail(
         READABLE,
         `${key} starts locally at ${log.localLogStartOffset} on ${who}; the bucket ends at ${remoteEnd}`,
