@@ -128,6 +128,19 @@ const DRILLS = {
     await drill.until('the problem', () => problemsOf(drill).includes('ObjectMissing'))
   },
 
+  async turnedOff(drill) {
+    await fill(drill)
+    const value = { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' }
+    await drill.store.patch('Topic', { namespace: LOCAL_NAMESPACE, name: 'orders' }, [
+      { op: 'add', path: '/spec/config', value },
+    ])
+    await drill.client.sleep(SETTLE_MS)
+    await drill.loseKubernetes()
+    await drill.install()
+    await drill.verify()
+    assert.equal((await drill.entries())['orders-0']?.tiered, true)
+  },
+
   async lostManifests(old) {
     await fill(old)
     await old.write('orders')

@@ -9,11 +9,11 @@ function mutation(name: string, restore: BucketDrill, file: string, find: string
 
 export const BUCKET_MUTATIONS = [
   mutation(
-    'a recovered tiered partition need not claim its manifest',
-    'lossOfEverything',
+    'a recovery forgets that a partition is tiered',
+    'turnedOff',
     'operator/planner/rebuild/rebuilt-entry.ts',
     '{ tiered: true, mustClaim: true }',
-    '{ tiered: true }',
+    '{}',
   ),
   mutation(
     'a broker that is cut off saves its metadata',

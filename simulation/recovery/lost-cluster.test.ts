@@ -4,6 +4,7 @@ const CASES: Record<Exclude<BucketDrill, 'crashes'>, string> = {
   lossOfEverything: 'brings back records and configs, and group offsets once, lowered to the restored records',
   laterDisasters: 'leaves a later recovery to the volumes, stays the owner, and can be restored again',
   lostObjects: 'serves the records on the volumes after a recovery, although the bucket has lost its objects',
+  turnedOff: 'remembers through a recovery that a topic has objects, although its tiering is off',
   lostManifests: 'waits for a missing manifest, and does not restore the partition as empty',
   lossBeforeFirstBackup: 'repeats no producer id and skips no record when a restored cluster is lost before its backup',
   oldClusterRuns: 'fences the old cluster, which goes on serving',
