@@ -11,9 +11,9 @@ export const BUCKET_MUTATIONS = [
   mutation(
     'a recovery forgets that a partition is tiered',
     'turnedOff',
-    'operator/planner/rebuild/rebuilt-entry.ts',
-    '{ tiered: true, mustClaim: true }',
-    '{}',
+    'crds/types/volume-contents.ts',
+    'entry.tiered === true',
+    'false',
   ),
   mutation(
     'a broker that is cut off saves its metadata',
