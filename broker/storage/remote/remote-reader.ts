@@ -8,6 +8,7 @@ import type { ReadOptions, ReadResult, TimestampAndOffset } from '../log/log-typ
 import { findInBatch } from '../log/time-search.ts'
 import type { UnifiedLog } from '../log/unified-log.ts'
 import type { AbortedTxn } from '../segment/transaction-index.ts'
+import { DownloadedBytes } from './downloaded-bytes.ts'
 import type { DownloadCache } from './download-cache.ts'
 import { RANGE_BYTES, type Extent, type Manifest, type Trailer } from './manifest.ts'
 import { isObjectStoreError, ObjectStoreError } from './object-store.ts'
@@ -29,7 +30,7 @@ interface Range {
   readonly key: string
   readonly baseOffset: number
   readonly endOffset: number
-  readonly batches: Buffer
+  readonly batches: DownloadedBytes
   readonly aborts: readonly AbortedTxn[]
   /** Where the next downloads begin. */
   readonly following: readonly number[]
@@ -50,7 +51,7 @@ export class RemoteReader {
   /** Those in the cache, by key. */
   readonly #ranges = new Map<string, Range>()
   /** Both by the offset that was asked for. */
-  readonly #loads = new Map<number, Promise<Range>>()
+  readonly #loads = new Map<number, Promise<void>>()
   readonly #failures = new Map<number, { readonly error: Error; readonly atMs: number }>()
 
   constructor(log: UnifiedLog, folder: RemoteFolder, dependencies: RemoteReaderDependencies) {
@@ -82,7 +83,7 @@ export class RemoteReader {
       done(failure === undefined ? nothingAt(offset) : failed(failure.error))
     } else {
       this.#load(offset).then(
-        (loaded) => done(this.#serve(loaded, offset, options)),
+        () => this.read(offset, options, done),
         (error: unknown) => {
           if (offset < this.#log.logStartOffset) this.#log.read(offset, options, done)
           else done(failed(asError(error)))
@@ -100,12 +101,8 @@ export class RemoteReader {
       let { baseOffset } = object
       for (const [rangeEnd, , maxTimestamp] of (await this.#folder.trailer(object)).ranges) {
         if (rangeEnd > startOffset && isWanted({ baseOffset, maxTimestamp })) {
-          const { batches, key } = await this.#load(Math.max(baseOffset, startOffset))
-          this.#dependencies.cache.touch(key, true)
-          for (const position of recordBatch.batchPositions(batches)) {
-            const found = findInBatch(batches, position, startOffset, timestamp)
-            if (found !== undefined) return found
-          }
+          const found = await this.#findInRange(Math.max(baseOffset, startOffset), startOffset, timestamp)
+          if (found !== undefined) return found
         }
         baseOffset = rangeEnd
       }
@@ -131,6 +128,17 @@ export class RemoteReader {
     return largest
   }
 
+  async #findInRange(offset: number, startOffset: number, timestamp: Int64): Promise<TimestampAndOffset | undefined> {
+    let range = this.#cached(offset)
+    for (; range === undefined; range = this.#cached(offset)) await this.#load(offset)
+    const { bytes } = range.batches
+    let found: TimestampAndOffset | undefined
+    for (const position of recordBatch.batchPositions(bytes))
+      found ??= findInBatch(bytes, position, startOffset, timestamp)
+    this.#dependencies.cache.touch(range.key, true)
+    return found
+  }
+
   #cached(offset: number): Range | undefined {
     for (const range of this.#ranges.values()) if (range.baseOffset <= offset && offset < range.endOffset) return range
     return undefined
@@ -139,12 +147,14 @@ export class RemoteReader {
   /** Goes on through the following ranges, as far as they are there. */
   #serve(first: Range, startOffset: number, options: ReadOptions): ReadResult {
     const buffers: Buffer[] = []
+    const blocks: DownloadedBytes[] = []
     const aborts: AbortedTxn[] = []
     let sizeBytes = 0
     let nextOffset = startOffset
     let last = first
     for (let range: Range | undefined = first; range !== undefined; range = this.#cached(nextOffset)) {
-      const { batches } = (last = range)
+      const batches = (last = range).batches.bytes
+      blocks.push(range.batches.retain())
       let start = 0
       let end = 0
       for (const position of recordBatch.batchPositions(batches)) {
@@ -167,7 +177,7 @@ export class RemoteReader {
       if (end < batches.length) break
     }
     if (options.mayMiss === true) this.#readAhead(last)
-    return { ok: true, buffers, blocks: [], sizeBytes, nextOffset, remoteAborts: withoutRepeats(aborts) }
+    return { ok: true, buffers, blocks, sizeBytes, nextOffset, remoteAborts: withoutRepeats(aborts) }
   }
 
   #readAhead({ following }: Range): void {
@@ -190,21 +200,20 @@ export class RemoteReader {
     void Promise.allSettled([this.#load(offset, rangeCount)])
   }
 
-  #load(offset: number, rangeCount = 1): Promise<Range> {
+  #load(offset: number, rangeCount = 1): Promise<void> {
     let load = this.#loads.get(offset)
     if (load === undefined) this.#loads.set(offset, (load = this.#loadAndNote(offset, rangeCount)))
     return load
   }
 
-  async #loadAndNote(offset: number, rangeCount: number): Promise<Range> {
+  async #loadAndNote(offset: number, rangeCount: number): Promise<void> {
     try {
-      const range = await this.#download(offset, rangeCount).catch(async (error: unknown) => {
+      await this.#download(offset, rangeCount).catch(async (error: unknown) => {
         // Retention may have deleted it: the log start then passes the offset.
         if (isObjectStoreError(error, 'ObjectMissing')) await this.#dependencies.refresh()
         throw error
       })
       this.#failures.delete(offset)
-      return range
     } catch (error) {
       const [oldest] = this.#failures.keys()
       if (oldest !== undefined && this.#failures.size >= MAX_FAILURES) this.#failures.delete(oldest)
@@ -217,7 +226,7 @@ export class RemoteReader {
   }
 
   /** Several ranges end at a multiple of `rangeCount`, so that all readers ask for the same ones. */
-  async #download(offset: number, rangeCount: number): Promise<Range> {
+  async #download(offset: number, rangeCount: number): Promise<void> {
     const folder = this.#folder
     const objects = folder.objects(await this.#manifestTo(offset + 1), offset)
     const { value: object } = await objects.next()
@@ -234,7 +243,7 @@ export class RemoteReader {
     }
     const objectKey = folder.prefix + object.name
     const key = `${objectKey}@${position}-${endPosition}`
-    const download = async (): Promise<Range> => {
+    const download = async (): Promise<void> => {
       await this.#dependencies.throttle(endPosition - position)
       const batches = await folder.store.read(objectKey, position, endPosition - position)
       if (!holdsBatches(batches, baseOffset, endOffset)) {
@@ -244,11 +253,19 @@ export class RemoteReader {
         )
       }
       const overlapping = aborts.filter((txn) => txn.lastOffset >= baseOffset && txn.firstOffset < endOffset)
-      const range = { key, baseOffset, endOffset, batches, aborts: overlapping, following }
-      this.#ranges.set(key, range)
-      return range
+      this.#ranges.set(key, {
+        key,
+        baseOffset,
+        endOffset,
+        batches: new DownloadedBytes(batches),
+        aborts: overlapping,
+        following,
+      })
     }
-    return await this.#dependencies.cache.load(key, endPosition - position, download, () => this.#ranges.delete(key))
+    await this.#dependencies.cache.load(key, endPosition - position, download, () => {
+      this.#ranges.get(key)?.batches.release()
+      this.#ranges.delete(key)
+    })
   }
 
   /** The end of the range `from`, and the ends of the downloads that would read ahead from there. */
