@@ -35,6 +35,9 @@ describe('a typo in a Topic during an upgrade from 0.1.0', () => {
     const pin = JSON.stringify({ spec: { image: world.image } })
     await world.objects.kubectl(['patch', 'cluster.ottla.dev', 'ottla', '--type=merge', '-p', pin])
     await upgradeTo(world, await ottlaImage(world.kubernetes))
+    // Earlier tests leave their policy and delete the Broker CRD, so the API server's watch of Brokers may be backing off.
+    const isGuarded = async (): Promise<true | undefined> => REFUSAL.test(await apply({ typo: '1' })) || undefined
+    await waitFor('the API server to enforce the policy', 120_000, isGuarded, POLL_MS)
   })
   after(() => (world as World | undefined)?.remove())
 
