@@ -30,6 +30,11 @@ describe('the check of the bucket at a start', () => {
     await assert.doesNotReject(check())
   })
 
+  it('accepts a corrected bucket while a tiered log has its first segment', async () => {
+    await disk.replaceFile('/broker/orders-0/00000000000000000000.log', '')
+    await assert.doesNotReject(check())
+  })
+
   it('goes on if the bucket fails or does not answer', async () => {
     bucket.before = () => Promise.reject(new ObjectStoreError('Unavailable', 'down'))
     await assert.doesNotReject(check())

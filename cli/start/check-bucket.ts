@@ -10,10 +10,12 @@ import type { Timers } from '../../common/timers.ts'
 import { META_PROPERTIES } from '../../broker/storage/log-dir.ts'
 import { TIERED_MARK } from '../../broker/storage/log/remote-tier.ts'
 import { ObjectStoreError, type ObjectStore } from '../../broker/storage/remote/object-store.ts'
+import { segmentFileName } from '../../broker/storage/segment/log-segment.ts'
 import { UsageError } from '../shared/errors.ts'
 
 /** An outage of the bucket must not keep the brokers from serving. */
 const MAX_WAIT_MS = 5000
+const FIRST_SEGMENT = segmentFileName(0, '.log')
 
 /** `folders`: those of the brokers. Errors: UsageError. */
 export async function checkBucket(
@@ -45,7 +47,9 @@ async function findTieredLog(disk: Disk, folders: readonly string[]): Promise<st
   for (const folder of folders) {
     if ((await disk.stat(join(folder, META_PROPERTIES))) === undefined) continue
     for (const { name, isFolder } of await disk.list(folder)) {
-      if (isFolder && /-\d+$/.test(name) && (await disk.stat(join(folder, name, TIERED_MARK)))) return name
+      const has = async (file: string): Promise<boolean> => (await disk.stat(join(folder, name, file))) !== undefined
+      // The mark is written before the first upload.
+      if (isFolder && /-\d+$/.test(name) && (await has(TIERED_MARK)) && !(await has(FIRST_SEGMENT))) return name
     }
   }
   return undefined
