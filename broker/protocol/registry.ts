@@ -83,6 +83,24 @@ import {
   describeTopicPartitionsRequest,
   describeTopicPartitionsResponse,
 } from './messages/75-describe-topic-partitions.ts'
+import { shareGroupHeartbeatRequest, shareGroupHeartbeatResponse } from './messages/76-share-group-heartbeat.ts'
+import { shareGroupDescribeRequest, shareGroupDescribeResponse } from './messages/77-share-group-describe.ts'
+import { shareFetchRequest, shareFetchResponse } from './messages/78-share-fetch.ts'
+import { shareAcknowledgeRequest, shareAcknowledgeResponse } from './messages/79-share-acknowledge.ts'
+import { readShareGroupStateRequest, readShareGroupStateResponse } from './messages/84-read-share-group-state.ts'
+import { writeShareGroupStateRequest, writeShareGroupStateResponse } from './messages/85-write-share-group-state.ts'
+import {
+  describeShareGroupOffsetsRequest,
+  describeShareGroupOffsetsResponse,
+} from './messages/90-describe-share-group-offsets.ts'
+import {
+  alterShareGroupOffsetsRequest,
+  alterShareGroupOffsetsResponse,
+} from './messages/91-alter-share-group-offsets.ts'
+import {
+  deleteShareGroupOffsetsRequest,
+  deleteShareGroupOffsetsResponse,
+} from './messages/92-delete-share-group-offsets.ts'
 
 /** The request and the response of one API. */
 export interface ApiMessages {
@@ -149,6 +167,15 @@ const apis: ReadonlyMap<number, ApiMessages> = new Map(
     { request: consumerGroupDescribeRequest, response: consumerGroupDescribeResponse },
     { request: listConfigResourcesRequest, response: listConfigResourcesResponse },
     { request: describeTopicPartitionsRequest, response: describeTopicPartitionsResponse },
+    { request: shareGroupHeartbeatRequest, response: shareGroupHeartbeatResponse },
+    { request: shareGroupDescribeRequest, response: shareGroupDescribeResponse },
+    { request: shareFetchRequest, response: shareFetchResponse },
+    { request: shareAcknowledgeRequest, response: shareAcknowledgeResponse },
+    { request: readShareGroupStateRequest, response: readShareGroupStateResponse },
+    { request: writeShareGroupStateRequest, response: writeShareGroupStateResponse },
+    { request: describeShareGroupOffsetsRequest, response: describeShareGroupOffsetsResponse },
+    { request: alterShareGroupOffsetsRequest, response: alterShareGroupOffsetsResponse },
+    { request: deleteShareGroupOffsetsRequest, response: deleteShareGroupOffsetsResponse },
   ].map((api) => [api.request.apiKey, api]),
 )
 

@@ -1,0 +1,57 @@
+/** ReadShareGroupState (API key 84): a partition leader loads a share group's delivery state (KIP-932). */
+import {
+  array,
+  int16,
+  int32,
+  int64,
+  int8,
+  request,
+  response,
+  string,
+  uuid,
+  type Decoded,
+  type Input,
+} from '../schema.ts'
+
+export const readShareGroupStateRequest = request(84, {
+  name: 'ReadShareGroupStateRequest',
+  versions: '0',
+  flexible: '0+',
+  fields: {
+    groupId: string('0+'),
+    topics: array('0+', {
+      topicId: uuid('0+'),
+      partitions: array('0+', {
+        partition: int32('0+'),
+        leaderEpoch: int32('0+'),
+      }),
+    }),
+  },
+})
+export type ReadShareGroupStateRequest = Decoded<typeof readShareGroupStateRequest>
+
+export const readShareGroupStateResponse = response(84, {
+  name: 'ReadShareGroupStateResponse',
+  versions: '0',
+  flexible: '0+',
+  fields: {
+    results: array('0+', {
+      topicId: uuid('0+'),
+      partitions: array('0+', {
+        partition: int32('0+'),
+        errorCode: int16('0+'),
+        errorMessage: string('0+', { nullable: true, default: null }),
+        stateEpoch: int32('0+'),
+        startOffset: int64('0+', { about: '-1 until a leader has written one.' }),
+        stateBatches: array('0+', {
+          firstOffset: int64('0+'),
+          lastOffset: int64('0+'),
+          deliveryState: int8('0+', { about: '0 available, 2 acknowledged, 3 archiving, 4 archived.' }),
+          deliveryCount: int16('0+'),
+        }),
+      }),
+    }),
+  },
+})
+export type ReadShareGroupStateResponse = Decoded<typeof readShareGroupStateResponse>
+export type ReadShareGroupStateResponseInput = Input<typeof readShareGroupStateResponse>
