@@ -23,7 +23,7 @@ import { mainLoopProbe, type HealthProbe } from './metadata/health-probe.ts'
 import { LeaseKeeper } from './metadata/lease-keeper.ts'
 import { MetadataCache } from './metadata/metadata-cache.ts'
 import { ProducerIdAllocator } from './metadata/producer-id-allocator.ts'
-import type { PeerNetwork } from './peers/peer-network.ts'
+import type { PeerNetwork, SourceNetworks } from './peers/peer-network.ts'
 import { SnapshotWriter } from './recovery/snapshot-writer.ts'
 import { watchTimeline } from './recovery/timeline-watch.ts'
 import { silenceMsOf } from './replication/replica-lag.ts'
@@ -92,6 +92,8 @@ export interface Pod {
 export interface BrokerDependencies {
   readonly store: ResourceStore
   readonly peers: PeerNetwork
+  /** Absent: the sources of Mirrors cannot be reached. */
+  readonly sources?: SourceNetworks | undefined
   readonly answerConsoleQuery?: AnswerConsoleQuery
   /** The bucket of tiered storage, if that is configured. The broker closes it. */
   readonly objectStore?: ObjectStore | undefined

@@ -3,6 +3,7 @@
  * implements it with sockets, a simulation with messages that it may delay, lose or repeat.
  */
 import type { Endpoint } from '../../crds/types/broker.ts'
+import type { Mirror } from '../../crds/types/mirror.ts'
 import type { Decoded, Input, Message } from '../protocol/schema.ts'
 
 /** A request of one API in one version, and how its response is read. */
@@ -16,6 +17,9 @@ export interface PeerNetwork {
   /** A connection to the broker at `endpoint`. It is opened with the first request, and again with one after it broke. */
   connect(endpoint: Endpoint): PeerConnection
 }
+
+/** The network to a Mirror's source: with its TLS and login, and only to the allowed hosts. It fails with SourceErrors. */
+export type SourceNetworks = (mirror: Mirror) => PeerNetwork
 
 export interface PeerConnection {
   /**

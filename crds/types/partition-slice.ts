@@ -1,3 +1,4 @@
+import type { PartitionMirror } from './mirror.ts'
 import type { Resource } from './resource.ts'
 
 /**
@@ -38,6 +39,8 @@ export interface PartitionEntry {
    * (docs/design/tiered-storage.md, B5). The operator sets it, and a leader clears it.
    */
   readonly mustClaim?: boolean
+  /** The partition is, or was, a copy of one in another cluster. */
+  readonly mirror?: PartitionMirror
   readonly partitionEpoch: number
 }
 
