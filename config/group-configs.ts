@@ -1,11 +1,21 @@
-import { atLeast, closestName, ConfigError, parseConfig, type ConfigDef, type ParsedConfig } from './config-def.ts'
+import type { BrokerConfigName } from './broker-configs.ts'
+import {
+  atLeast,
+  closestName,
+  ConfigError,
+  invalid,
+  parseConfig,
+  type ConfigDef,
+  type ParsedConfig,
+} from './config-def.ts'
 import type { BrokerConfig, ConfigSynonym, DescribedConfig } from './resolve.ts'
+import { parseOffsetReset, SHARE_GROUP_CONFIGS, type ShareOffsetReset } from './share-configs.ts'
 
-/** The configs of one consumer group (KIP-848), with the broker config that gives each its default and those that bound it. */
+/** A config of one group, with the broker config that gives it its default and those that bound it, if it has any. */
 export interface GroupConfigDef extends ConfigDef {
-  readonly defaultFrom: 'group.consumer.session.timeout.ms' | 'group.consumer.heartbeat.interval.ms'
-  readonly min: 'group.consumer.min.session.timeout.ms' | 'group.consumer.min.heartbeat.interval.ms'
-  readonly max: 'group.consumer.max.session.timeout.ms' | 'group.consumer.max.heartbeat.interval.ms'
+  readonly defaultFrom?: BrokerConfigName
+  readonly min?: BrokerConfigName
+  readonly max?: BrokerConfigName
 }
 
 export const GROUP_CONFIGS = {
@@ -29,6 +39,7 @@ export const GROUP_CONFIGS = {
     min: 'group.consumer.min.session.timeout.ms',
     max: 'group.consumer.max.session.timeout.ms',
   },
+  ...SHARE_GROUP_CONFIGS,
 } as const satisfies Record<string, GroupConfigDef>
 
 export type GroupConfigName = keyof typeof GROUP_CONFIGS
@@ -47,14 +58,52 @@ export function parseGroupConfig(name: string, text: string): ParsedConfig {
   return parseConfig(name, GROUP_CONFIGS[name], text)
 }
 
-/** The value in force of a group with the settings `config`, in milliseconds. */
-export function groupConfigValue(
+function groupConfigDef(name: GroupConfigName): GroupConfigDef {
+  return GROUP_CONFIGS[name]
+}
+
+/** The value in force of a group with the settings `config`. */
+function groupConfig(
   name: GroupConfigName,
   config: Readonly<Record<string, string>>,
   broker: BrokerConfig,
-): number {
-  const own = config[name]
-  return own === undefined ? broker.get(GROUP_CONFIGS[name].defaultFrom) : Number(parseGroupConfig(name, own).value)
+): ParsedConfig {
+  const { defaultFrom, defaultValue } = groupConfigDef(name)
+  return parseGroupConfig(name, config[name] ?? String(defaultFrom ? broker.get(defaultFrom) : defaultValue))
+}
+
+export interface ShareGroupConfig {
+  readonly autoOffsetReset: ShareOffsetReset
+  readonly isReadCommitted: boolean
+  readonly recordLockDurationMs: number
+  readonly deliveryCountLimit: number
+  readonly partitionMaxRecordLocks: number
+  readonly isRenewEnabled: boolean
+  /** Undefined: the group has none. */
+  readonly deadLetterTopic: string | undefined
+  readonly copiesDeadLetters: boolean
+}
+
+/** What the leaders of a share group's partitions go by. Parses on each call, and throws {@link ConfigError}. */
+export function shareGroupConfig(config: Readonly<Record<string, string>>, broker: BrokerConfig): ShareGroupConfig {
+  const text = (name: GroupConfigName): string => groupConfig(name, config, broker).text
+  // The broker's bounds may have changed since the value was stored.
+  const bounded = (
+    name: 'share.record.lock.duration.ms' | 'share.delivery.count.limit' | 'share.partition.max.record.locks',
+  ): number => {
+    const { min, max } = GROUP_CONFIGS[name]
+    return Math.min(Math.max(Number(text(name)), broker.get(min)), broker.get(max))
+  }
+  return {
+    autoOffsetReset: parseOffsetReset(text('share.auto.offset.reset')) ?? 'latest',
+    isReadCommitted: text('share.isolation.level') === 'read_committed',
+    recordLockDurationMs: bounded('share.record.lock.duration.ms'),
+    deliveryCountLimit: bounded('share.delivery.count.limit'),
+    partitionMaxRecordLocks: bounded('share.partition.max.record.locks'),
+    isRenewEnabled: text('share.renew.acknowledge.enable') === 'true',
+    deadLetterTopic: text('errors.deadletterqueue.topic.name') || undefined,
+    copiesDeadLetters: text('errors.deadletterqueue.copy.record.enable') === 'true',
+  }
 }
 
 /** As DescribeConfigs of a group with the settings `config`: all configs, or the known ones of `names`. */
@@ -67,9 +116,11 @@ export function describeGroupConfigs(
     .sort()
     .filter(isGroupConfigName)
     .map((name) => {
-      const { type, importance, documentation, defaultFrom } = GROUP_CONFIGS[name]
-      const value = String(groupConfigValue(name, config, broker))
-      const synonyms: ConfigSynonym[] = broker.describe([defaultFrom]).flatMap((each) => each.synonyms)
+      const { type, importance, documentation, defaultFrom } = groupConfigDef(name)
+      const value = groupConfig(name, config, broker).text
+      const synonyms: ConfigSynonym[] = broker
+        .describe(defaultFrom ? [defaultFrom] : [])
+        .flatMap((each) => each.synonyms)
       if (config[name] !== undefined) synonyms.unshift({ name, value, source: 'GROUP_CONFIG' })
       const source = synonyms[0]?.source ?? 'DEFAULT_CONFIG'
       return {
@@ -92,15 +143,20 @@ export function validateGroupConfig(config: Readonly<Record<string, string>>, br
   for (const [name, text] of Object.entries(config)) {
     const value = Number(parseGroupConfig(name, text).value)
     if (!isGroupConfigName(name)) continue
-    const { min, max } = GROUP_CONFIGS[name]
-    if (value < broker.get(min)) throw new ConfigError(name, `${name} must be greater than or equal to ${min}`)
-    if (value > broker.get(max)) throw new ConfigError(name, `${name} must be less than or equal to ${max}`)
+    const { min, max } = groupConfigDef(name)
+    if (min && value < Number(broker.get(min)))
+      throw new ConfigError(name, `${name} must be greater than or equal to ${min}`)
+    if (max && value > Number(broker.get(max)))
+      throw new ConfigError(name, `${name} must be less than or equal to ${max}`)
   }
-  const sessionTimeoutMs = groupConfigValue('consumer.session.timeout.ms', config, broker)
-  if (sessionTimeoutMs <= groupConfigValue('consumer.heartbeat.interval.ms', config, broker)) {
-    throw new ConfigError(
-      'consumer.session.timeout.ms',
-      'consumer.session.timeout.ms must be greater than consumer.heartbeat.interval.ms',
-    )
+  for (const type of ['consumer', 'share'] as const) {
+    const [timeout, interval] = [`${type}.session.timeout.ms`, `${type}.heartbeat.interval.ms`] as const
+    if (Number(groupConfig(timeout, config, broker).value) <= Number(groupConfig(interval, config, broker).value)) {
+      throw new ConfigError(timeout, `${timeout} must be greater than ${interval}`)
+    }
   }
+  const name = 'errors.deadletterqueue.topic.name'
+  const { text } = groupConfig(name, config, broker)
+  const prefix = broker.get(`${name}.prefix`)
+  if (text !== '' && !text.startsWith(prefix)) throw invalid(name, text, `Must start with "${prefix}" (${name}.prefix)`)
 }

@@ -83,6 +83,13 @@ export const TOPIC_CONFIGS = {
     documentation: 'How long a compacted topic keeps tombstones, so that a slow reader still sees the deletion.',
     synonyms: [{ name: 'log.cleaner.delete.retention.ms' }],
   },
+  'errors.deadletterqueue.group.enable': {
+    type: 'boolean',
+    defaultValue: 'false',
+    importance: 'medium',
+    documentation: 'Whether share groups may use this topic as their dead-letter topic.',
+    synonyms: [],
+  },
   'file.delete.delay.ms': {
     type: 'long',
     defaultValue: '60000',

@@ -141,8 +141,27 @@ export const IGNORED: readonly ConfigGroup[] = [
     isReadOnly: true,
   },
   {
-    reason: 'share groups, streams groups and two-phase commit are not supported',
-    names: ['group.share.*', 'group.streams.*', 'share.*', 'transaction.two.phase.commit.enable'],
+    reason: 'streams groups and two-phase commit are not supported',
+    names: ['group.streams.*', 'transaction.two.phase.commit.enable'],
+  },
+  {
+    reason: 'share groups are always on, assign at once, and keep their state in __consumer_offsets',
+    names: [
+      'group.share.assignment.interval.ms',
+      'group.share.assignor.offload.enable',
+      'group.share.assignors',
+      'group.share.enable',
+      'group.share.initialize.retry.interval.ms',
+      'group.share.max.assignment.interval.ms',
+      'group.share.max.groups',
+      'group.share.min.assignment.interval.ms',
+      'group.share.persister.class.name',
+      'share.*',
+    ],
+  },
+  {
+    reason: 'brokers do not create dead-letter topics',
+    names: ['errors.deadletterqueue.auto.create.topics.enable'],
   },
   {
     reason: 'tiered storage is built in, and set under tieredStorage',

@@ -352,9 +352,12 @@ describe('configs of brokers and groups', () => {
     cluster = await TestCluster.start()
     const group = async (): Promise<unknown[]> =>
       (await described(GROUP, 'g')).map(({ name, value, source: from }) => [name, value, from])
-    assert.deepEqual(await group(), [
+    assert.deepEqual((await group()).slice(0, 5), [
       ['consumer.heartbeat.interval.ms', '5000', BUILT_IN],
       ['consumer.session.timeout.ms', '45000', BUILT_IN],
+      ['errors.deadletterqueue.copy.record.enable', 'false', BUILT_IN],
+      ['errors.deadletterqueue.topic.name', '', BUILT_IN],
+      ['share.auto.offset.reset', 'latest', BUILT_IN],
     ])
     const heartbeat = 'consumer.heartbeat.interval.ms'
     assert.deepEqual(await alter(GROUP, 'g', [[heartbeat, SET, '6000']]), [0, null])

@@ -12,6 +12,7 @@ import type { BrokerStatus } from '../types/broker.ts'
 import type { ClusterState, FeatureLevels } from '../types/cluster-state.ts'
 
 export const TRANSACTION_VERSION = 'transaction.version'
+export const SHARE_VERSION = 'share.version'
 export const SECURITY_VERSION = 'security.version'
 export const JOURNAL_VERSION = 'journal.version'
 export const TIERED_STORAGE_VERSION = 'tiered.storage.version'
@@ -21,6 +22,8 @@ export const FEATURES = {
   /** Timestamps and committed offsets of the whole int64 range. */
   'int64.version': { gate: 'unanimous', level: 1 },
   [TRANSACTION_VERSION]: { gate: 'finalized', level: 2 },
+  /** Share groups and their records in `__consumer_offsets`. As in Kafka, 2 includes dead-letter topics. */
+  [SHARE_VERSION]: { gate: 'finalized', level: 2 },
   /** A log may start before its first local segment. */
   [TIERED_STORAGE_VERSION]: {
     gate: 'finalized',

@@ -1,7 +1,7 @@
 /** The reference of broker, topic and group configs. */
 import { BROKER_CONFIGS, type BrokerConfigDef } from '../../config/broker-configs.ts'
 import type { ConfigDef } from '../../config/config-def.ts'
-import { GROUP_CONFIGS } from '../../config/group-configs.ts'
+import { GROUP_CONFIGS, type GroupConfigDef } from '../../config/group-configs.ts'
 import { TOPIC_CONFIGS, type TopicConfigDef } from '../../config/topic-configs.ts'
 import { IGNORED, REFUSED } from '../../config/unsupported-configs.ts'
 import { code, codeList, page, prose, table } from './markdown.ts'
@@ -22,9 +22,11 @@ export function configReference(): string {
       return isOfWholeCluster ? 'cluster' : 'yes'
     }),
     '## Group configs',
-    'These apply to groups that use the consumer protocol (KIP-848).',
-    configTable(GROUP_CONFIGS, 'Broker configs: default, minimum, maximum', ({ defaultFrom, min, max }) =>
-      codeList([defaultFrom, min, max]),
+    '`consumer.*` apply to groups that use the consumer protocol (KIP-848), and the others to share groups.',
+    configTable<GroupConfigDef>(
+      GROUP_CONFIGS,
+      'Broker configs: default, minimum, maximum',
+      ({ defaultFrom, min, max }) => codeList([defaultFrom, min, max].filter((name) => name !== undefined)),
     ),
     '## Refused Kafka configs',
     'Ignoring these would weaken security or durability, so they are errors unless they are empty or off. `ottla start` reads\n' +

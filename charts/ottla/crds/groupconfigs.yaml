@@ -5,7 +5,7 @@ metadata:
   name: groupconfigs.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 576a10c4ac748e7f
+    ottla.dev/definition: 6b83208cd37ec966
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -53,12 +53,15 @@ spec:
                     type: string
                     maxLength: 10000
                   x-kubernetes-validations:
-                    - rule: self.all(name, name in ['consumer.heartbeat.interval.ms', 'consumer.session.timeout.ms'])
+                    - rule: self.all(name, name in ['consumer.heartbeat.interval.ms', 'consumer.session.timeout.ms', 'errors.deadletterqueue.copy.record.enable', 'errors.deadletterqueue.topic.name', 'share.auto.offset.reset', 'share.delivery.count.limit', 'share.heartbeat.interval.ms', 'share.isolation.level', 'share.partition.max.record.locks', 'share.record.lock.duration.ms', 'share.renew.acknowledge.enable', 'share.session.timeout.ms'])
                       message: no such config
-                      messageExpression: "self.filter(name, !(name in ['consumer.heartbeat.interval.ms', 'consumer.session.timeout.ms']))[0] + ': no such config'"
-                    - rule: self.all(name, !(name in ['consumer.heartbeat.interval.ms', 'consumer.session.timeout.ms']) || self[name].matches('^\\s*[+-]?[0-9.]+([eE][+-]?[0-9]+)?\\s*$'))
+                      messageExpression: "self.filter(name, !(name in ['consumer.heartbeat.interval.ms', 'consumer.session.timeout.ms', 'errors.deadletterqueue.copy.record.enable', 'errors.deadletterqueue.topic.name', 'share.auto.offset.reset', 'share.delivery.count.limit', 'share.heartbeat.interval.ms', 'share.isolation.level', 'share.partition.max.record.locks', 'share.record.lock.duration.ms', 'share.renew.acknowledge.enable', 'share.session.timeout.ms']))[0] + ': no such config'"
+                    - rule: self.all(name, !(name in ['consumer.heartbeat.interval.ms', 'consumer.session.timeout.ms', 'share.delivery.count.limit', 'share.heartbeat.interval.ms', 'share.partition.max.record.locks', 'share.record.lock.duration.ms', 'share.session.timeout.ms']) || self[name].matches('^\\s*[+-]?[0-9.]+([eE][+-]?[0-9]+)?\\s*$'))
                       message: must be a number
-                      messageExpression: "self.filter(name, !(!(name in ['consumer.heartbeat.interval.ms', 'consumer.session.timeout.ms']) || self[name].matches('^\\\\s*[+-]?[0-9.]+([eE][+-]?[0-9]+)?\\\\s*$')))[0] + ': must be a number'"
+                      messageExpression: "self.filter(name, !(!(name in ['consumer.heartbeat.interval.ms', 'consumer.session.timeout.ms', 'share.delivery.count.limit', 'share.heartbeat.interval.ms', 'share.partition.max.record.locks', 'share.record.lock.duration.ms', 'share.session.timeout.ms']) || self[name].matches('^\\\\s*[+-]?[0-9.]+([eE][+-]?[0-9]+)?\\\\s*$')))[0] + ': must be a number'"
+                    - rule: self.all(name, !(name in ['errors.deadletterqueue.copy.record.enable', 'share.renew.acknowledge.enable']) || self[name].matches('^\\s*([tT][rR][uU][eE]|[fF][aA][lL][sS][eE])\\s*$'))
+                      message: must be true or false
+                      messageExpression: "self.filter(name, !(!(name in ['errors.deadletterqueue.copy.record.enable', 'share.renew.acknowledge.enable']) || self[name].matches('^\\\\s*([tT][rR][uU][eE]|[fF][aA][lL][sS][eE])\\\\s*$')))[0] + ': must be true or false'"
               x-kubernetes-validations:
                 - rule: has(self.groupId) == has(oldSelf.groupId) && (!has(self.groupId) || self.groupId == oldSelf.groupId)
                   message: groupId is immutable

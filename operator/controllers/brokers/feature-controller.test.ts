@@ -38,9 +38,9 @@ describe('feature finalization', () => {
     const untiered = { features: UPGRADED.features }
     await world.startBroker(0, UPGRADED)
     await world.startBroker(1, untiered)
-    assert.deepEqual(await finalized(), { 'transaction.version': 2 })
+    assert.deepEqual(await finalized(), { 'transaction.version': 2, 'share.version': 2 })
     await world.startBroker(1, UPGRADED)
-    assert.deepEqual(await finalized(), { 'transaction.version': 2, 'tiered.storage.version': 1 })
+    assert.deepEqual(await finalized(), { 'transaction.version': 2, 'share.version': 2, 'tiered.storage.version': 1 })
     await world.startBroker(1, untiered)
     assert.deepEqual(await finalized(), SUPPORTED_FEATURES)
   })
