@@ -5,7 +5,7 @@ metadata:
   name: topics.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 7c7bd07805d7d6c6
+    ottla.dev/definition: 7b894d0c983286bf
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -107,6 +107,28 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 2147483647
+                mirror:
+                  description: Written by a Mirror on the Topics that it creates, and removed at the promotion. Changing it has no effect.
+                  type: object
+                  required:
+                    - name
+                    - clusterId
+                    - topicId
+                  properties:
+                    name:
+                      description: The name of the Mirror.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                    clusterId:
+                      description: The source's cluster id.
+                      type: string
+                      maxLength: 255
+                    topicId:
+                      description: The source's topic id.
+                      type: string
+                      pattern: ^[A-Za-z0-9_-]{22}$
+                      maxLength: 22
               x-kubernetes-validations:
                 - rule: has(self.topicName) == has(oldSelf.topicName) && (!has(self.topicName) || self.topicName == oldSelf.topicName)
                   message: topicName is immutable

@@ -21,7 +21,7 @@ watchNamespaces: []
 userIds: auto
 
 # Lets the built-in role view read Ottla's resources, and edit and admin write Topics, Users, ClientQuotas, GroupConfigs,
-# ConnectClusters and Connectors.
+# ConnectClusters, Connectors and Mirrors.
 aggregatedRoles:
   enabled: true
 

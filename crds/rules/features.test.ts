@@ -3,14 +3,25 @@ import { KNOWN_FEATURES, SUPPORTED_FEATURES, supports, withoutVolumeFeatures } f
 
 describe('the feature table', () => {
   it('gives the levels that brokers report, store and show to clients', () => {
-    const shared = { 'int64.version': 1, 'share.version': 2, 'tiered.storage.version': 1, 'transaction.version': 2 }
+    const shared = {
+      'int64.version': 1,
+      'mirror.version': 1,
+      'share.version': 2,
+      'tiered.storage.version': 1,
+      'transaction.version': 2,
+    }
     assert.deepEqual(KNOWN_FEATURES, {
       ...shared,
       'security.version': 2,
       'journal.version': 1,
     })
     assert.deepEqual(withoutVolumeFeatures(KNOWN_FEATURES), shared)
-    assert.deepEqual(SUPPORTED_FEATURES, { 'transaction.version': 2, 'share.version': 2, 'tiered.storage.version': 1 })
+    assert.deepEqual(SUPPORTED_FEATURES, {
+      'mirror.version': 1,
+      'transaction.version': 2,
+      'share.version': 2,
+      'tiered.storage.version': 1,
+    })
   })
 
   it("reads a broker's level from the field that the gate names", () => {

@@ -16,6 +16,7 @@ export const SHARE_VERSION = 'share.version'
 export const SECURITY_VERSION = 'security.version'
 export const JOURNAL_VERSION = 'journal.version'
 export const TIERED_STORAGE_VERSION = 'tiered.storage.version'
+export const MIRROR_VERSION = 'mirror.version'
 
 /** `level` is the highest that this release supports. */
 export const FEATURES = {
@@ -29,6 +30,12 @@ export const FEATURES = {
     gate: 'finalized',
     level: 1,
     isConfigured: (status: BrokerStatus | undefined) => status?.tieredStorage !== undefined,
+  },
+  /** A partition may be a copy, which refuses producers. */
+  [MIRROR_VERSION]: {
+    gate: 'finalized',
+    level: 1,
+    isConfigured: (_status: BrokerStatus | undefined, hasMirror: boolean) => hasMirror,
   },
   /** 1: the broker has run with security settings. 2: only the replication listener accepts broker-to-broker requests. */
   [SECURITY_VERSION]: { gate: 'volume', level: 2 },
@@ -60,15 +67,19 @@ export function supports(status: BrokerStatus | undefined, feature: ReportedFeat
 }
 
 /** The levels that can be finalized as far as this broker goes. Without a status: those that need no configuration. */
-export function finalizableFeatures(status?: BrokerStatus): FeatureLevels {
+export function finalizableFeatures(status?: BrokerStatus, hasMirror = false): FeatureLevels {
   const rows = Object.entries(FEATURES).filter(
-    ([, row]) => row.gate === 'finalized' && (!('isConfigured' in row) || row.isConfigured(status)),
+    ([, row]) => row.gate === 'finalized' && (!('isConfigured' in row) || row.isConfigured(status, hasMirror)),
   )
   return Object.fromEntries(rows.map(([name, { level }]) => [name, level]))
 }
 
 export function isTieringFinalized(state: ClusterState | undefined): boolean {
   return (state?.spec.features?.[TIERED_STORAGE_VERSION] ?? 0) > 0
+}
+
+export function isMirroringFinalized(state: ClusterState | undefined): boolean {
+  return (state?.spec.features?.[MIRROR_VERSION] ?? 0) > 0
 }
 
 export function withoutVolumeFeatures(levels: FeatureLevels = {}): FeatureLevels {

@@ -3,6 +3,7 @@ import { BROKER_CONFIGS } from '../../config/broker-configs.ts'
 import { conditions, configMap, featureLevels, immutable, MAX_INT } from './parts.ts'
 import { integer, list, map, object, optional, text, truth } from './schema.ts'
 import { brokerStorage } from './deletion.ts'
+import { mirrorReports } from './mirror.ts'
 
 const endpoints = (description: string) =>
   map(
@@ -58,6 +59,7 @@ const status = object<BrokerStatus>('State reported by the broker and the operat
       ),
     }),
   ),
+  mirrors: optional(mirrorReports),
   shuttingDown: optional(text('The incarnation that requested a controlled shutdown.')),
   offline: optional(partitionKeys('Partitions that the broker cannot serve.')),
   logEnds: optional(

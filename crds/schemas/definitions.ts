@@ -8,6 +8,7 @@ import { brokerSchema } from './broker.ts'
 import { clusterSchema } from './cluster.ts'
 import { fixedBucket } from './cluster-tiering.ts'
 import { clientQuotaSchema, clusterStateSchema, groupConfigSchema, leaseSchema } from './metadata.ts'
+import { mirrorSchema } from './mirror.ts'
 import { partitionSliceSchema } from './partition-slice.ts'
 import type { AnySchema, Rule } from './schema.ts'
 import { topicSchema } from './topic.ts'
@@ -139,6 +140,24 @@ export const RESOURCES: Readonly<Record<Kind | 'Cluster', ResourceDefinition>> =
         text('Secret', '.status.secretName'),
         condition('Ready'),
         readyReason,
+        readyMessage,
+      ],
+    },
+  },
+  Mirror: {
+    ...mirrorSchema,
+    custom: {
+      plural: 'mirrors',
+      shortNames: ['olm'],
+      description:
+        "Copies topics and group offsets from another cluster, and keeps their offsets. It must be in the Cluster's namespace.",
+      columns: [
+        number('Topics', '.status.summary.topics'),
+        number('Promoted', '.status.summary.promoted'),
+        number('Lag', '.status.summary.lag'),
+        condition('Ready'),
+        readyReason,
+        { ...text('Source', '.spec.source.bootstrapServers[0]'), isDetail: true },
         readyMessage,
       ],
     },

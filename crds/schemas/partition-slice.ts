@@ -6,6 +6,7 @@ import {
   type PartitionEntry,
   type PartitionSliceSpec,
 } from '../types/partition-slice.ts'
+import { partitionMirror } from './mirror.ts'
 import { brokerIds, MAX_INT, neverSmaller } from './parts.ts'
 import { MAX_REPLICAS_WHILE_MOVING } from '../types/topic.ts'
 import { integer, list, map, object, optional, truth, text } from './schema.ts'
@@ -43,6 +44,7 @@ const entry = object<PartitionEntry>(
     ),
     tiered: optional(truth('Whether the partition may have records in tiered storage.')),
     mustClaim: optional(truth('Whether the leader has to compare its log with tiered storage before it serves.')),
+    mirror: optional(partitionMirror),
     partitionEpoch: integer('Increases with each update of the entry.', { min: 0, max: MAX_EPOCH }),
   },
   {

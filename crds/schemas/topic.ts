@@ -11,6 +11,7 @@ import {
   type TopicSpec,
   type TopicStatus,
 } from '../types/topic.ts'
+import { mirroredFrom } from './mirror.ts'
 import { brokerIds, celList, conditions, immutable, manifestConfigMap, neverSmaller } from './parts.ts'
 import { integer, list, map, object, oneOf, optional, text, truth } from './schema.ts'
 
@@ -78,6 +79,7 @@ const spec = object<TopicSpec>(
         { maxSize: MAX_PARTITIONS_PER_TOPIC },
       ),
     ),
+    mirror: optional(mirroredFrom),
   },
   {
     rules: [

@@ -1,4 +1,5 @@
 import type { FeatureLevels } from './cluster-state.ts'
+import type { MirrorReport } from './mirror.ts'
 import type { Condition, Resource } from './resource.ts'
 import type { BrokerStorage } from './broker-storage.ts'
 import type { BrokerSecurityStatus } from './security-settings.ts'
@@ -64,6 +65,8 @@ export interface BrokerStatus {
   readonly security?: BrokerSecurityStatus
   /** From a broker that is configured for tiered storage. */
   readonly tieredStorage?: { readonly hasWritten?: boolean; readonly problem?: TieringProblem }
+  /** From the broker, by the name of the Mirror. */
+  readonly mirrors?: Readonly<Record<string, MirrorReport>>
   /** From the operator: the incarnation it has acknowledged, and the epoch it gave to it. */
   readonly acknowledged?: { readonly incarnation: string; readonly brokerEpoch: number }
   /** From the operator: {@link FENCED_CONDITION} and others. */

@@ -3,6 +3,7 @@ import type { ClientQuota } from './client-quota.ts'
 import type { ClusterState } from './cluster-state.ts'
 import type { GroupConfig } from './group-config.ts'
 import type { Lease } from './lease.ts'
+import type { Mirror } from './mirror.ts'
 import type { PartitionSlice } from './partition-slice.ts'
 import type { Topic } from './topic.ts'
 import type { User } from './user.ts'
@@ -17,6 +18,7 @@ export interface Kinds {
   ClientQuota: ClientQuota
   GroupConfig: GroupConfig
   User: User
+  Mirror: Mirror
   Lease: Lease
   VolumeReport: VolumeReport
 }

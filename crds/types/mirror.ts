@@ -30,15 +30,64 @@ export interface MirrorSpec {
   readonly groups?: readonly string[]
   /** For each broker. */
   readonly maxBytesPerSecond?: number
+  /** Of new copies. Default: `default.replication.factor`. */
+  readonly replicas?: number
+  /** Topic configs of the copies, which override the source's. */
+  readonly config?: Readonly<Record<string, string>>
   readonly promote?: readonly Promotion[]
+}
+
+export const MIRRORED_TOPIC_STATES = ['NotCopied', 'Following', 'Stopped', 'Promoting', 'Promoted'] as const
+
+/** What a planned promotion waits for (M11), in the order in which it is checked. */
+export const PROMOTION_BLOCKERS = {
+  Problem: 'the problem of the topic or of its Mirror has to be fixed first',
+  PartitionsMissing: 'not every partition of the source exists here yet',
+  NoReport: 'not every leader has compared its partitions with the source yet',
+  Lagging: 'the copy is behind the source',
+  OpenTransactions: 'the source has open transactions',
+  SourceActive: 'the source has to stay unchanged for 30 s: stop its producers',
+  Sealing: 'the leaders are ending the copy',
+  GroupOffsets: 'the topic accepts writes, but the final group offsets are not copied yet',
+} as const
+
+export type PromotionBlocker = keyof typeof PROMOTION_BLOCKERS
+
+export interface MirroredTopicStatus {
+  readonly name: string
+  /** `Promoting` cannot be undone. While a requested promotion is blocked, the topic is still `Following`. */
+  readonly state: (typeof MIRRORED_TOPIC_STATES)[number]
+  readonly partitions: number
+  /** Absent while unknown, and from `Promoting` on. */
+  readonly lag?: number
+  readonly caughtUpAt?: string
+  readonly lostOffsets?: number
+  /** Also set if no promotion is requested. */
+  readonly blockedBy?: PromotionBlocker
+  readonly problem?: MirrorProblem
 }
 
 export interface MirrorStatus {
   readonly observedGeneration?: number
+  /** `Ready`: whether neither the Mirror nor one of its topics has a problem. */
   readonly conditions?: readonly Condition[]
+  /** `lag` is absent while that of one topic is unknown. */
+  readonly summary?: { readonly topics: number; readonly promoted: number; readonly lag?: number }
+  /** Present if `spec.groups` names any. */
+  readonly offsets?: OffsetCopyStatus
+  /** Sorted by name. */
+  readonly topics?: readonly MirroredTopicStatus[]
 }
 
 export type Mirror = Resource<'Mirror', MirrorSpec, MirrorStatus>
+
+/** Changes with the spec, and when the Mirror is recreated. */
+export function revisionOf({ metadata }: Mirror): string {
+  return `${metadata.uid}/${metadata.generation}`
+}
+
+/** Of one Mirror. Its status lists them all. */
+export const MAX_MIRRORED_TOPICS = 1000
 
 export const DEFAULT_OFFSET_GAP = 10_000_000
 /** The widest batch. */
@@ -83,6 +132,12 @@ export type MirrorProblemReason =
   | 'Unsupported'
   | 'SourceGone'
   | 'DiskFull'
+  | 'TopicNotFound'
+  | 'NameConflict'
+  | 'InvalidTopic'
+  | 'TooManyTopics'
+  | 'ListedInPromote'
+  | 'SourceAdvanced'
 
 /** `message` never quotes the source's bytes (M13). */
 export interface MirrorProblem {
@@ -107,8 +162,43 @@ export interface TopicCopyReport {
 
 export const QUIET_MS = 30_000
 
+/** From the one broker that creates and updates a Mirror's Topics (M9). */
+export interface DiscoveryReport {
+  /** The {@link revisionOf} the Mirror when the last complete pass began. */
+  readonly revision?: string
+  readonly problem?: MirrorProblem
+  /** By topic name. */
+  readonly problems: Readonly<Record<string, MirrorProblem>>
+}
+
+export interface OffsetCopyStatus {
+  /** Those whose offsets are copied. */
+  readonly groups: number
+  /** Left alone because they have members or commits here. */
+  readonly skippedGroups: number
+  /** At most {@link MAX_SKIPPED_GROUP_NAMES} of them. */
+  readonly skippedGroupNames: readonly string[]
+  /** RFC 3339: the offsets of every group are at least this fresh. For display only. */
+  readonly copiedAt?: string
+  readonly problem?: MirrorProblem
+}
+
+export const MAX_SKIPPED_GROUP_NAMES = 10
+
+/** From each broker that coordinates groups (M10). */
+export interface OffsetCopyReport extends OffsetCopyStatus {
+  /** Those of `__consumer_offsets` that the broker copies for. */
+  readonly partitions: readonly number[]
+  /** Local topic ids. For all of `partitions`, a copy that began after the promotion is complete and committed. */
+  readonly promotedTopicIds: readonly string[]
+}
+
 /** What one broker reports on one Mirror. */
 export interface MirrorReport {
+  /** Set by the reporter: the {@link revisionOf} the Mirror. Partitions are quiet only if the source has confirmed it since. */
+  readonly revision?: string
   /** By topic name. */
   readonly topics: Readonly<Record<string, TopicCopyReport>>
+  readonly discovery?: DiscoveryReport
+  readonly offsets?: OffsetCopyReport
 }

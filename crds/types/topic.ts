@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto'
+import type { MirroredFrom } from './mirror.ts'
 import type { Condition, Resource } from './resource.ts'
 
 /** What the user wants of a topic. Written with kubectl, or by a broker for a Kafka admin client. */
@@ -19,6 +20,8 @@ export interface TopicSpec {
   readonly adminAccess?: 'ReadWrite' | 'ReadOnly'
   /** Explicit replicas by partition index (CreateTopics and CreatePartitions with assignments); partitions beyond it, and those with none, are placed by the planner. */
   readonly assignments?: readonly (readonly number[])[]
+  /** Makes a new topic a copy. Once it has entries, only they count; the operator removes this at the promotion. */
+  readonly mirror?: MirroredFrom
 }
 
 export interface TopicStatus {

@@ -6,8 +6,9 @@ import type { Broker, BrokerStatus } from '../../crds/types/broker.ts'
 import { configLayersOf, type ClusterState } from '../../crds/types/cluster-state.ts'
 import { LiveConfig } from '../../config/live-config.ts'
 import type { BrokerConfig } from '../../config/resolve.ts'
+import type { Mirror } from '../../crds/types/mirror.ts'
 import type { PartitionSlice } from '../../crds/types/partition-slice.ts'
-import type { Kind, ResourceStore, WatchEvent } from '../../store/resource-store.ts'
+import type { Kind, Kinds, ResourceStore, WatchEvent } from '../../store/resource-store.ts'
 import type { Topic } from '../../crds/types/topic.ts'
 import { BrokerController } from './brokers/broker-controller.ts'
 import { BrokerFacts } from './broker-facts.ts'
@@ -109,6 +110,7 @@ class ControllerManager implements StandbyControllers {
   readonly #synced = new Set<Kind>()
   readonly #topics = new TopicView()
   readonly #brokers = new Map<string, Broker>()
+  readonly #mirrors = new Map<string, Mirror>()
   readonly #slices = new SliceView()
   readonly #config: LiveConfig
   readonly #timers: Timers
@@ -160,7 +162,9 @@ class ControllerManager implements StandbyControllers {
       name: 'brokers',
       process: async (keys) => {
         // First, so that the brokers of a new cluster start with its features.
-        const features = keys.includes(FEATURES) ? [[FEATURES, await finalizeFeatures(shared)] as const] : []
+        const features = keys.includes(FEATURES)
+          ? [[FEATURES, await finalizeFeatures(shared, this.#mirrors.size > 0)] as const]
+          : []
         return new Map([...features, ...(await this.#processBrokers(keys.filter((key) => key !== FEATURES)))])
       },
       ...ofQueues,
@@ -186,6 +190,7 @@ class ControllerManager implements StandbyControllers {
       store.watch('Topic', (event) => this.#onTopics(event)),
       store.watch('Broker', (event) => this.#onBrokers(event)),
       store.watch('PartitionSlice', (event) => this.#onSlices(event)),
+      store.watch('Mirror', (event) => this.#onMirrors(event)),
     )
     this.#livenessController.start()
   }
@@ -268,6 +273,12 @@ class ControllerManager implements StandbyControllers {
     this.#onSynced('PartitionSlice')
   }
 
+  /** The other controllers do not wait for this watch: after an upgrade, its CRD may be missing. */
+  #onMirrors(event: WatchEvent<'Mirror'>): void {
+    applyTo(this.#mirrors, event)
+    this.#checkFeatures()
+  }
+
   #lookAtEntries(slices: readonly PartitionSlice[]): void {
     if (!this.#isActing() || this.#settlementController.isSettled(slices, this.#facts)) return
     this.#entryQueue.add(ENTRIES)
@@ -292,7 +303,7 @@ class ControllerManager implements StandbyControllers {
   #checkFeatures(): void {
     if (!this.#isActing() || this.#state === undefined) return
     const mayFinalize = this.#config.current.get('ottla.features.finalize')
-    if (featuresToFinalize(this.#state, [...this.#brokers.values()], mayFinalize) !== undefined)
+    if (featuresToFinalize(this.#state, [...this.#brokers.values()], mayFinalize, this.#mirrors.size > 0) !== undefined)
       this.#brokerQueue.add(FEATURES)
   }
 
@@ -337,19 +348,19 @@ function recoveryStageOf(state: ClusterState | undefined): string | undefined {
 }
 
 /** Takes an event into a map by name; returns the names of those that changed. */
-function applyTo(brokers: Map<string, Broker>, event: WatchEvent<'Broker'>): Iterable<string> {
+function applyTo<K extends Kind>(objects: Map<string, Kinds[K]>, event: WatchEvent<K>): Iterable<string> {
   if (event.type === 'sync') {
-    const names = new Set(brokers.keys())
-    brokers.clear()
-    for (const broker of event.items) {
-      brokers.set(broker.metadata.name, broker)
-      names.add(broker.metadata.name)
+    const names = new Set(objects.keys())
+    objects.clear()
+    for (const object of event.items) {
+      objects.set(object.metadata.name, object)
+      names.add(object.metadata.name)
     }
     return names
   }
   const { name } = event.object.metadata
-  if (event.type === 'put') brokers.set(name, event.object)
-  else brokers.delete(name)
+  if (event.type === 'put') objects.set(name, event.object)
+  else objects.delete(name)
   return [name]
 }
 

@@ -9,7 +9,7 @@ const OWN = ['get', 'list', 'create', 'patch', 'delete'] as const
  * (`resources/access.ts`) has to be part of it.
  */
 export const OPERATOR_RULES: readonly PolicyRule[] = [
-  { apiGroups: [API_GROUP], resources: ['clusters', 'users', 'connectclusters', 'connectors'], verbs: READ },
+  { apiGroups: [API_GROUP], resources: ['clusters', 'users', 'connectclusters', 'connectors', 'mirrors'], verbs: READ },
   { apiGroups: [API_GROUP], resources: ['users'], verbs: ['create', 'patch'] },
   {
     apiGroups: [API_GROUP],
@@ -20,7 +20,7 @@ export const OPERATOR_RULES: readonly PolicyRule[] = [
   { apiGroups: [API_GROUP], resources: ['clusters/finalizers', 'connectclusters/finalizers'], verbs: ['update'] },
   {
     apiGroups: [API_GROUP],
-    resources: ['clusters/status', 'topics/status', 'brokers/status', 'users/status'],
+    resources: ['clusters/status', 'topics/status', 'brokers/status', 'users/status', 'mirrors/status'],
     verbs: ['patch'],
   },
   {

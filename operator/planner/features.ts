@@ -19,6 +19,7 @@ export function featuresToFinalize(
   state: ClusterState,
   brokers: readonly Broker[],
   mayFinalize: boolean,
+  hasMirror: boolean,
 ): FeatureLevels | undefined {
   if (state.spec.recovery !== undefined || brokers.length === 0) return undefined
   const isHeld = !mayFinalize || state.metadata.annotations?.[HOLD_FEATURES_ANNOTATION] === 'true'
@@ -26,7 +27,7 @@ export function featuresToFinalize(
     [name]: Math.min(
       ...brokers.flatMap(({ status }) => [
         status?.features?.supported[name] ?? 0,
-        finalizableFeatures(status)[name] ?? 0,
+        finalizableFeatures(status, hasMirror)[name] ?? 0,
       ]),
     ),
   }))

@@ -22,6 +22,7 @@ export const BROKER_RULES: readonly PolicyRule[] = [
   { apiGroups: [API_GROUP], resources: ['brokers'], verbs: [...READ, 'create', 'patch'] },
   { apiGroups: [API_GROUP], resources: ['brokers/status'], verbs: ['patch'] },
   { apiGroups: [API_GROUP], resources: ['partitionslices', 'clusterstates'], verbs: [...READ, 'patch'] },
+  { apiGroups: [API_GROUP], resources: ['mirrors'], verbs: READ },
   { apiGroups: [API_GROUP], resources: ['volumereports'], verbs: ['create'] },
   { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: [...READ, 'create', 'patch'] },
   // Whether its end is that of the cluster, or of the namespace.

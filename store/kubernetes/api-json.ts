@@ -7,7 +7,7 @@ import { LAST_APPLIED_ANNOTATION } from '../../crds/rules/last-applied.ts'
 import { API_VERSION } from '../../crds/types/resource.ts'
 import { DEFAULT_REPLICAS, type StoredForm } from '../../crds/types/topic.ts'
 
-const KINDS_WITH_CONFIG = new Set(['Topic', 'Cluster', 'ConnectCluster', 'Connector'])
+const KINDS_WITH_CONFIG = new Set(['Topic', 'Cluster', 'ConnectCluster', 'Connector', 'Mirror'])
 
 interface RawObject {
   readonly apiVersion?: string

@@ -5,7 +5,7 @@ metadata:
   name: brokers.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 8a8db2ddfd8d1a1d
+    ottla.dev/definition: b8a3d9c3c96f71ce
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -197,6 +197,150 @@ spec:
                         message:
                           description: What failed.
                           type: string
+                mirrors:
+                  description: The progress of each Mirror on this broker. Read the status of the Mirror instead.
+                  type: object
+                  x-kubernetes-map-type: atomic
+                  additionalProperties:
+                    type: object
+                    required:
+                      - topics
+                    properties:
+                      revision:
+                        description: The UID and generation of the Mirror.
+                        type: string
+                      topics:
+                        description: The copies that the broker leads, by topic.
+                        type: object
+                        additionalProperties:
+                          type: object
+                          required:
+                            - partitions
+                            - quietPartitions
+                          properties:
+                            partitions:
+                              description: The partitions that it leads.
+                              type: integer
+                              format: int64
+                            lag:
+                              description: The offsets that the copy is behind the source. Absent if unknown.
+                              type: integer
+                              format: int64
+                            caughtUpAt:
+                              description: When the copy last had all of the source's records.
+                              type: string
+                            lostOffsets:
+                              description: Offsets that the source deleted before they were copied, since the leaders started.
+                              type: integer
+                              format: int64
+                            quietPartitions:
+                              description: Those that are ready for a planned promotion.
+                              type: integer
+                              format: int64
+                            openTransactions:
+                              description: The open transactions in them.
+                              type: integer
+                              format: int64
+                            problem:
+                              description: What keeps one from being copied.
+                              type: object
+                              required:
+                                - reason
+                                - message
+                              properties:
+                                reason:
+                                  description: Its kind, such as AuthenticationFailed.
+                                  type: string
+                                message:
+                                  description: What failed. Empty if many topics have a problem.
+                                  type: string
+                      discovery:
+                        description: From the broker that creates the Topics.
+                        type: object
+                        required:
+                          - problems
+                        properties:
+                          revision:
+                            description: The revision of the last complete pass.
+                            type: string
+                          problem:
+                            description: What failed in the last pass.
+                            type: object
+                            required:
+                              - reason
+                              - message
+                            properties:
+                              reason:
+                                description: Its kind, such as AuthenticationFailed.
+                                type: string
+                              message:
+                                description: What failed. Empty if many topics have a problem.
+                                type: string
+                          problems:
+                            description: By topic.
+                            type: object
+                            additionalProperties:
+                              type: object
+                              required:
+                                - reason
+                                - message
+                              properties:
+                                reason:
+                                  description: Its kind, such as AuthenticationFailed.
+                                  type: string
+                                message:
+                                  description: What failed. Empty if many topics have a problem.
+                                  type: string
+                      offsets:
+                        description: The copy of the groups that the broker coordinates.
+                        type: object
+                        required:
+                          - partitions
+                          - promotedTopicIds
+                          - groups
+                          - skippedGroups
+                          - skippedGroupNames
+                        properties:
+                          partitions:
+                            description: Its partitions of `__consumer_offsets`.
+                            type: array
+                            items:
+                              type: integer
+                              format: int64
+                          promotedTopicIds:
+                            description: Promoted topics whose final offsets are copied.
+                            type: array
+                            items:
+                              type: string
+                          groups:
+                            description: The groups whose offsets are copied.
+                            type: integer
+                            format: int64
+                          skippedGroups:
+                            description: The groups that are left alone because they have members or commits here.
+                            type: integer
+                            format: int64
+                          skippedGroupNames:
+                            description: Some of those.
+                            type: array
+                            items:
+                              type: string
+                          copiedAt:
+                            description: The offsets of every group are at least this fresh.
+                            type: string
+                          problem:
+                            description: What keeps offsets from being copied.
+                            type: object
+                            required:
+                              - reason
+                              - message
+                            properties:
+                              reason:
+                                description: Its kind, such as AuthenticationFailed.
+                                type: string
+                              message:
+                                description: What failed. Empty if many topics have a problem.
+                                type: string
                 shuttingDown:
                   description: The incarnation that requested a controlled shutdown.
                   type: string

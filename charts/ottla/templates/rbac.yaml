@@ -11,7 +11,7 @@ metadata:
   labels: {{- include "ottla.labels" . | nindent 4 }}
 rules:
   - apiGroups: [ottla.dev]
-    resources: [clusters, connectclusters, connectors]
+    resources: [clusters, connectclusters, connectors, mirrors]
     verbs: [get, list, watch]
   - apiGroups: [ottla.dev]
     resources: [clusters/finalizers, connectclusters/finalizers]
@@ -20,7 +20,7 @@ rules:
     resources: [topics, brokers, partitionslices, clusterstates, clientquotas, groupconfigs, volumereports, users]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [ottla.dev]
-    resources: [clusters/status, topics/status, brokers/status, users/status, connectclusters/status, connectors, connectors/status]
+    resources: [clusters/status, topics/status, brokers/status, users/status, connectclusters/status, connectors, connectors/status, mirrors/status]
     verbs: [patch]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]

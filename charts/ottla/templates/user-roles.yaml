@@ -10,7 +10,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
   - apiGroups: [ottla.dev]
-    resources: [clusters, topics, brokers, partitionslices, clusterstates, volumereports, clientquotas, groupconfigs, users, connectclusters, connectors]
+    resources: [clusters, topics, brokers, partitionslices, clusterstates, volumereports, clientquotas, groupconfigs, users, connectclusters, connectors, mirrors]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -21,6 +21,6 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-edit: 'true'
 rules:
   - apiGroups: [ottla.dev]
-    resources: [topics, clientquotas, groupconfigs, users, connectclusters, connectclusters/scale, connectors]
+    resources: [topics, clientquotas, groupconfigs, users, connectclusters, connectclusters/scale, connectors, mirrors]
     verbs: [create, update, patch, delete]
 {{- end }}

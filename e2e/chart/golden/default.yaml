@@ -50,7 +50,7 @@ metadata:
     app.kubernetes.io/managed-by: Helm
 rules:
   - apiGroups: [ottla.dev]
-    resources: [clusters, connectclusters, connectors]
+    resources: [clusters, connectclusters, connectors, mirrors]
     verbs: [get, list, watch]
   - apiGroups: [ottla.dev]
     resources: [clusters/finalizers, connectclusters/finalizers]
@@ -59,7 +59,7 @@ rules:
     resources: [topics, brokers, partitionslices, clusterstates, clientquotas, groupconfigs, volumereports, users]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [ottla.dev]
-    resources: [clusters/status, topics/status, brokers/status, users/status, connectclusters/status, connectors, connectors/status]
+    resources: [clusters/status, topics/status, brokers/status, users/status, connectclusters/status, connectors, connectors/status, mirrors/status]
     verbs: [patch]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -134,7 +134,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
   - apiGroups: [ottla.dev]
-    resources: [clusters, topics, brokers, partitionslices, clusterstates, volumereports, clientquotas, groupconfigs, users, connectclusters, connectors]
+    resources: [clusters, topics, brokers, partitionslices, clusterstates, volumereports, clientquotas, groupconfigs, users, connectclusters, connectors, mirrors]
     verbs: [get, list, watch]
 ---
 # Source: ottla/templates/user-roles.yaml
@@ -149,7 +149,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-edit: 'true'
 rules:
   - apiGroups: [ottla.dev]
-    resources: [topics, clientquotas, groupconfigs, users, connectclusters, connectclusters/scale, connectors]
+    resources: [topics, clientquotas, groupconfigs, users, connectclusters, connectclusters/scale, connectors, mirrors]
     verbs: [create, update, patch, delete]
 ---
 # Source: ottla/templates/rbac.yaml
@@ -492,6 +492,7 @@ data:
   connectclusters.ottla.dev.yaml: ...
   connectors.ottla.dev.yaml: ...
   groupconfigs.ottla.dev.yaml: ...
+  mirrors.ottla.dev.yaml: ...
   partitionslices.ottla.dev.yaml: ...
   topics.ottla.dev.yaml: ...
   users.ottla.dev.yaml: ...
@@ -542,6 +543,7 @@ rules:
       - connectclusters.ottla.dev
       - connectors.ottla.dev
       - groupconfigs.ottla.dev
+      - mirrors.ottla.dev
       - partitionslices.ottla.dev
       - topics.ottla.dev
       - users.ottla.dev

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { isFenced } from '../../../crds/types/broker.ts'
-import { HOLD_FEATURES_ANNOTATION, SUPPORTED_FEATURES } from '../../../crds/rules/features.ts'
+import { finalizableFeatures, HOLD_FEATURES_ANNOTATION, SUPPORTED_FEATURES } from '../../../crds/rules/features.ts'
 import { ref, untilAsync, World } from '../testing/world.ts'
 
 const UPGRADED = { features: { supported: SUPPORTED_FEATURES, onVolume: {} }, tieredStorage: {} }
@@ -26,7 +26,7 @@ describe('feature finalization', () => {
     await world.startBroker(0, UPGRADED)
     assert.equal(await finalized(), undefined)
     await world.startBroker(1, UPGRADED)
-    assert.deepEqual(await finalized(), SUPPORTED_FEATURES)
+    assert.deepEqual(await finalized(), finalizableFeatures(UPGRADED))
     await world.registerBroker(0)
     // Brokers are acknowledged in order, so broker 0 has had its turn.
     await world.startBroker(1, UPGRADED)
@@ -42,7 +42,15 @@ describe('feature finalization', () => {
     await world.startBroker(1, UPGRADED)
     assert.deepEqual(await finalized(), { 'transaction.version': 2, 'share.version': 2, 'tiered.storage.version': 1 })
     await world.startBroker(1, untiered)
-    assert.deepEqual(await finalized(), SUPPORTED_FEATURES)
+    assert.deepEqual(await finalized(), finalizableFeatures(UPGRADED))
+  })
+
+  it('finalizes mirroring with the first Mirror', async () => {
+    for (const brokerId of [0, 1]) await world.startBroker(brokerId, UPGRADED)
+    assert.equal((await finalized())?.['mirror.version'], undefined)
+    const spec = { source: { bootstrapServers: ['source:9092'] }, topics: ['*'] }
+    await world.store.create({ kind: 'Mirror', metadata: ref('old'), spec })
+    await untilAsync(async () => (await finalized())?.['mirror.version'] === 1)
   })
 
   it('allows a rollback while it is held', async () => {

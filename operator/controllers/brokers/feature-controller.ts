@@ -5,7 +5,10 @@ import type { BrokerControllerOptions } from './broker-controller.ts'
 import { outcomeOf } from '../slice-edits.ts'
 import type { Outcome } from '../work-queue.ts'
 
-export async function finalizeFeatures({ store, config, logger }: BrokerControllerOptions): Promise<Outcome> {
+export async function finalizeFeatures(
+  { store, config, logger }: BrokerControllerOptions,
+  hasMirror: boolean,
+): Promise<Outcome> {
   const ref = clusterStateRef(store.namespace)
   try {
     const state = await store.get('ClusterState', ref)
@@ -14,6 +17,7 @@ export async function finalizeFeatures({ store, config, logger }: BrokerControll
       state,
       await store.list('Broker'),
       config.current.get('ottla.features.finalize'),
+      hasMirror,
     )
     if (features === undefined) return 'done'
     await store.patch('ClusterState', ref, [
