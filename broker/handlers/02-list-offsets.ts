@@ -9,6 +9,8 @@ import {
   listOffsetsResponse,
   type ListOffsetsRequest,
 } from '../protocol/messages/02-list-offsets.ts'
+import { ZERO_UUID } from '../protocol/wire/uuid.ts'
+import type { Partition } from '../replication/partition.ts'
 import { refreshRecordEnd } from '../replication/record-ends.ts'
 import type { UnifiedLog } from '../storage/log/unified-log.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
@@ -146,6 +148,7 @@ async function find(
   switch (wanted.timestamp) {
     case LATEST:
       if (nothing !== NOTHING) return nothing
+      if (wanted.mirroredTopicId !== ZERO_UUID) return mirroredEnd(partition, wanted.mirroredTopicId)
       return {
         ...NOTHING,
         offset: upperBoundOffset,
@@ -169,6 +172,15 @@ async function find(
       if (wanted.timestamp < 0) return { ...NOTHING, errorCode: ErrorCode.UNSUPPORTED_VERSION }
       return visible(await log.offsetForTimestamp(wanted.timestamp), upperBoundOffset) ?? nothing
   }
+}
+
+/** The high watermark, without what a promotion or a local producer appended (docs/design/mirroring.md, M10). */
+function mirroredEnd({ entry: { topicId, mirror }, highWatermark }: Partition, wantedTopicId: string): Found {
+  if (topicId !== wantedTopicId || mirror === undefined)
+    return { ...NOTHING, errorCode: ErrorCode.INCONSISTENT_TOPIC_ID }
+  const endOffset = mirror.state === 'following' ? highWatermark : mirror.endOffset
+  if (endOffset === undefined) return { ...NOTHING, errorCode: ErrorCode.OFFSET_NOT_AVAILABLE }
+  return { ...NOTHING, offset: Math.min(endOffset, highWatermark) }
 }
 
 function notYetKnown(apiVersion: number): number {

@@ -232,6 +232,11 @@ export class GroupCoordinator implements GroupViews {
     return this.#runtime.read(partition, this.#currentConfig().offsetsCommitTimeoutMs, operation)
   }
 
+  /** Runs an operation on that shard before it returns; resolves once its records are committed. */
+  writeShard<T>(partition: number, operation: (shard: GroupShard) => CoordinatorResult<GroupRecord, T>): Promise<T> {
+    return this.#runtime.write(partition, this.#currentConfig().offsetsCommitTimeoutMs, operation)
+  }
+
   /** Loads and batches of the shards since the start. */
   get runtimeStats(): Readonly<CoordinatorStats> {
     return this.#runtime.stats

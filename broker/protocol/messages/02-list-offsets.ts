@@ -16,6 +16,7 @@ import {
   response,
   exactInt64,
   string,
+  uuid,
   type Decoded,
 } from '../schema.ts'
 
@@ -36,6 +37,11 @@ export const listOffsetsRequest = request(2, {
           about: 'The leader epoch that the client knows, or -1.',
         }),
         timestamp: exactInt64('0+', { about: 'In ms, or one of the special values.' }),
+        mirroredTopicId: uuid('6+', {
+          tag: FIRST_PRIVATE_TAG,
+          about:
+            'Set by brokers that copy group offsets: the latest offset is the end of the records mirrored into this topic.',
+        }),
       }),
     }),
     timeoutMs: int32('10+', { ignorable: true, about: 'How long a search in tiered storage may take.' }),

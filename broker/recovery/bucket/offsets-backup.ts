@@ -29,7 +29,7 @@ interface SavedPartitionOffsets {
   readonly partition: number
   /** The partition's epoch at the time. The groups have read no record of a later one. */
   readonly leaderEpoch: number
-  readonly groups: (readonly [groupId: string, offset: number, metadata: string])[]
+  readonly groups: (readonly [groupId: string, offset: number, metadata: string, isMirrored?: true])[]
 }
 
 const EPOCH_END = {
@@ -80,7 +80,8 @@ function offsetsOf({ metadata }: BackupContext, { offsets: { offsets } }: GroupS
         const leaderEpoch = entry?.leaderEpoch ?? Number.MAX_SAFE_INTEGER
         const each = saved.get(key) ?? { topic, topicId, partition, leaderEpoch, groups: [] }
         saved.set(key, each)
-        each.groups.push([groupId, Number(committed.offset), committed.metadata])
+        const commit = [groupId, Number(committed.offset), committed.metadata] as const
+        each.groups.push(committed.isMirrored ? [...commit, true] : commit)
       }
     }
   }
@@ -108,8 +109,8 @@ export async function restoredOffsets(
     const { topic, topicId, partition } = each
     // The groups have no members yet, so an old commit time would let the offsets expire at once.
     const fields = { topicId, leaderEpoch: -1, commitTimestamp: clock.wallMs(), expireTimestamp: -1 }
-    for (const [group, offset, metadata] of each.groups) {
-      const value = { ...fields, offset: Math.min(offset, endOffset), metadata }
+    for (const [group, offset, metadata, isMirrored = false] of each.groups) {
+      const value = { ...fields, offset: Math.min(offset, endOffset), metadata, isMirrored }
       records.push({ type: 'OffsetCommit', key: { group, topic, partition }, value })
     }
   })

@@ -24,6 +24,7 @@ import type { CommittedOffsetView } from '../group-view.ts'
 import type { GroupShardContext } from '../group-shard-context.ts'
 import type { GroupRecord, GroupRecordOf } from '../records/group-record.ts'
 import { GroupOffsets, type CommittedOffset } from './group-offsets.ts'
+import { commitMirrored, type MirroredCommit, type MirroredTopicOffsets } from './mirrored-offsets.ts'
 import { PendingOffsets } from './pending-offsets.ts'
 import { RemovalBatch } from './removal-batch.ts'
 
@@ -69,6 +70,18 @@ export class OffsetManager {
     return { ...this.#commit(request, -1), producer: { producerId, producerEpoch } }
   }
 
+  commitMirrored(
+    groupId: string,
+    topics: readonly MirroredTopicOffsets[],
+  ): CoordinatorResult<GroupRecord, MirroredCommit> {
+    return commitMirrored(
+      this.#context,
+      { committed: this.offsets, pending: this.#pending.byPartition },
+      groupId,
+      topics,
+    )
+  }
+
   #commit(request: CommitRequest, retentionTimeMs: number, isById = false) {
     const { clock, topics } = this.#context
     const nowMs = clock.wallMs()
@@ -100,6 +113,7 @@ export class OffsetManager {
               commitTimestamp: nowMs,
               expireTimestamp,
               topicId: topic.topicId,
+              isMirrored: false,
             },
           })
           return { partitionIndex, errorCode: ErrorCode.NONE }
@@ -363,7 +377,9 @@ function hasPartitions({ partitions }: { readonly partitions: readonly unknown[]
 
 function isExpired(offset: CommittedOffset, base: number | 'commit', nowMs: number, retentionMs: number): boolean {
   if (offset.expireTimestamp >= 0) return nowMs >= offset.expireTimestamp
-  const baseMs = base === 'commit' ? offset.commitTimestamp : base
+  // A Mirror renews its offsets, however long the group has been empty.
+  const baseMs =
+    base === 'commit' || (offset.isMirrored && offset.commitTimestamp > base) ? offset.commitTimestamp : base
   return nowMs - baseMs >= retentionMs
 }
 

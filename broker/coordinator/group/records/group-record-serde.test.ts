@@ -20,6 +20,7 @@ const commit = {
   commitTimestamp: 1_700_000_000_001,
   expireTimestamp: -1,
   topicId: TOPIC_ID,
+  isMirrored: false,
 }
 const member = {
   memberId: 'a',
@@ -54,6 +55,12 @@ const written: readonly Golden[] = [
     key: COMMIT_KEY,
     value: '0004000000010000000100000003026d0000018bcfe568010100100102030405060708090a0b0c0d0e0f10',
     record: { type: 'OffsetCommit', key, value: commit },
+  },
+  {
+    name: 'OffsetCommit that a Mirror copied',
+    key: COMMIT_KEY,
+    value: '0004000000010000000100000003026d0000018bcfe568010200100102030405060708090a0b0c0d0e0f10904e0101',
+    record: { type: 'OffsetCommit', key, value: { ...commit, isMirrored: true } },
   },
   {
     name: 'OffsetCommit without a topic id',
@@ -314,6 +321,7 @@ function randomCommit(random: SeededRandom): { readonly key: Buffer; readonly va
       commitTimestamp: 1_700_000_000_000 + upTo(1000),
       expireTimestamp: upTo(10) === 0 ? upTo(2 ** 40) : -1,
       topicId: upTo(3) === 0 ? ZERO_UUID : Buffer.alloc(16, 1 + upTo(5)).toString('base64url'),
+      isMirrored: false,
     },
   })
 }

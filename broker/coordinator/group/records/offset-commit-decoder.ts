@@ -73,6 +73,7 @@ export function decodeOffsetCommit(cursor: RecordCursor): GroupRecordOf<'OffsetC
       commitTimestamp,
       expireTimestamp: -1,
       topicId,
+      isMirrored: false,
     },
   }
 }

@@ -4,8 +4,10 @@
  */
 import {
   array,
+  bool,
   bytes,
   data,
+  FIRST_PRIVATE_TAG,
   int32,
   int64,
   int8,
@@ -33,6 +35,10 @@ export const offsetCommitValue = data({
     commitTimestamp: int64('0+', { about: 'Milliseconds since 1970 when the commit was accepted.' }),
     expireTimestamp: int64('1', { default: -1, ignorable: true, about: 'Set by clients older than KIP-211.' }),
     topicId: uuid('4+', { tag: 0, ignorable: true }),
+    isMirrored: bool('4+', {
+      tag: FIRST_PRIVATE_TAG,
+      about: "Not one of Kafka's: a Mirror copied it from its source.",
+    }),
   },
 })
 export type OffsetCommitValue = Decoded<typeof offsetCommitValue>
