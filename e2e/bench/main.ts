@@ -21,6 +21,7 @@ import { Clients } from './matrix/clients.ts'
 import { runMatrix } from './matrix/run.ts'
 import { warmUp } from './matrix/warm-up.ts'
 import { Recorder } from './measure.ts'
+import { mirroring } from './mirroring/mirroring.ts'
 import { type BenchOptions, type ContestantName, parseOptions, type Part, usage } from './options.ts'
 import { publish, renderReport } from './output/publish.ts'
 import { type Bench, type BenchContext, manyPartitions, recovery, restingMemory, startup } from './parts.ts'
@@ -57,6 +58,7 @@ const sideParts: Readonly<Partial<Record<Part, SidePart>>> = {
   console: { run: webConsole, brokers: 'none' },
   'slow-disk': { run: slowDisk, brokers: 'none' },
   tiering: { run: tiering, brokers: 'none' },
+  mirroring: { run: mirroring, brokers: 'none' },
 } satisfies Record<Exclude<Part, Cell['part']>, SidePart>
 
 /** Returns the path of the results. */

@@ -26,6 +26,7 @@ export const allParts = [
   'console',
   'slow-disk',
   'tiering',
+  'mirroring',
 ] as const
 
 export type Part = (typeof allParts)[number]

@@ -61,8 +61,8 @@ export function manualSection(results: Results, plots: readonly Plot[]): string 
   ])
 }
 
-/** The measurements of tiered storage, which have no counterpart in Kafka. */
-export function tieringSection(results: Results): string {
+/** The measurements of a part that has no counterpart in Kafka. */
+export function ownSection(results: Results): string {
   const rows = measurementRows(results).map(({ label, figure, spread }) => {
     const [what = '', name = ''] = label.split(': ')
     return [what, name, figure.unit, spreadText(spread('ottla-fsync'))]

@@ -4,11 +4,14 @@ import { dirname, join, posix } from 'node:path'
 
 import { format, resolveConfig } from 'prettier'
 
-import type { Measurement } from '../measure.ts'
+import type { Part } from '../options.ts'
 import type { Results } from '../results.ts'
-import { manualSection, markdownReport, tieringSection } from './markdown.ts'
+import { manualSection, markdownReport, ownSection } from './markdown.ts'
 import { createPlots, type Plot } from './plots.ts'
 import { headline } from './summary.ts'
+
+/** Each has a block of its name on the performance page. */
+const OWN_SECTIONS: readonly Part[] = ['tiering', 'mirroring']
 
 /** Writes the plots to `images` under `base`, which is relative to the Markdown file's `directory`. Returns them with paths from there. */
 function writePlots(results: Results, directory: string, base: string): Plot[] {
@@ -27,18 +30,16 @@ export function renderReport(results: Results, directory: string): string {
 export async function publish(results: Results, root: string): Promise<void> {
   if (results.quick) throw new Error('--docs refuses the results of --quick: Kafka was not warmed up')
   const page = join(root, 'docs/reference/performance.md')
-  const isTiering = ({ part }: Measurement): boolean => part === 'tiering'
-  const tiering = results.measurements.filter(isTiering)
-  const failure = results.failures.find((each) => each.startsWith('tiering'))
+  const failure = results.failures.find((each) => OWN_SECTIONS.some((part) => each.startsWith(part)))
   if (failure !== undefined) throw new Error(`--docs refuses a run that failed: ${failure}`)
-  if (tiering.length === 0 || results.cells.length > 0) {
-    await publishComparison(
-      { ...results, measurements: results.measurements.filter((each) => !isTiering(each)) },
-      root,
-      page,
-    )
+  const compared = results.measurements.filter(({ part }) => !OWN_SECTIONS.includes(part))
+  if (compared.length === results.measurements.length || results.cells.length > 0) {
+    await publishComparison({ ...results, measurements: compared }, root, page)
   }
-  if (tiering.length > 0) await replaceBlock(page, 'tiering', tieringSection({ ...results, measurements: tiering }))
+  for (const section of OWN_SECTIONS) {
+    const measurements = results.measurements.filter(({ part }) => part === section)
+    if (measurements.length > 0) await replaceBlock(page, section, ownSection({ ...results, measurements }))
+  }
 }
 
 async function publishComparison(results: Results, root: string, page: string): Promise<void> {

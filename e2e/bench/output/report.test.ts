@@ -143,23 +143,25 @@ describe('benchmark report', () => {
     assert.deepEqual(globSync('**/*.svg', { cwd: root.path }), [])
   })
 
-  it('writes the section on tiered storage alone, unless a scenario failed', async () => {
-    using root = checkoutCopy()
-    const read = (): string[] => ['README.md', PAGE].map((path) => readFileSync(join(root.path, path), 'utf8'))
-    const withoutSection = (text: string): string => text.replace(/tiering:start.*tiering:end/s, '')
-    const before = read()
-    const results = resultsOf()
-    for (const [round, value] of [30, 10, 20].entries()) {
-      const metrics = [{ name: 'sooner by', unit: 'times', better: 'higher', value }] as const
-      const conditions = { contestant: 'ottla-fsync', round, foreignShare: 0, isDisturbed: false } as const
-      results.measurements.push({ part: 'tiering', what: 'A replaced broker', metrics, ...conditions })
-    }
-    await assert.rejects(publish({ ...results, failures: ['tiering, catch-up: timeout'] }, root.path), /catch-up/)
-    assert.deepEqual(read(), before)
-    await publish(results, root.path)
-    assertIncludes(read()[1] ?? '', '| A replaced broker | sooner by | times | 20.0 (10.0–30.0) |')
-    assert.deepEqual(read().map(withoutSection), before.map(withoutSection))
-  })
+  for (const part of ['tiering', 'mirroring'] as const) {
+    it(`writes the section on ${part} alone, unless a scenario failed`, async () => {
+      using root = checkoutCopy()
+      const read = (): string[] => ['README.md', PAGE].map((path) => readFileSync(join(root.path, path), 'utf8'))
+      const withoutSection = (text: string): string => text.replace(new RegExp(`${part}:start.*${part}:end`, 's'), '')
+      const before = read()
+      const results = resultsOf()
+      for (const [round, value] of [30, 10, 20].entries()) {
+        const metrics = [{ name: 'sooner by', unit: 'times', better: 'higher', value }] as const
+        const conditions = { contestant: 'ottla-fsync', round, foreignShare: 0, isDisturbed: false } as const
+        results.measurements.push({ part, what: 'A replaced broker', metrics, ...conditions })
+      }
+      await assert.rejects(publish({ ...results, failures: [`${part}, catch-up: timeout`] }, root.path), /catch-up/)
+      assert.deepEqual(read(), before)
+      await publish(results, root.path)
+      assertIncludes(read()[1] ?? '', '| A replaced broker | sooner by | times | 20.0 (10.0–30.0) |')
+      assert.deepEqual(read().map(withoutSection), before.map(withoutSection))
+    })
+  }
 
   it('keeps quick runs out of the documentation', async () => {
     assert.throws(() => parseOptions(['--quick', '--docs']), /cannot be combined/)
