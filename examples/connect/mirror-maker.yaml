@@ -1,5 +1,5 @@
 # Copies the topics orders* and the offsets of the group billing from an existing Kafka, under the same names.
-# MirrorMaker 2 is part of the image. See docs/start/migrating.md for the cutover.
+# MirrorMaker 2 is part of the image. See docs/start/migrating.md#mirrormaker-2 for the cutover.
 apiVersion: ottla.dev/v1alpha1
 kind: ConnectCluster
 metadata:
