@@ -37,7 +37,7 @@ import type { Closer } from '../shared/service.ts'
 import { memoryLimitBytes } from '../shared/memory-limit.ts'
 import { VERSION } from '../../common/version.ts'
 import { checkSecurityLevel } from './security-level.ts'
-import { watchFile } from './watched-file.ts'
+import { watchFile } from '../shared/watched-file.ts'
 
 export interface RunOptions extends BrokerCommandOptions {
   readonly host: string
