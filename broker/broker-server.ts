@@ -15,6 +15,8 @@ import { budgetSizesOf } from './network/budget-sizes.ts'
 import { MemoryBudget } from './network/memory-budget.ts'
 import { PeerClient } from './network/peer-client.ts'
 import { SocketServer, type Listener } from './network/socket-server.ts'
+import type { SourceAccess } from './network/source/source-access.ts'
+import { sourceNetworks } from './network/source/source-networks.ts'
 import type { BrokerSecurity, BrokerSecurityOptions } from './lifecycle/broker-security.ts'
 import { readSecurityLevel } from './lifecycle/secured-volume.ts'
 import type { AccessControlOptions } from './security/access-control.ts'
@@ -45,6 +47,8 @@ export interface BrokerServerOptions extends Omit<BrokerOptions, 'interBrokerLis
   readonly security?: ServerSecurity | undefined
   /** Maps another broker's advertised address to the one to connect to. */
   readonly resolvePeer?: (advertised: Endpoint) => Endpoint
+  /** Absent: Mirrors cannot reach their sources. */
+  readonly sourceAccess?: SourceAccess | undefined
   readonly httpPort: number
   /** Further host names of the web port. */
   readonly webHosts?: readonly string[]
@@ -114,6 +118,8 @@ export class BrokerServer {
       resolve: options.resolvePeer,
       connectSecurely: (peer, socketOptions) => this.#security?.connectToPeer(peer, socketOptions),
     })
+    const { sourceAccess: access } = options
+    const sources = access && sourceNetworks({ access, clientId: `ottla-mirror-${options.brokerId}`, clock, timers })
     const interBrokerListener = options.security
       ? REPLICATION_LISTENER
       : (options.listeners[0]?.name ?? INTERNAL_LISTENER)
@@ -124,7 +130,7 @@ export class BrokerServer {
     }
     const broker = new Broker(
       { ...options, interBrokerListener, boundListeners },
-      { ...dependencies, peers, logger, answerConsoleQuery },
+      { ...dependencies, peers, sources, logger, answerConsoleQuery },
     )
     this.#broker = broker
     const poolOptions = { peers, metadata: broker.metadata, listenerName: interBrokerListener, logger }

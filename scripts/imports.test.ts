@@ -54,6 +54,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
   cli: [
     ...BASE,
     ...STORAGE,
+    'broker/peers',
     'broker/security',
     'broker/network',
     'broker/lifecycle',

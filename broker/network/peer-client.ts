@@ -6,7 +6,7 @@ import { decodeResponse, encodeRequest, responseCorrelationId } from '../protoco
 import type { Input, Message } from '../protocol/schema.ts'
 import type { PeerEndpoint } from '../peers/peer-endpoint.ts'
 import type { PeerApi, PeerConnection, PeerNetwork, PeerOutcome } from '../peers/peer-network.ts'
-import { type Frame, FrameDecoder } from './frame-decoder.ts'
+import { type Frame, FrameDecoder, FrameError } from './frame-decoder.ts'
 import { queueWrite, tryWrite } from './socket-writes.ts'
 
 /** Opens a TLS connection; undefined if this peer is reached in plaintext. */
@@ -16,6 +16,8 @@ export interface PeerClientOptions {
   /** Who connects, for the peer's logs. */
   readonly clientId: string
   readonly maxFrameBytes: number
+  /** Of all arrays in one response. Default: as in a request. */
+  readonly maxElements?: number
   readonly timers: Timers
   readonly connectSecurely?: ConnectSecurely
   /** Maps a peer's advertised address to the one to connect to. */
@@ -46,7 +48,7 @@ interface Pending {
   readonly timer: TimerHandle
 }
 
-class SocketPeerConnection implements PeerConnection {
+export class SocketPeerConnection implements PeerConnection {
   readonly #endpoint: PeerEndpoint
   readonly #options: PeerClientOptions
   readonly #readBuffer: Buffer
@@ -79,7 +81,7 @@ class SocketPeerConnection implements PeerConnection {
       this.#break(new Error(`no answer within ${timeoutMs} ms`)),
     )
     this.#pending.set(correlationId, {
-      take: (frame) => done(decoded(response, apiVersion, frame)),
+      take: (frame) => done(decoded(response, apiVersion, frame, this.#options.maxElements)),
       fail: (error) => done({ ok: false, error }),
       timer,
     })
@@ -123,10 +125,10 @@ class SocketPeerConnection implements PeerConnection {
       return
     }
     for (const { bytes: frame, block } of frames) {
-      const correlationId = responseCorrelationId(frame)
+      const correlationId = frame.length < 4 ? -1 : responseCorrelationId(frame)
       const pending = this.#pending.get(correlationId)
       if (pending === undefined) {
-        this.#break(new Error(`the peer answered what was not asked (correlation id ${correlationId})`))
+        this.#break(new FrameError(`the peer answered what was not asked (correlation id ${correlationId})`))
         return
       }
       this.#pending.delete(correlationId)
@@ -155,9 +157,10 @@ function decoded<Response extends Message>(
   response: Response,
   apiVersion: number,
   frame: Buffer,
+  maxElements: number | undefined,
 ): PeerOutcome<Response> {
   try {
-    return { ok: true, response: decodeResponse(response, apiVersion, frame) }
+    return { ok: true, response: decodeResponse(response, apiVersion, frame, maxElements) }
   } catch (error) {
     return { ok: false, error: error instanceof Error ? error : new Error(String(error)) }
   }

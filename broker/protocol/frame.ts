@@ -114,8 +114,9 @@ export function decodeResponse<F extends Fields>(
   response: Message<F>,
   version: number,
   frame: Buffer,
+  maxElements?: number,
 ): DecodedFields<F> {
-  const reader = new Reader(frame)
+  const reader = new Reader(frame, 0, frame.length, maxElements)
   reader.int32()
   if (hasFlexibleResponseHeader(response, version)) reader.skipTaggedFields()
   return decodeMessage(response, version, reader)

@@ -7,7 +7,16 @@ import { isMap, parseYamlMap, scalar, unreadable } from '../shared/yaml-file.ts'
 import { OPTION_NAMES, Precedence, type Settings } from './settings.ts'
 
 const MAX_FILE_BYTES = 1024 * 1024
-const YAML_KEYS = [...OPTION_NAMES, 'config', 'security', 'listeners', 'users', 'tieredStorage']
+const YAML_KEYS = [
+  ...OPTION_NAMES,
+  'config',
+  'security',
+  'listeners',
+  'users',
+  'tieredStorage',
+  'mirrors',
+  'mirrorHosts',
+]
 
 /** Errors: UsageError if the file cannot be read or parsed. */
 export async function readConfigFile(path: string, settings: Settings): Promise<void> {
@@ -43,7 +52,8 @@ async function readProperties(path: string, text: string, settings: Settings): P
 }
 
 function readYaml(path: string, document: Readonly<Record<string, unknown>>, settings: Settings): void {
-  const { config, security, listeners, users, tieredStorage, ...options } = document
+  const { config, security, listeners, users, tieredStorage, mirrors, mirrorHosts, ...options } = document
+  settings.mirrorKeys = { path, mirrors, mirrorHosts }
   // A Cluster has it inside `tieredStorage`.
   const { restoreFrom, ...store } = isMap(tieredStorage) ? tieredStorage : {}
   const value = restoreFrom === undefined ? tieredStorage : store

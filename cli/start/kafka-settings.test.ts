@@ -55,7 +55,8 @@ describe("Kafka's settings in ottla start", () => {
         Buffer.from(windows, 'utf16le'),
         Buffer.from(windows, 'utf16le').swap16(),
       ]) {
-        assert.deepEqual(await optionsOf(write(name, content)), expected)
+        const { mirrorKeys, ...options } = await optionsOf(write(name, content))
+        assert.deepEqual(options, expected)
       }
     })
   }

@@ -36,6 +36,13 @@ export interface SecurityKeys {
   readonly users: unknown
 }
 
+/** Unchecked parts of the YAML file, which are reread when it changes. */
+export interface MirrorKeys {
+  readonly path: string
+  readonly mirrors: unknown
+  readonly mirrorHosts: unknown
+}
+
 /** Filled in order of precedence. Readers add to `problems` and go on, so that all are reported at once. */
 export class Settings {
   readonly options: Partial<Record<OptionName, Setting>> = {}
@@ -43,6 +50,8 @@ export class Settings {
   readonly ignored: IgnoredConfig[] = []
   readonly problems: string[] = []
   securityKeys: SecurityKeys | undefined
+  /** Set for every YAML file: it may get mirrors later. */
+  mirrorKeys: MirrorKeys | undefined
   /** The unchecked `tieredStorage` of the YAML file. */
   tieredStorage: { readonly value: unknown; readonly origin: string } | undefined
   /** Whether the variables are those of Bitnami's image, whose defaults differ from Apache's and Confluent's. */

@@ -17,7 +17,7 @@ import { takeInitialTopics } from './initial-topics.ts'
 import { readKafkaEnvironment, type Environment } from './kafka-environment.ts'
 import type { SecurityContext } from './security/kafka/kafka-security.ts'
 import type { StartSecurity } from './security/options.ts'
-import { listItems, MAX_PORT, OPTION_FLAGS, OPTION_NAMES, Precedence, Settings } from './settings.ts'
+import { listItems, MAX_PORT, OPTION_FLAGS, OPTION_NAMES, Precedence, Settings, type MirrorKeys } from './settings.ts'
 
 export interface StartOptions extends Addresses {
   readonly dataDir: string
@@ -29,6 +29,8 @@ export interface StartOptions extends Addresses {
   readonly warning?: string
   readonly security?: StartSecurity
   readonly tieredStorage?: TieredStorage
+  /** Present with a YAML file. */
+  readonly mirrorKeys?: MirrorKeys
   /** The id of a cluster in tiered storage. */
   readonly restoreFrom?: string
   /** Whether to start although tiered storage lacks the records that were moved there. */
@@ -60,7 +62,8 @@ stops and starts each by itself.
   --set KEY=VALUE      a broker config by Kafka's name, such as log.retention.hours=24; may be repeated (or --override)
   --config FILE        same as FILE: Kafka's server.properties, or YAML with host, advertisedHost, port, httpPort,
                        httpsPort, dataDir, tieredStorageDir, tieredStorage, restoreFrom, brokers, logLevel, config
-                       (a map), and security, listeners and users (docs/security/authentication.md)
+                       (a map), security, listeners and users (docs/security/authentication.md), and mirrors and
+                       mirrorHosts, which are reread when the file changes (docs/start/standalone.md)
   --container          act like Apache's, Confluent's and Bitnami's images: read KAFKA_* variables, listen on all
                        addresses, and keep data in /var/lib/kafka/data
   --allow-security-downgrade
@@ -101,7 +104,11 @@ export async function parseStartOptions(
   const allowsDowngrade = isDowngradeAsked && existsSync(join(dataDir, 'security'))
   const security = await resolveSecurity(settings, addresses, brokers, { allowsDowngrade, environment })
   const config = resolveBrokerConfig(settings)
-  const { problems } = settings
+  const { problems, mirrorKeys } = settings
+  if (mirrorKeys && (mirrorKeys.mirrors ?? mirrorKeys.mirrorHosts) !== undefined) {
+    const { parseMirrorOptions } = await import('./mirrors/mirror-options.ts')
+    settings.attempt(() => parseMirrorOptions(mirrorKeys))
+  }
   if (problems.length > 0) {
     const heading = problems.length > 1 ? `${problems.length} problems in the configuration:\n  ` : ''
     throw new UsageError(heading + listProblems(problems, '\n  '))
@@ -116,6 +123,7 @@ export async function parseStartOptions(
     topics,
     ...(security && { security }),
     ...(tieredStorage && { tieredStorage }),
+    ...(mirrorKeys && { mirrorKeys }),
     ...(restoreFrom !== undefined && { restoreFrom }),
     ...(flags.values['allow-empty-tiered-storage'] === true && { allowsEmptyTieredStorage: true }),
     ...(warning !== undefined && { warning }),

@@ -29,6 +29,7 @@ import { makeDurableFolder, takeDataDir } from '../shared/data-dir.ts'
 import { runService, type Closer } from '../shared/service.ts'
 import { asUsageError } from '../shared/start-errors.ts'
 import { listenersOfBroker, localPeerAddress, portOfBroker, type StartListener } from './listeners.ts'
+import { followMirrors } from './mirrors/follow-mirrors.ts'
 import { Standalone, type Ports } from './standalone.ts'
 import { parseStartOptions, START_USAGE, type StartOptions } from './start-options.ts'
 import { memoryLimitBytes } from '../shared/memory-limit.ts'
@@ -115,6 +116,8 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
       await import('./security/standalone-security.ts')
     ).startSecurity(options.security, options, { ...dependencies, store }))
   closers.push(() => security?.close())
+  const mirrors = await followMirrors(options.mirrorKeys, { ...dependencies, store })
+  closers.push(() => mirrors.close())
   const { listeners } = security ?? options
   const brokers = new Standalone({
     brokerCount,
@@ -134,6 +137,7 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
           listeners: listenersOfBroker(listeners, brokerId, listenerPorts),
           resolvePeer: (peer) => security?.resolvePeer(peer) ?? localPeerAddress(listeners, peer),
           security: security?.settingsOf(brokerId),
+          sourceAccess: mirrors.access,
         },
         { ...dependencies, store, probe: new DiskCanary(folder), objectStore: openStore?.() },
         shared,

@@ -29,15 +29,17 @@ export class Reader {
   #position: number
   /** Elements of arrays that were announced so far. */
   #elements = 0
+  readonly #maxElements: number
 
   /** Reads `buffer` from `start` (inclusive) to `end` (exclusive), both in bytes. */
-  constructor(buffer: Buffer, start = 0, end = buffer.length) {
+  constructor(buffer: Buffer, start = 0, end = buffer.length, maxElements = MAX_ARRAY_ELEMENTS) {
     if (start < 0 || end > buffer.length || start > end) {
       throw new ProtocolError(`a range of ${start} to ${end} is outside of a frame of ${buffer.length} bytes`)
     }
     this.#buffer = buffer
     this.#position = start
     this.#end = end
+    this.#maxElements = maxElements
   }
 
   /** The offset of the next byte in the buffer. */
@@ -268,9 +270,9 @@ export class Reader {
     }
     // Null arrays have the count -1.
     if (count > 0) this.#elements += count
-    if (this.#elements > MAX_ARRAY_ELEMENTS) {
+    if (this.#elements > this.#maxElements) {
       throw new ProtocolError(
-        `arrays of ${this.#elements} elements in one message, where ${MAX_ARRAY_ELEMENTS} are allowed`,
+        `arrays of ${this.#elements} elements in one message, where ${this.#maxElements} are allowed`,
       )
     }
     return count

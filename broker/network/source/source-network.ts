@@ -1,0 +1,164 @@
+/**
+ * Connections to the source of one Mirror.
+ *
+ * Invariants:
+ * - No socket is opened, and no name resolved, before `access` has allowed the address. A connection in use asks again every
+ *   {@link RECHECK_MS}: it ends if it is refused, and logs in anew if the credentials have changed.
+ * - One request is in flight on a connection, as Kafka serves one at a time. So a login never interleaves with requests.
+ * - A request's timeout includes its wait, the connection and the login.
+ * - A Fetch never crosses a reconnect unnoticed: it fails once, so that the copy compares its last batch again (M5).
+ */
+import { isDeepStrictEqual } from 'node:util'
+import type { Clock } from '../../../common/clock.ts'
+import type { TimerHandle, Timers } from '../../../common/timers.ts'
+import { authority } from '../../../crds/rules/authority.ts'
+import { isValidEndpoint } from '../../../crds/rules/mirror-hosts.ts'
+import type { Endpoint } from '../../../crds/types/broker.ts'
+import type { Mirror } from '../../../crds/types/mirror.ts'
+import type { PeerApi, PeerConnection, PeerNetwork, PeerOutcome } from '../../peers/peer-network.ts'
+import { SourceError } from '../../peers/source-error.ts'
+import { ApiKey } from '../../protocol/api-keys.ts'
+import type { Input, Message } from '../../protocol/schema.ts'
+import type { SourceAccess } from './source-access.ts'
+import { SourceSession, type SessionOptions } from './source-session.ts'
+
+export const RECHECK_MS = 10_000
+const READ_BUFFER_BYTES = 256 * 1024
+
+export interface SourceNetworkOptions {
+  readonly mirror: Mirror
+  readonly access: SourceAccess
+  readonly clientId: string
+  readonly clock: Clock
+  readonly timers: Timers
+}
+
+type ConnectionOptions = SourceNetworkOptions & SessionOptions
+
+export class SourceNetwork implements PeerNetwork {
+  readonly #options: ConnectionOptions
+
+  constructor(options: SourceNetworkOptions) {
+    this.#options = {
+      ...options,
+      source: options.mirror.spec.source,
+      readBuffer: Buffer.allocUnsafeSlow(READ_BUFFER_BYTES),
+      history: { hasServed: false },
+    }
+  }
+
+  connect({ host, port }: Endpoint): PeerConnection {
+    return new SourceConnection({ host, port }, this.#options)
+  }
+}
+
+interface Waiting {
+  readonly timeoutMs: number
+  readonly timer: TimerHandle
+  readonly isFetch: boolean
+  readonly run: (session: SourceSession) => void
+  readonly fail: (error: Error) => void
+}
+
+class SourceConnection implements PeerConnection {
+  readonly #endpoint: Endpoint
+  readonly #options: ConnectionOptions
+  /** The first is under way. */
+  #queue: Waiting[] = []
+  #session: SourceSession | undefined
+  /** The session of the last Fetch, until a Fetch fails. */
+  #fetchSession: SourceSession | undefined
+  #recheckAtMs = 0
+  #isClosed = false
+
+  constructor(endpoint: Endpoint, options: ConnectionOptions) {
+    this.#endpoint = endpoint
+    this.#options = options
+  }
+
+  send<Request extends Message, Response extends Message>(
+    api: PeerApi<Request, Response>,
+    body: Input<Request>,
+    timeoutMs: number,
+    done: (outcome: PeerOutcome<Response>) => void,
+  ): void {
+    const onOutcome = (outcome: PeerOutcome<Response>): void => {
+      if (this.#queue[0] !== waiting) return
+      if (!outcome.ok) {
+        this.#giveUp(outcome.error)
+        return
+      }
+      waiting.timer.cancel()
+      this.#queue.shift()
+      this.#startFirst()
+      done(outcome)
+    }
+    const waiting: Waiting = {
+      timeoutMs,
+      timer: this.#options.timers.schedule(timeoutMs, () =>
+        this.#giveUp(this.#unreachable(`did not answer within ${timeoutMs} ms`)),
+      ),
+      isFetch: api.request.apiKey === ApiKey.Fetch,
+      run: (session) => session.send(api, body, timeoutMs, onOutcome),
+      fail: (error) => done({ ok: false, error }),
+    }
+    this.#queue.push(waiting)
+    if (this.#isClosed) this.close()
+    else if (this.#queue.length === 1) this.#startFirst()
+  }
+
+  close(): void {
+    this.#isClosed = true
+    this.#giveUp(new SourceError('SourceUnreachable', 'the connection to the source was closed'))
+  }
+
+  #startFirst(): void {
+    const [first] = this.#queue
+    if (first === undefined) return
+    this.#start(first).catch((error: unknown) => {
+      if (this.#queue[0] === first) this.#giveUp(error instanceof Error ? error : new Error(String(error)))
+    })
+  }
+
+  /** After each wait, the request may have been given up. */
+  async #start(waiting: Waiting): Promise<void> {
+    const { access, mirror, clock } = this.#options
+    if (!isValidEndpoint(this.#endpoint)) {
+      throw new SourceError('HostNotAllowed', 'an address of the source is not a host name or IP address with a port')
+    }
+    let session = this.#session
+    if (session === undefined || session.isEnded || clock.monotonicMs() >= this.#recheckAtMs) {
+      const credentials = await access(mirror, this.#endpoint)
+      if (this.#queue[0] !== waiting) return
+      this.#recheckAtMs = clock.monotonicMs() + RECHECK_MS
+      if (session === undefined || session.isEnded || !isDeepStrictEqual(credentials, session.credentials)) {
+        session?.close()
+        session = this.#session = new SourceSession(this.#endpoint, credentials, this.#options)
+      }
+    }
+    await session.prepare(waiting.timeoutMs)
+    if (this.#queue[0] !== waiting) return
+    if (waiting.isFetch && (this.#fetchSession ??= session) !== session) {
+      throw this.#unreachable('was reconnected between two fetches')
+    }
+    waiting.run(session)
+  }
+
+  #giveUp(error: Error): void {
+    this.#session?.close()
+    this.#session = undefined
+    const failed = this.#queue
+    this.#queue = []
+    for (const { timer, fail, isFetch } of failed) {
+      timer.cancel()
+      if (isFetch) this.#fetchSession = undefined
+      // Not from within a send or a close.
+      queueMicrotask(() => fail(error))
+    }
+  }
+
+  #unreachable(what: string): SourceError {
+    const who = isValidEndpoint(this.#endpoint) ? authority(this.#endpoint) : 'the source'
+    return new SourceError('SourceUnreachable', `${who} ${what}`)
+  }
+}
