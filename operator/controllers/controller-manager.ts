@@ -14,7 +14,7 @@ import { BrokerController } from './brokers/broker-controller.ts'
 import { BrokerFacts } from './broker-facts.ts'
 import { deletionPruner } from './topics/deletion-records.ts'
 import { drainController } from './brokers/drain-controller.ts'
-import { isTieringFinalized } from '../../crds/rules/features.ts'
+import { isMirroringFinalized, isTieringFinalized } from '../../crds/rules/features.ts'
 import { featuresToFinalize } from '../planner/features.ts'
 import { finalizeFeatures } from './brokers/feature-controller.ts'
 import { fillController } from './brokers/fill-controller.ts'
@@ -22,6 +22,7 @@ import { internalTopicControllers } from './topics/internal-topic-controller.ts'
 import { leaderBalanceController } from './brokers/leader-balance-controller.ts'
 import { LivenessController } from './brokers/liveness-controller.ts'
 import { repairController, type RepairDelayMs } from './brokers/repair-controller.ts'
+import { reconcileMirrors } from './mirrors/mirror-controller.ts'
 import type { Notices } from './notices.ts'
 import { RecoveryController } from './recovery/recovery-controller.ts'
 import type { Repetition } from './repetition.ts'
@@ -83,6 +84,7 @@ const ENTRIES = 'entries'
 /** In the brokers' queue. */
 const FEATURES = 'features'
 const RECOVERY = 'recovery'
+const MIRRORS = 'mirrors'
 /** Volume reports are polled, since they exist too rarely to be worth a watch. */
 const RECOVERY_POLL_MS = 2000
 /** Each takes several writes: more at once would only wait for the API server. */
@@ -93,6 +95,8 @@ const RECHECK_INTERVAL_MS = 30_000
  * failover is to wait for that.
  */
 const TOPIC_DELAY_MS = 250
+/** Likewise for Mirrors, on which every broker keeps reporting. */
+const MIRROR_DELAY_MS = 500
 
 class ControllerManager implements StandbyControllers {
   readonly #topicController: TopicController
@@ -106,6 +110,7 @@ class ControllerManager implements StandbyControllers {
   /** Of its own: a failover does not wait for the acknowledgement of another broker, which may take long, or fail. */
   readonly #entryQueue: WorkQueue
   readonly #recoveryQueue: WorkQueue
+  readonly #mirrorQueue: WorkQueue
   readonly #watches: { close(): void }[] = []
   readonly #synced = new Set<Kind>()
   readonly #topics = new TopicView()
@@ -118,6 +123,7 @@ class ControllerManager implements StandbyControllers {
   /** Keys of topics whose entries changed. */
   readonly #touchedTopics = new Set<string>()
   #topicTimer: TimerHandle | undefined
+  #mirrorTimer: TimerHandle | undefined
   #facts = new BrokerFacts([])
   #state: ClusterState | undefined
   #isLeading = false
@@ -181,6 +187,16 @@ class ControllerManager implements StandbyControllers {
       maxBackoffMs: RECOVERY_POLL_MS,
       ...ofQueues,
     })
+    this.#mirrorQueue = new WorkQueue({
+      name: MIRRORS,
+      process: async () => {
+        if (!this.#isActing()) return new Map()
+        const mirrors = [...this.#mirrors.values()]
+        const view = { mirrors, brokers: brokers(), topics: [...this.#topics.values()], slices: this.#slices }
+        return new Map([[MIRRORS, await reconcileMirrors(shared, view, this.#state)]])
+      },
+      ...ofQueues,
+    })
     this.#config.subscribe(() => {
       this.#checkFeatures()
       for (const key of this.#topics.keys()) this.#lookAtTopic(key)
@@ -215,11 +231,13 @@ class ControllerManager implements StandbyControllers {
     for (const watch of this.#watches) watch.close()
     this.#recheckTimer?.cancel()
     this.#topicTimer?.cancel()
+    this.#mirrorTimer?.cancel()
     await Promise.all([
       this.#topicQueue.close(),
       this.#brokerQueue.close(),
       this.#entryQueue.close(),
       this.#recoveryQueue.close(),
+      this.#mirrorQueue.close(),
       this.#livenessController.close(),
       ...this.#repetitions.map((repetition) => repetition.close()),
     ])
@@ -233,11 +251,13 @@ class ControllerManager implements StandbyControllers {
     const startsTiering = isTieringFinalized(cluster) && !isTieringFinalized(before)
     if (startsTiering || recoveryStageOf(cluster) !== recoveryStageOf(before)) this.#lookAtAll()
     this.#checkFeatures()
+    this.#lookAtMirrors()
     this.#onSynced('ClusterState')
   }
 
   #onTopics(event: WatchEvent<'Topic'>): void {
     for (const key of this.#topics.apply(event)) this.#lookAtTopic(key)
+    this.#lookAtMirrors()
     this.#onSynced('Topic')
   }
 
@@ -256,6 +276,7 @@ class ControllerManager implements StandbyControllers {
       for (const key of this.#topics.keys()) this.#lookAtTopic(key)
     }
     this.#checkFeatures()
+    this.#lookAtMirrors()
     this.#onSynced('Broker')
   }
 
@@ -270,6 +291,7 @@ class ControllerManager implements StandbyControllers {
       this.#touchedTopics.clear()
     })
     if (event.type !== 'delete') this.#lookAtEntries(event.type === 'sync' ? event.items : [event.object])
+    this.#lookAtMirrors()
     this.#onSynced('PartitionSlice')
   }
 
@@ -277,6 +299,15 @@ class ControllerManager implements StandbyControllers {
   #onMirrors(event: WatchEvent<'Mirror'>): void {
     applyTo(this.#mirrors, event)
     this.#checkFeatures()
+    this.#lookAtMirrors()
+  }
+
+  #lookAtMirrors(): void {
+    if (!this.#isActing() || (this.#mirrors.size === 0 && !isMirroringFinalized(this.#state))) return
+    this.#mirrorTimer ??= this.#timers.schedule(MIRROR_DELAY_MS, () => {
+      this.#mirrorTimer = undefined
+      this.#mirrorQueue.add(MIRRORS)
+    })
   }
 
   #lookAtEntries(slices: readonly PartitionSlice[]): void {
@@ -325,6 +356,7 @@ class ControllerManager implements StandbyControllers {
     this.#checkFeatures()
     for (const broker of this.#brokers.values()) this.#lookAtBroker(broker.spec.brokerId)
     this.#entryQueue.add(ENTRIES)
+    this.#lookAtMirrors()
   }
 
   async #processTopics(keys: readonly string[]): Promise<ReadonlyMap<string, Outcome>> {

@@ -77,6 +77,10 @@ export class SliceView {
     return this.#slices.values()
   }
 
+  topicNames(): Iterable<string> {
+    return this.#topics.keys()
+  }
+
   /** The entries under a topic's name, whatever their topic id, by partition and slice. */
   topic(topicName: string): LocatedEntry[] {
     return [...(this.#topics.get(topicName)?.values() ?? [])].sort(

@@ -8,6 +8,7 @@ import type { LiveConfig } from '../../../config/live-config.ts'
 import { withInSyncReplicas } from '../../../crds/rules/in-sync-replicas.ts'
 import { FENCED_EPOCH, NO_LEADER, partitionKey, type PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import { isValidClaim, TOPIC_FINALIZER, topicNameOf, topicObjectName, type Topic } from '../../../crds/types/topic.ts'
+import { newPartitionMirror } from '../../planner/mirroring/partition-states.ts'
 import { loadOf, placePartitions, type PlacementLoad } from '../../planner/placement.ts'
 import { electUncleanly } from '../../planner/recovery.ts'
 import { SlicePacker } from '../../planner/slice-packing.ts'
@@ -67,6 +68,7 @@ interface Shared {
 }
 
 export interface TopicPlannerOptions {
+  readonly namespace: string
   readonly random: Random
   readonly config: LiveConfig
   readonly topics: TopicView
@@ -210,6 +212,12 @@ export class TopicPlanner {
     if (!placement.isPlaced || problem !== undefined) return { ...moving, slices: recordOf(entries), problem }
     const topicId = plan.topicId ?? randomUuid(this.#options.random)
     const recorded = slicesByPartition(topic.status)
+    // Otherwise another namespace could read any topic of the source, with the Mirror's credentials.
+    const declared = topic.metadata.namespace === this.#options.namespace ? spec.mirror : undefined
+    const mirror = newPartitionMirror(
+      entries.map(({ entry }) => entry),
+      declared,
+    )
     const births: Birth[] = []
     for (const [partition, replicas] of placement.replicas) {
       const entry = newEntry(topicId, replicas, minIsr ?? 1, shared.brokers)
@@ -225,7 +233,7 @@ export class TopicPlanner {
         partition,
         key: partitionKey(topicName, partition),
         slice,
-        entry: isTiered ? { ...entry, tiered: true } : entry,
+        entry: { ...entry, ...(isTiered && { tiered: true }), ...(mirror && { mirror }) },
       })
     }
     return { ...moving, topicId, births, slices: recordOf([...entries, ...births]) }

@@ -1,0 +1,142 @@
+/** The state of one copied topic, and whether it can be promoted (docs/design/mirroring.md, M11). Pure. */
+import {
+  DEFAULT_OFFSET_GAP,
+  isReadOnly,
+  revisionOf,
+  type DiscoveryReport,
+  type Mirror,
+  type MirroredTopicStatus,
+  type MirrorProblem,
+  type MirrorReport,
+  type PromotionBlocker,
+  type StopReason,
+  type TopicCopyReport,
+} from '../../../crds/types/mirror.ts'
+import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
+import { begunSeal, type Seal } from './partition-states.ts'
+
+export interface CopiedTopic {
+  readonly name: string
+  readonly entries: readonly PartitionEntry[]
+  /** By its Topic; 0 without one. */
+  readonly wantedPartitions: number
+}
+
+export interface MirrorFacts {
+  readonly mirror: Mirror
+  /** Of the brokers that are not fenced, by id. */
+  readonly reports: ReadonlyMap<number, MirrorReport>
+  /** Of `__consumer_offsets`. */
+  readonly offsetPartitionCount: number
+}
+
+const STOP_MESSAGES: Readonly<Record<StopReason, string>> = {
+  Diverged: 'the source no longer has the records that were copied',
+  Stale: 'the source may have compacted away tombstones or markers before they were copied',
+}
+
+/** The promotion that the topic's `following` partitions are to begin now. */
+export function dueSeal(topic: CopiedTopic, facts: MirrorFacts): Seal | undefined {
+  const promotion = facts.mirror.spec.promote?.find((each) => each.topic === topic.name)
+  if (promotion === undefined) return undefined
+  if (promotion.mode === 'Forced') return { offsetGap: promotion.offsetGap ?? DEFAULT_OFFSET_GAP }
+  const { state, blockedBy } = topicProgress(topic, facts)
+  return state === 'Following' && blockedBy === undefined ? {} : undefined
+}
+
+export function topicProgress(topic: CopiedTopic, facts: MirrorFacts): MirroredTopicStatus {
+  const { name, entries } = topic
+  const discovered = member(discoveryOf(facts)?.problems, name)
+  const common = { name, partitions: entries.length, ...(discovered && { problem: discovered }) }
+  if (entries.length === 0) return { ...common, state: 'NotCopied', blockedBy: 'PartitionsMissing' }
+  const seal = begunSeal(entries)
+  if (seal === undefined) return { ...common, ...followingProgress(topic, facts, discovered) }
+  if (entries.some(isReadOnly)) return { ...common, state: 'Promoting', blockedBy: 'Sealing' }
+  const waitsForOffsets = seal.offsetGap === undefined && !hasFinalOffsets(topic, facts)
+  return waitsForOffsets
+    ? { ...common, state: 'Promoting', blockedBy: 'GroupOffsets' }
+    : { ...common, state: 'Promoted' }
+}
+
+/** Two brokers may report one for a moment. */
+export function discoveryOf({ mirror, reports }: MirrorFacts): DiscoveryReport | undefined {
+  const all = [...reports.values()].flatMap(({ discovery }) => discovery ?? [])
+  return all.find(({ revision }) => revision === revisionOf(mirror)) ?? all[0]
+}
+
+function followingProgress(
+  topic: CopiedTopic,
+  facts: MirrorFacts,
+  discovered: MirrorProblem | undefined,
+): Omit<MirroredTopicStatus, 'name' | 'partitions'> {
+  const { copies, isComplete, isCurrent } = leaderReports(topic, facts)
+  const sum = (count: (copy: TopicCopyReport) => number | undefined): number =>
+    copies.reduce((total, copy) => total + (count(copy) ?? 0), 0)
+  const stopped = stopProblem(topic)
+  const problem = stopped ?? copies.find((copy) => copy.problem)?.problem ?? discovered
+  const lag = isComplete && copies.every((copy) => copy.lag !== undefined) ? sum((copy) => copy.lag) : undefined
+  const times = copies.flatMap((copy) => copy.caughtUpAt ?? [])
+  const [caughtUpAt] = isComplete && times.length === copies.length ? times.sort() : []
+  const lostOffsets = sum((copy) => copy.lostOffsets)
+  const discovery = discoveryOf(facts)
+  const checks: readonly (readonly [PromotionBlocker, boolean])[] = [
+    ['Problem', (problem ?? discovery?.problem) !== undefined],
+    ['PartitionsMissing', topic.entries.length < topic.wantedPartitions],
+    // A report from before the request may lack the last records, or a new partition.
+    ['NoReport', lag === undefined || !isCurrent || discovery?.revision !== revisionOf(facts.mirror)],
+    ['Lagging', lag !== 0],
+    ['OpenTransactions', sum((copy) => copy.openTransactions) > 0],
+    ['SourceActive', sum((copy) => copy.quietPartitions) < topic.entries.length],
+  ]
+  const [blockedBy] = checks.find(([, blocks]) => blocks) ?? []
+  return {
+    state: stopped === undefined ? 'Following' : 'Stopped',
+    ...(lag !== undefined && { lag }),
+    ...(caughtUpAt !== undefined && { caughtUpAt }),
+    ...(lostOffsets > 0 && { lostOffsets }),
+    ...(blockedBy !== undefined && { blockedBy }),
+    ...(problem && { problem }),
+  }
+}
+
+/** `isComplete`: every partition is in the report of its leader. */
+function leaderReports(
+  { name, entries }: CopiedTopic,
+  { mirror, reports }: MirrorFacts,
+): { copies: TopicCopyReport[]; isComplete: boolean; isCurrent: boolean } {
+  const leaders = [...Map.groupBy(entries, ({ leader }) => leader)].map(([leader, led]) => {
+    const report = reports.get(leader)
+    return { ledCount: led.length, revision: report?.revision, copy: member(report?.topics, name) }
+  })
+  return {
+    copies: leaders.flatMap(({ copy }) => copy ?? []),
+    isComplete: leaders.every(({ ledCount, copy }) => copy?.partitions === ledCount),
+    isCurrent: leaders.every(({ revision }) => revision === revisionOf(mirror)),
+  }
+}
+
+function stopProblem({ entries }: CopiedTopic): MirrorProblem | undefined {
+  const reasons = entries.flatMap(({ mirror }) => mirror?.stopped ?? [])
+  const [reason] = reasons
+  if (reason === undefined) return undefined
+  const message = `${reasons.length} of ${entries.length} partitions have stopped: ${STOP_MESSAGES[reason]}. Promote the topic by force, or delete its Topic to copy it again`
+  return { reason, message }
+}
+
+/** Once seen, it stays true: reports end with their process, and the source may be gone by then. */
+function hasFinalOffsets({ name, entries }: CopiedTopic, facts: MirrorFacts): boolean {
+  const { spec, status } = facts.mirror
+  if ((spec.groups ?? []).length === 0) return true
+  if (spec.promote?.some(({ topic, mode }) => topic === name && mode === 'Forced')) return true
+  if (status?.topics?.some((topic) => topic.name === name && topic.state === 'Promoted')) return true
+  const topicId = entries[0]?.topicId ?? ''
+  const done = [...facts.reports.values()].flatMap(({ offsets }) =>
+    offsets?.promotedTopicIds.includes(topicId) ? offsets.partitions : [],
+  )
+  return facts.offsetPartitionCount > 0 && new Set(done).size >= facts.offsetPartitionCount
+}
+
+/** `constructor` is a legal name of a topic, and of a Mirror. */
+export function member<T>(record: Readonly<Record<string, T>> | undefined, name: string): T | undefined {
+  return record !== undefined && Object.hasOwn(record, name) ? record[name] : undefined
+}
