@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 91ea0b309f5ae7e8
+    ottla.dev/definition: a0ed09c07420886b
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -601,6 +601,14 @@ spec:
                       type: string
                       pattern: ^[A-Za-z0-9_-]{1,64}$
                       maxLength: 64
+                mirrorHosts:
+                  description: 'The addresses that Mirrors may connect to, including those that a source advertises, as `HOST:PORT`. HOST is a lower-case name with at most one `*` in its first label, an IP address or a CIDR range; PORT may be `*`. Default: none. Adding the first or removing the last triggers a rolling restart.'
+                  type: array
+                  maxItems: 100
+                  items:
+                    type: string
+                    pattern: ^(([a-z0-9_-]*\*[a-z0-9_-]*\.)?([a-z0-9_-]+\.)*[a-z][a-z0-9_-]*\.?|(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])(\.(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])){3}(\/(3[0-2]|[12]?[0-9]))?|\[[0-9a-f:]+\](\/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))?):([1-9][0-9]{0,4}|\*)$
+                    maxLength: 260
                 serviceAccountAnnotations:
                   description: Annotations for the brokers' ServiceAccount, such as `eks.amazonaws.com/role-arn`. A change triggers a rolling restart.
                   type: object

@@ -28,8 +28,8 @@ aggregatedRoles:
 operator:
   # One replica leads, and the others stand by.
   replicas: 2
-  # Lets the operator get, create, patch and delete Secrets where it watches, which secured Clusters and all ConnectClusters need.
-  # Implied by cluster.security.
+  # Lets the operator get, create, patch and delete Secrets where it watches, which secured Clusters, all ConnectClusters and
+  # Mirrors with a Secret need. Implied by cluster.security and cluster.mirrorHosts.
   manageSecrets: false
   # Deadline of a write to the Kubernetes API. It grows up to four times while writes are slow: see docs/operate/failures.md.
   apiWriteTimeoutMs: 3500
@@ -59,6 +59,8 @@ cluster:
   # For tiered storage, name a bucket: see docs/use/tiered-storage.md.
   # tieredStorage: { s3: { bucket: my-bucket } }
   # To restore a lost cluster from it, add tieredStorage.restoreFrom: see docs/operate/backup.md.
+  # For Mirrors, list the addresses that they may connect to: see docs/security/kubernetes.md.
+  # mirrorHosts: ['b-*.kafka.example.com:9093']
 
 crds:
   # Updates the CRDs before an upgrade, which Helm does not do. With false, apply the chart's crds/ yourself.

@@ -15,6 +15,7 @@ import type { Timers } from '../../common/timers.ts'
 import { TimingWheel } from '../../common/timing-wheel.ts'
 import { serviceHost, type TopicNamespace } from '../../crds/types/cluster.ts'
 import { clusterStateRef } from '../../crds/types/cluster-state.ts'
+import { MIRROR_DIR } from '../../crds/types/mirror-access.ts'
 import type { LiveConfig } from '../../config/live-config.ts'
 import { BrokerConfig } from '../../config/resolve.ts'
 import type { ResourceStore } from '../../store/resource-store.ts'
@@ -104,6 +105,8 @@ export async function runBroker(
       ...{ brokerId, clusterId, folder, host, advertisedHost, httpPort, version: VERSION, config },
       listeners: listenersOf(file, port, advertisedHost),
       security: file.security && { ...file.security, ...opened.security },
+      sourceAccess: async (mirror, endpoint) =>
+        await (await import('./mounted-credentials.ts')).mountedCredentials(MIRROR_DIR, mirror, endpoint),
       webHosts: serviceNames(pod, options.clusterDomain),
       pod: { podUid: pod.uid, startedAt, ...(pod.node !== undefined && { node: pod.node }) },
     },

@@ -14,6 +14,7 @@ import type {
 import { MAX_TOPIC_NAME_LENGTH } from '../types/topic.ts'
 import { clusterSecurity, listenerAuthentication, listenerTls } from './cluster-security.ts'
 import { clusterTieredStorage } from './cluster-tiering.ts'
+import { mirrorHosts } from './mirror-hosts.ts'
 import { cidrs, networkPeers } from './network-peer.ts'
 import { conditions, manifestConfigMap } from './parts.ts'
 import { integer, integerOrText, list, map, object, oneOf, open, optional, text, truth } from './schema.ts'
@@ -223,6 +224,7 @@ const spec = object<ClusterSpec>('The desired state of the cluster.', {
   ),
   security: optional(clusterSecurity),
   tieredStorage: optional(clusterTieredStorage),
+  mirrorHosts: optional(mirrorHosts),
   serviceAccountAnnotations: optional(
     texts(
       "Annotations for the brokers' ServiceAccount, such as `eks.amazonaws.com/role-arn`. A change triggers a rolling restart.",

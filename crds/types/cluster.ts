@@ -28,6 +28,8 @@ export interface ClusterSpec {
   readonly ipFamilyPolicy?: 'SingleStack' | 'PreferDualStack' | 'RequireDualStack'
   readonly security?: ClusterSecurity
   readonly tieredStorage?: ClusterTieredStorage
+  /** Patterns of the addresses that Mirrors may connect to. */
+  readonly mirrorHosts?: readonly string[]
   /** Of the brokers' ServiceAccount. */
   readonly serviceAccountAnnotations?: Readonly<Record<string, string>>
 }

@@ -17,7 +17,7 @@ describe('security in the chart', () => {
         .flatMap(({ rules = [] }) => rules)
         .flatMap((rule) => (rule.resources.includes('secrets') ? rule.verbs : []))
     assert.deepEqual(await verbs(), [])
-    for (const value of ['cluster.security={}', 'operator.manageSecrets=true']) {
+    for (const value of ['cluster.security={}', 'operator.manageSecrets=true', 'cluster.mirrorHosts=["a:1"]']) {
       assert.deepEqual(await verbs(value), ['get', 'create', 'patch', 'delete'])
     }
   })

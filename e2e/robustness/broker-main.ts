@@ -52,6 +52,7 @@ const server = new BrokerServer(
     listeners: [defaultListener(Number(port), '127.0.0.1', Number(advertisedPort))],
     httpPort: Number(httpPort),
     version: '0',
+    sourceAccess: () => Promise.resolve({}),
     config: new BrokerConfig({ staticBroker: JSON.parse(configText) as Record<string, string> }),
   },
   {

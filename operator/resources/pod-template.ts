@@ -5,6 +5,7 @@ import { CONFIG_FILE, startConfigHash } from './config-map.ts'
 import { hashOf } from './hash.ts'
 import type { Json } from './kubernetes-object.ts'
 import { isNamedList, merged } from './merge.ts'
+import { mirrorMounts, mirrorVolumes } from './mirror-access.ts'
 import {
   BROKER_CONTAINER,
   brokerAccountName,
@@ -119,6 +120,7 @@ function podSpec(cluster: Cluster, image: string): Json<V1PodSpec> {
         : { name: 'config', secret: { secretName: brokerSecretName(cluster) } },
       { name: 'tmp', emptyDir: {} },
       ...tieringVolumes(cluster),
+      ...mirrorVolumes(cluster),
     ],
   }
 }
@@ -161,6 +163,7 @@ function container(cluster: Cluster, image: string): Json<V1Container> {
       { name: 'config', mountPath: CONFIG_DIR, readOnly: true },
       { name: 'tmp', mountPath: '/tmp' },
       ...tieringMounts(cluster),
+      ...mirrorMounts(cluster),
     ],
   }
 }

@@ -62,7 +62,7 @@ rules:
   - apiGroups: ['', events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-{{- if or .Values.operator.manageSecrets (kindIs "map" .Values.cluster.security) }}
+{{- if or .Values.operator.manageSecrets (kindIs "map" .Values.cluster.security) .Values.cluster.mirrorHosts }}
   - apiGroups: ['']
     resources: [secrets]
     verbs: [get, create, patch, delete]

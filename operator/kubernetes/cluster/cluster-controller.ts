@@ -36,6 +36,7 @@ import { findIncidents, type Incident } from '../incidents.ts'
 import { LastingWarnings } from './lasting-warnings.ts'
 import { deferToLimitRanges } from './limit-ranges.ts'
 import { findListenerProblems } from './listener-problems.ts'
+import { reconcileMirrorAccess } from './mirror-access.ts'
 import { NewClaims, readClaims } from './new-claims.ts'
 import { applyObject, RefusedObjectError, removeOthers } from '../object-applier.ts'
 import { refreshConfigFiles, setBootstrapLabels, setReadinessGates } from './pod-marks.ts'
@@ -62,7 +63,8 @@ import { makeWay, resizeVolumes, withFeasibleClaims } from './volumes.ts'
  *  4. The objects of the cluster, by server-side apply, where they differ. A secured cluster's Secrets come first.
  *  5. One step of a rolling restart, if pods are due (`planner/rolling.ts`).
  *  6. What brokers and pods are told: racks, addresses, that their config has changed.
- * A spec that can't be carried out stops steps 3 to 5 and leaves everything that runs as it is. Certificates are still renewed.
+ * A spec that can't be carried out stops steps 3 to 5 and leaves everything that runs as it is. Certificates are still renewed,
+ * and Mirrors still get their hosts and Secrets.
  */
 export interface ClusterControllerOptions {
   readonly api: ApiClient
@@ -140,6 +142,8 @@ export class ClusterController {
     warnOfIgnoredConfigs(this.#options.events, cluster)
     warnOfUnencryptedSasl(this.#options.events, cluster)
     warnOfSharedNodes(this.#options.events, view)
+    const mirrorProblem = await reconcileMirrorAccess(api, store, view)
+    if (mirrorProblem !== undefined) this.#options.events.tell(cluster, { type: 'Warning', ...mirrorProblem })
     const problem = clusterProblem(cluster) ?? downgradeProblem(requested, state)
     const steps = problem === undefined ? await this.#carryOut(view, state, stage) : this.#refused(cluster, problem)
     const isRefused = steps.size === undefined

@@ -141,6 +141,10 @@ export class ClusterRuntime {
         if (event.type === 'put' && (event.object.spec.recovery !== undefined || isDowngradeAllowed(event.object)))
           look()
       }),
+      store.watch('Mirror', (event) => {
+        // A new spec may name another Secret.
+        if (event.type !== 'put' || event.object.status?.observedGeneration !== event.object.metadata.generation) look()
+      }),
       store.watch('Broker', (event) => this.#onBrokers(event)),
       store.watch('PartitionSlice', (event) => this.#onSlices(event)),
     ]

@@ -43,13 +43,14 @@ export async function refreshConfigFiles(
   api: ApiClient,
   view: ClusterView,
   hash = configHash(view.cluster),
+  annotation = CONFIG_HASH_ANNOTATION,
 ): Promise<void> {
   await onEachPod(view, async (pod) => {
     const { uid, annotations } = pod.metadata
-    if (annotations?.[CONFIG_HASH_ANNOTATION] === hash) return
+    if (annotations?.[annotation] === hash) return
     await api.patch(POD, refOf(pod), [
       { op: 'test', path: '/metadata/uid', value: uid },
-      ...annotate(pod.metadata, CONFIG_HASH_ANNOTATION, hash),
+      ...annotate(pod.metadata, annotation, hash),
     ])
   })
 }

@@ -47,7 +47,7 @@ export function sealedConfigMap(cluster: Cluster): KubernetesObject<V1ConfigMap>
   }
 }
 
-function ownedBy(cluster: Cluster, name: string): Metadata {
+export function ownedBy(cluster: Cluster, name: string): Metadata {
   const { namespace } = cluster.metadata
   return { name, namespace, labels: labelsOf(cluster), ownerReferences: [ownerOf(cluster)] }
 }
