@@ -42,7 +42,7 @@ import { FetchSessionCache } from './handlers/support/fetch-session.ts'
 import { withConsoleQueries, type AnswerConsoleQuery } from './handlers/support/console-query.ts'
 import { createHandlers } from './handlers/handlers.ts'
 import { OfflineReporter } from './lifecycle/offline-reporter.ts'
-import { TieringReporter } from './lifecycle/tiering-reporter.ts'
+import { StatusReporter, tieringField } from './lifecycle/status-reporter.ts'
 import { PartitionEnds } from './replication/partition-ends.ts'
 import { ClientQuotas } from './quota/client-quotas.ts'
 import { AclAdmin } from './admin/users/acl-admin.ts'
@@ -144,7 +144,7 @@ export class Broker {
   #tiering: Tiering | undefined
   #lease: LeaseKeeper | undefined
   #offlineReporter: OfflineReporter | undefined
-  #tieringReporter: TieringReporter | undefined
+  #tieringReporter: StatusReporter | undefined
   #incarnation: string | undefined
   #brokerEpoch = -1
 
@@ -382,7 +382,8 @@ export class Broker {
     this.backup?.start()
     this.#offlineReporter = this.#reportOffline(incarnation)
     const tiering = this.#tiering
-    this.#tieringReporter = tiering && new TieringReporter({ store, timers, logger, brokerId, incarnation, tiering })
+    this.#tieringReporter =
+      tiering && new StatusReporter({ store, timers, logger, brokerId, incarnation }, tieringField(tiering))
   }
 
   /** Hands leaderships over while still serving; before {@link close}, which may come without. */

@@ -9,6 +9,7 @@
  * - Partitions come from PartitionSlices alone; Topic resources add only what users configured.
  * - Listeners hear of a change after the whole view is consistent with it, and never re-entrantly.
  */
+import { isDeepStrictEqual } from 'node:util'
 import { endpointsOf, isFenced, isShuttingDown, rackOf, type Broker, type Endpoint } from '../../crds/types/broker.ts'
 import type { ClientQuota } from '../../crds/types/client-quota.ts'
 import type { ClusterState } from '../../crds/types/cluster-state.ts'
@@ -309,8 +310,11 @@ export class MetadataCache {
     if (event.type === 'sync') {
       this.#brokers.clear()
       for (const broker of event.items) this.#brokers.set(broker.spec.brokerId, broker)
-    } else if (event.type === 'put') this.#brokers.set(event.object.spec.brokerId, event.object)
-    else this.#brokers.delete(event.object.spec.brokerId)
+    } else if (event.type === 'put') {
+      const before = this.#brokers.get(event.object.spec.brokerId)
+      this.#brokers.set(event.object.spec.brokerId, event.object)
+      if (before !== undefined && isOnlyMirrorProgress(before, event.object)) return
+    } else this.#brokers.delete(event.object.spec.brokerId)
     this.#brokerImages = undefined
     this.#changed('Broker', event.type === 'sync', { brokersChanged: true })
   }
@@ -471,6 +475,12 @@ export class MetadataCache {
     if (isEmpty(whole)) return
     for (const listener of this.#listeners) listener(whole)
   }
+}
+
+/** That changes every few seconds, and would have every broker rewrite its metadata snapshot each time. */
+function isOnlyMirrorProgress(before: Broker, after: Broker): boolean {
+  const rest = ({ metadata, spec, status }: Broker) => [metadata.uid, spec, { ...status, mirrors: undefined }]
+  return after.status?.mirrors !== undefined && isDeepStrictEqual(rest(before), rest(after))
 }
 
 function isEmpty({ partitions, topics, groups, ...flags }: MetadataDelta): boolean {

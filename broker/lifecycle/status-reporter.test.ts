@@ -3,9 +3,9 @@ import { silentLogger } from '../../common/logger.ts'
 import { ManualTime } from '../../common/testing/manual-time.ts'
 import type { TieringProblem } from '../../crds/types/broker.ts'
 import { StoreError, type PatchOperation, type ResourceStore } from '../../store/resource-store.ts'
-import { TieringReporter } from './tiering-reporter.ts'
+import { StatusReporter, tieringField } from './status-reporter.ts'
 
-describe('TieringReporter', () => {
+describe('StatusReporter', () => {
   it('writes only changes, seldom, and again after an unknown outcome', async () => {
     const timers = new ManualTime()
     const written: unknown[] = []
@@ -16,14 +16,16 @@ describe('TieringReporter', () => {
     }
     const store = { namespace: 'n', patch } as unknown as ResourceStore
     const tiering = { hasWritten: true, problem: undefined as TieringProblem | undefined }
-    const reporter = new TieringReporter({
-      store,
-      timers,
-      logger: silentLogger,
-      brokerId: 0,
-      incarnation: 'i',
-      tiering,
-    })
+    const reporter = new StatusReporter(
+      {
+        store,
+        timers,
+        logger: silentLogger,
+        brokerId: 0,
+        incarnation: 'i',
+      },
+      tieringField(tiering),
+    )
     const pass = async (seconds: number): Promise<void> => {
       for (let i = 0; i < seconds; i++) await timers.advance(1000)
     }

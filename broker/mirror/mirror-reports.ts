@@ -1,0 +1,87 @@
+/**
+ * Builds `Broker.status.mirrors`. The operator may promote on it, so it vouches only for what the source has confirmed since this
+ * broker saw the Mirror's current spec (M11). Elections rest on the same object, so its size is bounded.
+ */
+import type { Clock } from '../../common/clock.ts'
+import {
+  revisionOf,
+  type Mirror,
+  type MirrorProblem,
+  type MirrorReport,
+  type TopicCopyReport,
+} from '../../crds/types/mirror.ts'
+
+export interface ReportingMirror {
+  readonly mirror: Mirror
+  readonly report: MirrorReport
+}
+
+/** Of one Mirror. Further problems have only a reason. */
+const MAX_MESSAGES = 10
+const MAX_MESSAGE_LENGTH = 500
+/** Of the topics in all reports: enough for about 4,000. The lag of the others is unknown. */
+const MAX_TOPIC_BYTES = 500_000
+
+const TOO_MANY_PROBLEMS: MirrorProblem = {
+  reason: 'TooManyTopics',
+  message: 'the Mirrors have too many topics to report on',
+}
+
+export class MirrorReports {
+  readonly #clock: Clock
+  /** By revision: when it was first seen, by the wall clock. */
+  #seenAtMs = new Map<string, number>()
+
+  constructor(clock: Clock) {
+    this.#clock = clock
+  }
+
+  build(running: Iterable<ReportingMirror>): Record<string, MirrorReport> {
+    const all = [...running].map(({ mirror, report }) => ({ mirror, report, revision: revisionOf(mirror) }))
+    const nowMs = this.#clock.wallMs()
+    this.#seenAtMs = new Map(all.map(({ revision }) => [revision, this.#seenAtMs.get(revision) ?? nowMs]))
+    const budget = { bytes: MAX_TOPIC_BYTES }
+    // What does not fit is left out, so promotions go first.
+    all.sort((a, b) => Number(hasPromotion(b.mirror)) - Number(hasPromotion(a.mirror)))
+    return Object.fromEntries(
+      all.map(({ mirror, report, revision }) => {
+        const confirmed = withConfirmedQuiet(report, this.#seenAtMs.get(revision) ?? nowMs)
+        return [mirror.metadata.name, { ...bounded(mirror, confirmed, budget), revision }]
+      }),
+    )
+  }
+}
+
+function hasPromotion({ spec }: Mirror): boolean {
+  return (spec.promote ?? []).length > 0
+}
+
+function withConfirmedQuiet(report: MirrorReport, sinceMs: number): MirrorReport {
+  const topics = Object.entries(report.topics).map(([name, copy]): [string, TopicCopyReport] => {
+    const isConfirmed = copy.caughtUpAt !== undefined && Date.parse(copy.caughtUpAt) > sinceMs
+    return [name, isConfirmed ? copy : { ...copy, quietPartitions: 0 }]
+  })
+  return { ...report, topics: Object.fromEntries(topics) }
+}
+
+function bounded({ spec }: Mirror, report: MirrorReport, budget: { bytes: number }): MirrorReport {
+  const promoted = new Set(spec.promote?.map(({ topic }) => topic))
+  let messageCount = 0
+  const shorten = ({ reason, message }: MirrorProblem): MirrorProblem => ({
+    reason,
+    message: messageCount++ < MAX_MESSAGES ? message.slice(0, MAX_MESSAGE_LENGTH) : '',
+  })
+  const fit = <T>(byTopic: Readonly<Record<string, T>>, change: (value: T) => T): [string, T][] =>
+    Object.entries(byTopic)
+      .sort(([a], [b]) => Number(promoted.has(b)) - Number(promoted.has(a)))
+      .map(([name, value]): [string, T] => [name, change(value)])
+      .filter((member) => (budget.bytes -= JSON.stringify(member).length) >= 0)
+  const { discovery } = report
+  const problems = fit(discovery?.problems ?? {}, shorten)
+  // A problem that is left out must still block a promotion.
+  const isCut = problems.length < Object.keys(discovery?.problems ?? {}).length
+  const fitted = { ...discovery, problems: Object.fromEntries(problems), ...(isCut && { problem: TOO_MANY_PROBLEMS }) }
+  messageCount = 0
+  const topics = fit(report.topics, (copy) => (copy.problem ? { ...copy, problem: shorten(copy.problem) } : copy))
+  return { ...report, topics: Object.fromEntries(topics), ...(discovery && { discovery: fitted }) }
+}
