@@ -10,6 +10,7 @@ import type { LiveConfig } from '../../config/live-config.ts'
 import { enablesTiering } from '../../config/tiering-configs.ts'
 import { isTieringFinalized } from '../../crds/rules/features.ts'
 import { runningConfig } from '../../crds/rules/running-config.ts'
+import { isReadOnly } from '../../crds/types/mirror.ts'
 import { partitionKey } from '../../crds/types/partition-slice.ts'
 import { refOf } from '../../crds/types/resource.ts'
 import type { PatchOperation, ResourceStore } from '../../store/resource-store.ts'
@@ -134,6 +135,10 @@ export class TopicAdmin {
       const { metadata, timers } = this.#dependencies
       let isCharged = isValidateOnly
       const decide = (topic: Topic): PatchOperation[] => {
+        if ([...(metadata.topic(name)?.partitions.values() ?? [])].some(isReadOnly)) {
+          const message = `Topic '${name}' is a copy, and follows the partitions of its source until it is promoted.`
+          throw new KafkaError(ErrorCode.POLICY_VIOLATION, message)
+        }
         const isAssigned = assignments !== undefined && count > topic.spec.partitions
         const placement = isAssigned ? [this.#assignmentGrowth(topic.spec, count, assignments)] : []
         checkNewPartitions([count - topic.spec.partitions])

@@ -1,5 +1,6 @@
 /**
  * Keeps the metadata snapshot on the volume up to date: at the start, about a second after a change, and at a clean stop.
+ * A change of a mirror state is written at once, since a recovery takes from it whether a partition accepts producers.
  *
  * Writes only while the store still has this broker's registration on the same timeline. Once that is gone, the store is being
  * torn down or restored, and the snapshot is better than what the cache shows.
@@ -37,6 +38,8 @@ export class SnapshotWriter {
   readonly #options: SnapshotWriterOptions
   readonly #write = new Coalesced(() => this.#writeIfChanged())
   readonly #deletedTopicIds = new Set<string>()
+  /** By key, of the entries that have one. */
+  readonly #mirrorStates = new Map<string, string>()
   #snapshot: MetadataSnapshot | undefined
   /** Of `#snapshot`: the topic ids by name, and the deleted ones. */
   #savedIds = new Map<string, string>()
@@ -45,6 +48,7 @@ export class SnapshotWriter {
   #timeline: string | undefined
   #timer: TimerHandle | undefined
   #hasChanged = false
+  #writeCount = 0
   #isFailing = false
   #isClosed = false
 
@@ -74,14 +78,24 @@ export class SnapshotWriter {
     const held = new Set([...logs.logs()].map(({ topicId }) => topicId))
     const exists = ({ name, topicId }: SavedTopic): boolean => held.has(topicId) || metadata.topic(name) !== undefined
     this.#setSnapshot(saved && { ...saved, topics: saved.topics.filter(exists) })
-    metadata.subscribe(({ clusterChanged }) => {
+    metadata.subscribe(({ clusterChanged, partitions }) => {
       if (clusterChanged) this.#noteDeletions()
       this.#scheduleWrite()
+      if (this.#noteMirrorStates(partitions)) void this.#write.run()
     })
     configs.subscribe(() => this.#scheduleWrite())
     this.#noteDeletions()
+    this.#noteMirrorStates(metadata.keys())
     this.#scheduleWrite()
     await this.#write.run()
+  }
+
+  /** Resolves with whether the volume has all that the metadata cache showed at the call. */
+  async flush(): Promise<boolean> {
+    this.#hasChanged = true
+    const writeCount = this.#writeCount
+    await this.#write.run()
+    return this.#writeCount > writeCount && !this.#isFailing
   }
 
   async close(): Promise<void> {
@@ -101,6 +115,18 @@ export class SnapshotWriter {
     for (const topicId of recordedDeletions(this.#options.metadata.cluster).keys()) this.#deletedTopicIds.add(topicId)
   }
 
+  /** Returns whether one has changed. */
+  #noteMirrorStates(keys: Iterable<string>): boolean {
+    let hasChanged = false
+    for (const key of keys) {
+      const state = this.#options.metadata.entry(key)?.mirror?.state
+      hasChanged ||= state !== undefined && state !== this.#mirrorStates.get(key)
+      if (state === undefined) this.#mirrorStates.delete(key)
+      else this.#mirrorStates.set(key, state)
+    }
+    return hasChanged
+  }
+
   #scheduleWrite(): void {
     if (this.#isClosed) return
     this.#hasChanged = true
@@ -116,6 +142,7 @@ export class SnapshotWriter {
     if (!this.#hasChanged || logs.isOffline || state === undefined || timelineOf(state) !== this.#timeline) return
     if (metadata.brokerResource(brokerId)?.status?.incarnation !== this.#incarnation) return
     this.#hasChanged = false
+    this.#writeCount++
     const snapshot = takeSnapshot({
       metadata,
       state,

@@ -3,9 +3,10 @@ import type { Cluster } from '../../crds/types/cluster.ts'
 import { CLUSTER } from '../../operator/kubernetes/api.ts'
 import { overflowSecretNames } from '../../operator/kubernetes/security/issued-credentials.ts'
 import type { ApiClient } from '../../store/kubernetes/api-client.ts'
+import { ApiError } from '../../store/kubernetes/api-error.ts'
 import { verifierSecretName } from '../../store/verifiers/secret-verifier-store.ts'
 import { UsageError } from '../shared/errors.ts'
-import { apiKind, nameOf, refTo, toSaved, type SavedObject, type StoredObject } from './saved-object.ts'
+import { apiKind, nameOf, refTo, toSaved, type SavedKind, type SavedObject, type StoredObject } from './saved-object.ts'
 import { secretsOf } from './secret-references.ts'
 import { boundVolumes } from './volumes.ts'
 
@@ -30,6 +31,7 @@ const RESOURCE_KINDS = [
   'GroupConfig',
   'ConnectCluster',
   'Connector',
+  'Mirror',
   'User',
 ] as const
 
@@ -50,12 +52,28 @@ export async function collectObjects(api: ApiClient, { namespace, hasVolumes }: 
   let resources: StoredObject[] = []
   for (const kind of RESOURCE_KINDS) {
     for (const { metadata } of namespaces) {
-      const { items } = await api.list(apiKind(kind), { namespace: metadata.name })
+      const items = await listKind(api, kind, metadata.name, warnings)
       resources = resources.concat(items.filter(isLive).toSorted(byAge))
     }
   }
   const { secrets, missing } = await readSecrets(api, resources, warnings)
   return { objects: [...namespaces, ...volumes, ...secrets, ...resources].map(toSaved), warnings, missing }
+}
+
+/** A backup is also taken before an upgrade, and with a role that was written before there were Mirrors. */
+async function listKind(
+  api: ApiClient,
+  kind: SavedKind,
+  namespace: string,
+  warnings: string[],
+): Promise<readonly StoredObject[]> {
+  try {
+    return (await api.list(apiKind(kind), { namespace })).items
+  } catch (error) {
+    if (kind !== 'Mirror' || !(error instanceof ApiError) || (error.status !== 403 && error.status !== 404)) throw error
+    if (error.status === 403) warnings.push(`the Mirrors of ${namespace} are not saved: listing them is forbidden`)
+    return []
+  }
 }
 
 async function readSecrets(

@@ -104,6 +104,32 @@ describe('backup and restore', () => {
     await collect()
   })
 
+  it('restores a Mirror with its Secret, but repeats no promotion', async () => {
+    const spec = { source: { secretName: 'source' }, topics: ['*'] }
+    api = new FakeApi()
+    put('Namespace', 'kafka')
+    put('Cluster', 'kafka/ottla', { spec: {} })
+    put('Mirror', 'kafka/old', { spec: { ...spec, promote: [{ topic: 'a', mode: 'Forced' }] } })
+    put('Secret', 'kafka/source', { data: { password: 'eA==' } })
+    await collect()
+    api = new FakeApi()
+    await restore()
+    assert.deepEqual((await get('Mirror', 'kafka/old')).spec, spec)
+    assert.deepEqual((await get('Secret', 'kafka/source')).data, { password: 'eA==' })
+  })
+
+  it('takes a backup where Mirrors are unknown or forbidden', async () => {
+    const list = api.list.bind(api)
+    const count = backup.objects.length
+    for (const status of [404, 403]) {
+      api.list = (kind, ...rest) =>
+        kind.kind === 'Mirror' ? Promise.reject(new ApiError('Unavailable', 'refused', status)) : list(kind, ...rest)
+      await collect()
+      assert.equal(backup.objects.length, count)
+      assert.equal(warnings.includes('the Mirrors of kafka are not saved: listing them is forbidden'), status === 403)
+    }
+  })
+
   it('saves the granted namespaces and exactly the Secrets that their resources need', () => {
     const names = (kind: SavedKind): string[] =>
       backup.objects.filter((each) => each.kind === kind).map(({ metadata }) => metadata.name)

@@ -3,6 +3,7 @@ import { withoutBrokenLastApplied } from '../../crds/rules/last-applied.ts'
 import { ELECT_ANNOTATION, REASSIGN_ANNOTATION } from '../../crds/rules/topic-commands.ts'
 import { ALLOW_NEW_CREDENTIALS_ANNOTATION } from '../../crds/types/cluster-security.ts'
 import { RESET_OFFSETS_ANNOTATION } from '../../crds/types/connect.ts'
+import type { MirrorSpec } from '../../crds/types/mirror.ts'
 import { API_VERSION, type ObjectRef } from '../../crds/types/resource.ts'
 import type { StoredForm } from '../../crds/types/topic.ts'
 import { HOLDER_ANNOTATION } from '../../operator/kubernetes/security/user-secret.ts'
@@ -52,6 +53,7 @@ const API_VERSIONS = {
   GroupConfig: API_VERSION,
   Connector: API_VERSION,
   ConnectCluster: API_VERSION,
+  Mirror: API_VERSION,
   Cluster: API_VERSION,
 }
 export type SavedKind = keyof typeof API_VERSIONS
@@ -105,6 +107,11 @@ export function toSaved(object: StoredObject): SavedObject {
 
 function savedSpec({ kind, spec, storedForm }: StoredObject): object | undefined {
   if (kind === 'Namespace') return undefined
+  if (kind === 'Mirror') {
+    // A command too: by the time of a restore, the topic of that name may be a new copy.
+    const { promote, ...rest } = spec as MirrorSpec
+    return rest
+  }
   if (storedForm?.lacksReplicas !== true) return spec
   // The API client filled it in. Stored, it would contradict a later change of `replicationFactor`.
   const { replicas, ...written } = spec as { readonly replicas?: number }

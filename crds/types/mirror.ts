@@ -116,7 +116,7 @@ export interface PartitionMirror extends MirroredFrom {
 }
 
 /** Whether only the mirror may write to the partition. */
-export function isReadOnly({ mirror }: { readonly mirror?: PartitionMirror }): boolean {
+export function isReadOnly({ mirror }: { readonly mirror?: PartitionMirror | undefined }): boolean {
   return mirror !== undefined && mirror.state !== 'promoted'
 }
 

@@ -87,6 +87,7 @@ export type SavedPartition = Pick<
   | 'minIsr'
   | 'unclean'
   | 'tiered'
+  | 'mirror'
   | 'leaderEpoch'
   | 'partitionEpoch'
 >
@@ -102,6 +103,7 @@ export function savedPartition(entry: PartitionEntry): SavedPartition {
     ...(removingReplicas !== undefined && { removingReplicas }),
     ...(unclean !== undefined && { unclean }),
     ...(entry.tiered === true && { tiered: true }),
+    ...(entry.mirror && { mirror: entry.mirror }),
   }
 }
 

@@ -5,6 +5,7 @@
  */
 import { forEachConcurrently } from '../../../common/for-each-concurrently.ts'
 import type { TimerHandle } from '../../../common/timers.ts'
+import { isReadOnly } from '../../../crds/types/mirror.ts'
 import { GROUP_METADATA_TOPIC } from '../../../crds/types/topic.ts'
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
 import type { GroupShard } from '../../coordinator/group/group-shard.ts'
@@ -125,11 +126,17 @@ export class ClusterBackup {
     if (deletions !== '' && deletions !== this.#deletions) this.#markTask.dueAtMs = 0
     this.#deletions = deletions
     if (!isWriter) return
-    // A restore finds only the objects of partitions that the saved metadata lists.
+    // A restore finds only the objects of partitions that the saved metadata lists, and must know which refuse producers.
     const partitionsToRestore = metadata
       .topics()
-      .filter(({ name, partitions }) => name === GROUP_METADATA_TOPIC || partitions.get(0)?.tiered)
-      .map(({ topicId, partitions }) => `${topicId} ${partitions.size}`)
+      .filter(
+        ({ name, partitions }) =>
+          name === GROUP_METADATA_TOPIC || partitions.get(0)?.tiered || partitions.get(0)?.mirror,
+      )
+      .map(
+        ({ topicId, partitions }) =>
+          `${topicId} ${partitions.size} ${[...partitions.values()].filter(isReadOnly).length}`,
+      )
       .join()
     if (partitionsToRestore !== this.#partitionsToRestore) this.#metadataTask.dueAtMs = 0
     this.#partitionsToRestore = partitionsToRestore

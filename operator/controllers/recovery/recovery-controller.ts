@@ -107,6 +107,7 @@ export class RecoveryController {
       volumes,
       defaultMinIsr: config.topic({}).get('min.insync.replicas'),
       isRestore: backup !== undefined,
+      declared: new Map([...declared].filter(([, { metadata }]) => metadata.namespace === store.namespace)),
     }
     const sliceNames = snapshots.flatMap((snapshot) => snapshot.sliceNames)
     if (!(await this.#apply(removeObsoleteEntries(view, topics), view))) return 'retry'

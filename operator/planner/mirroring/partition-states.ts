@@ -1,8 +1,9 @@
 /** The mirror state of entries. All partitions of a topic move the same way, and never back (docs/design/mirroring.md, M1). Pure. */
 import { isReadOnly, type MirroredFrom, type PartitionMirror } from '../../../crds/types/mirror.ts'
-import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
 
-type Sibling = Pick<PartitionEntry, 'mirror'>
+interface Sibling {
+  readonly mirror?: PartitionMirror | undefined
+}
 
 /** A promotion that is under way. Without `offsetGap` it is planned. */
 export type Seal = Pick<PartitionMirror, 'offsetGap'>
@@ -29,4 +30,14 @@ export function newPartitionMirror(
   if (origin === undefined) return undefined
   const seal = begunSeal(siblings)
   return seal === undefined ? following(origin) : sealing(following(origin), seal)
+}
+
+const STATES = [undefined, 'following', 'sealing', 'promoted']
+
+/** Of two copies of a partition's state, the one that has come further; else `newer`. */
+export function furthest(
+  older: PartitionMirror | undefined,
+  newer: PartitionMirror | undefined,
+): PartitionMirror | undefined {
+  return STATES.indexOf(older?.state) > STATES.indexOf(newer?.state) ? older : newer
 }

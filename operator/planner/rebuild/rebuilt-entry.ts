@@ -1,7 +1,10 @@
 /** The entry of a recovered partition: no leader and no ISR, so that the longest log is elected (docs/design/recovery.md, V9 to V11). Pure. */
 import { effectiveMinIsr } from '../../../crds/rules/in-sync-replicas.ts'
+import type { PartitionMirror } from '../../../crds/types/mirror.ts'
+import type { Topic } from '../../../crds/types/topic.ts'
 import { FENCED_EPOCH, NO_LEADER, type PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import { isBlank, type SavedPartition } from '../../../crds/types/volume-contents.ts'
+import { newPartitionMirror } from '../mirroring/partition-states.ts'
 import type { TopicEvidence } from './topic-evidence.ts'
 import type { VolumeSurvey } from './volume-survey.ts'
 
@@ -13,6 +16,8 @@ export interface RebuildFacts {
   readonly defaultMinIsr: number
   /** Whoever restores from the bucket has accepted that the volumes are lost. */
   readonly isRestore?: boolean
+  /** The Topics in the cluster's own namespace, by topic name. */
+  readonly declared?: ReadonlyMap<string, Topic>
 }
 
 /** Returns `stored` itself if it is already what a recovery writes. */
@@ -20,7 +25,7 @@ export function rebuiltEntry(
   topic: TopicEvidence,
   index: number,
   stored: PartitionEntry | undefined,
-  { volumes, defaultMinIsr, isRestore = false }: RebuildFacts,
+  { volumes, defaultMinIsr, isRestore = false, declared }: RebuildFacts,
 ): PartitionEntry {
   const { holders = [], leaderEpoch: seenEpoch = 0, assignment: known } = topic.partitions.get(index) ?? {}
   const assignment =
@@ -29,12 +34,20 @@ export function rebuiltEntry(
   const unassigned = holders.filter((brokerId) => !assignment.replicas.includes(brokerId))
   const replicas = [...assignment.replicas, ...unassigned]
   const hasMarks = (!topic.isTiered || stored?.mustClaim === true) && (!isRestore || stored?.recovery !== undefined)
-  if (stored !== undefined && hasMarks && isRebuilt(stored, replicas, seenEpoch)) return stored
+  const mirror = rebuiltMirror(topic, index, declared?.get(topic.name), isRestore)
+  if (
+    stored !== undefined &&
+    hasMarks &&
+    stored.mirror?.state === mirror?.state &&
+    isRebuilt(stored, replicas, seenEpoch)
+  )
+    return stored
   const leaderEpoch = Math.max(seenEpoch, stored?.leaderEpoch ?? 0) + EPOCH_GAP
   const entry: PartitionEntry = {
     ...assignment,
     ...(unassigned.length > 0 && { removingReplicas: [...(assignment.removingReplicas ?? []), ...unassigned] }),
     ...(topic.isTiered && { tiered: true, mustClaim: true }),
+    ...(mirror && { mirror }),
     topicId: topic.topicId,
     replicas,
     brokerEpochs: replicas.map(() => FENCED_EPOCH),
@@ -48,6 +61,24 @@ export function rebuiltEntry(
   const mayHaveLostRecords = !topic.partitions.has(index) || blankCount >= effectiveMinIsr(entry)
   // Without the mark only an unclean election gives the partition a leader.
   return mayHaveLostRecords && !isRestore ? entry : { ...entry, recovery: leaderEpoch }
+}
+
+/** A partition that no snapshot has counts as a new one (docs/design/mirroring.md, M15). */
+function rebuiltMirror(
+  { partitions }: TopicEvidence,
+  index: number,
+  resource: Topic | undefined,
+  isRestore: boolean,
+): PartitionMirror | undefined {
+  const { assignment, mirror } = partitions.get(index) ?? {}
+  if (assignment === undefined) {
+    const siblings = [...partitions.values()].filter((each) => each.assignment !== undefined)
+    return newPartitionMirror(siblings, resource?.spec.mirror)
+  }
+  if (mirror === undefined || !isRestore) return mirror
+  // Compacted topics are not in the bucket, so their copy begins anew.
+  const { caughtUpMs, ...rest } = mirror
+  return rest
 }
 
 function isRebuilt(entry: PartitionEntry, replicas: readonly number[], seenEpoch: number): boolean {

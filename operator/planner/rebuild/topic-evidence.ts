@@ -1,6 +1,8 @@
 /** Merges what logs, snapshots and the store say about topics, and picks one topic id per name (docs/design/recovery.md, V8). Pure. */
+import type { PartitionMirror } from '../../../crds/types/mirror.ts'
 import { parsePartitionKey, type PartitionSlice } from '../../../crds/types/partition-slice.ts'
 import { savedPartition, type SavedPartition, type SavedTopic } from '../../../crds/types/volume-contents.ts'
+import { furthest } from '../mirroring/partition-states.ts'
 import type { VolumeSurvey } from './volume-survey.ts'
 
 export interface TopicEvidence {
@@ -21,6 +23,8 @@ export interface TopicEvidence {
 export interface PartitionEvidence {
   /** The copy with the highest partition epoch. */
   assignment: SavedPartition | undefined
+  /** The furthest state in any copy: restored metadata can have a higher epoch and an earlier state. */
+  mirror?: PartitionMirror | undefined
   readonly holders: number[]
   /** The highest on any volume. */
   leaderEpoch: number
@@ -119,12 +123,13 @@ function addEvidence(
   leaderEpoch: number,
   assignment?: SavedPartition,
 ): PartitionEvidence {
-  const partition = topic.partitions.get(index) ?? { assignment, holders: [], leaderEpoch: 0 }
+  const partition: PartitionEvidence = topic.partitions.get(index) ?? { assignment, holders: [], leaderEpoch: 0 }
   topic.partitions.set(index, partition)
   topic.isTiered ||= assignment?.tiered === true
   partition.leaderEpoch = Math.max(partition.leaderEpoch, leaderEpoch)
   if ((assignment?.partitionEpoch ?? -1) > (partition.assignment?.partitionEpoch ?? -1))
     partition.assignment = assignment
+  partition.mirror = furthest(furthest(assignment?.mirror, partition.mirror), partition.assignment?.mirror)
   return partition
 }
 
