@@ -60,7 +60,7 @@ import { FinalizedFeatures } from './lifecycle/finalized-features.ts'
 import { readSecurityLevel, refuseIfSecured, SECURED } from './lifecycle/secured-volume.ts'
 import { Transactions } from './coordinator/transaction/transactions.ts'
 import type { ObjectStore } from './storage/remote/object-store.ts'
-import { KNOWN_FEATURES, SECURITY_VERSION, TRANSACTION_VERSION } from '../crds/rules/features.ts'
+import { KNOWN_FEATURES, SECURITY_VERSION, SHARE_VERSION, TRANSACTION_VERSION } from '../crds/rules/features.ts'
 import type { ClusterBackup } from './recovery/bucket/cluster-backup.ts'
 import type { Tiering } from './tiering/tiering.ts'
 import { supportsFullInt64 } from './metadata/int64-support-0.1.ts'
@@ -230,6 +230,7 @@ export class Broker {
       isLeaseExpired: () => this.storeContactAgeMs > configs.current.get('broker.session.timeout.ms'),
     })
     this.groups = new GroupCoordinator({
+      isShareEnabled: () => SHARE_VERSION in this.features.levels,
       metadata,
       isSuperseded,
       replicas: this.replicas,
@@ -296,6 +297,7 @@ export class Broker {
       scramAdmin: this.scramAdmin,
       producerIds: this.#producerIds,
       fetchSessions: this.fetchSessions,
+      ends: this.ends,
       logDir: {
         path: options.folder,
         isOffline: () => logs.isOffline,

@@ -9,7 +9,12 @@ import {
   type ParsedConfig,
 } from './config-def.ts'
 import type { BrokerConfig, ConfigSynonym, DescribedConfig } from './resolve.ts'
-import { parseOffsetReset, SHARE_GROUP_CONFIGS, type ShareOffsetReset } from './share-configs.ts'
+import {
+  parseOffsetReset,
+  SHARE_GROUP_CONFIGS,
+  type BoundedShareConfig,
+  type ShareOffsetReset,
+} from './share-configs.ts'
 
 /** A config of one group, with the broker config that gives it its default and those that bound it, if it has any. */
 export interface GroupConfigDef extends ConfigDef {
@@ -73,6 +78,8 @@ function groupConfig(
 }
 
 export interface ShareGroupConfig {
+  readonly sessionTimeoutMs: number
+  readonly heartbeatIntervalMs: number
   readonly autoOffsetReset: ShareOffsetReset
   readonly isReadCommitted: boolean
   readonly recordLockDurationMs: number
@@ -84,17 +91,17 @@ export interface ShareGroupConfig {
   readonly copiesDeadLetters: boolean
 }
 
-/** What the leaders of a share group's partitions go by. Parses on each call, and throws {@link ConfigError}. */
+/** The configs in force of a share group. Parses on each call, and throws {@link ConfigError}. */
 export function shareGroupConfig(config: Readonly<Record<string, string>>, broker: BrokerConfig): ShareGroupConfig {
   const text = (name: GroupConfigName): string => groupConfig(name, config, broker).text
   // The broker's bounds may have changed since the value was stored.
-  const bounded = (
-    name: 'share.record.lock.duration.ms' | 'share.delivery.count.limit' | 'share.partition.max.record.locks',
-  ): number => {
+  const bounded = (name: `share.${BoundedShareConfig}`): number => {
     const { min, max } = GROUP_CONFIGS[name]
     return Math.min(Math.max(Number(text(name)), broker.get(min)), broker.get(max))
   }
   return {
+    sessionTimeoutMs: bounded('share.session.timeout.ms'),
+    heartbeatIntervalMs: bounded('share.heartbeat.interval.ms'),
     autoOffsetReset: parseOffsetReset(text('share.auto.offset.reset')) ?? 'latest',
     isReadCommitted: text('share.isolation.level') === 'read_committed',
     recordLockDurationMs: bounded('share.record.lock.duration.ms'),

@@ -50,6 +50,8 @@ const BOUNDED = [
   'session.timeout.ms',
 ] as const
 
+export type BoundedShareConfig = (typeof BOUNDED)[number]
+
 /** Of each pair the first is at most the second. */
 export const ORDERED_SHARE_CONFIGS = BOUNDED.flatMap((name) => [
   [`group.share.min.${name}`, `group.share.${name}`] as const,
@@ -57,7 +59,7 @@ export const ORDERED_SHARE_CONFIGS = BOUNDED.flatMap((name) => [
 ])
 
 /** A group config whose default and bounds are broker configs. */
-function bounded<Name extends (typeof BOUNDED)[number]>(name: Name, least: number) {
+function bounded<Name extends BoundedShareConfig>(name: Name, least: number) {
   const { type, defaultValue, importance, documentation }: ConfigDef = SHARE_BROKER_CONFIGS[`group.share.${name}`]
   return {
     ...{ type, defaultValue, importance, documentation, validator: atLeast(least) },

@@ -1,6 +1,6 @@
 /**
  * FindCoordinator, versions 0 to 6: who coordinates a group or a transactional id. The first request creates the internal topic.
- * Share groups are not supported yet, and say so: clients that retry would do it for ever.
+ * There is no share coordinator: a share group's own coordinator keeps its state.
  */
 import { GROUP_METADATA_TOPIC } from '../../crds/types/topic.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
@@ -53,7 +53,7 @@ export function findCoordinatorHandler(broker: BrokerContext): ApiHandler {
 function checkKeyType(keyType: number): void {
   if (keyType === GROUP || keyType === TRANSACTION) return
   if (keyType === SHARE)
-    throw new KafkaError(ErrorCode.UNSUPPORTED_VERSION, 'Share groups are not supported by this broker')
+    throw new KafkaError(ErrorCode.UNSUPPORTED_VERSION, "A share group's state is kept by its group coordinator")
   throw new KafkaError(ErrorCode.INVALID_REQUEST, `Unknown coordinator key type ${keyType}`)
 }
 

@@ -58,9 +58,17 @@ import { consumerGroupHeartbeatHandler } from './68-consumer-group-heartbeat.ts'
 import { consumerGroupDescribeHandler } from './69-consumer-group-describe.ts'
 import { listConfigResourcesHandler } from './74-list-config-resources.ts'
 import { describeTopicPartitionsHandler } from './75-describe-topic-partitions.ts'
+import { shareGroupHeartbeatHandler } from './76-share-group-heartbeat.ts'
+import { shareGroupDescribeHandler } from './77-share-group-describe.ts'
+import { readShareGroupStateHandler } from './84-read-share-group-state.ts'
+import { writeShareGroupStateHandler } from './85-write-share-group-state.ts'
+import { describeShareGroupOffsetsHandler } from './90-describe-share-group-offsets.ts'
+import { alterShareGroupOffsetsHandler } from './91-alter-share-group-offsets.ts'
+import { deleteShareGroupOffsetsHandler } from './92-delete-share-group-offsets.ts'
 import * as clusterRules from './rules/cluster-rules.ts'
 import * as groupRules from './rules/group-rules.ts'
 import * as recordRules from './rules/record-rules.ts'
+import * as shareGroupRules from './rules/share-group-rules.ts'
 import * as topicRules from './rules/topic-rules.ts'
 import * as transactionRules from './rules/transaction-rules.ts'
 import { unrestricted, withRule, type Rule } from './rules/rule.ts'
@@ -125,6 +133,13 @@ export function createHandlers(broker: BrokerContext): readonly ApiHandler[] {
     [consumerGroupDescribeHandler(broker), groupRules.consumerGroupDescribe],
     [listConfigResourcesHandler(broker), clusterRules.needs('DescribeConfigs')],
     [describeTopicPartitionsHandler(broker), topicRules.describeTopicPartitions],
+    [shareGroupHeartbeatHandler(broker), shareGroupRules.heartbeat],
+    [shareGroupDescribeHandler(broker), shareGroupRules.describe],
+    [readShareGroupStateHandler(broker), clusterRules.brokersOnly],
+    [writeShareGroupStateHandler(broker), clusterRules.brokersOnly],
+    [describeShareGroupOffsetsHandler(broker), shareGroupRules.describeOffsets],
+    [alterShareGroupOffsetsHandler(broker), shareGroupRules.alterOffsets],
+    [deleteShareGroupOffsetsHandler(broker), shareGroupRules.deleteOffsets],
   ]
   const handlers = apis.map(([handler, rule]) => withTopicNames(broker.metadata, withRule(broker, handler, rule)))
   return handlers

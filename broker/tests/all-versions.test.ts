@@ -352,6 +352,34 @@ describe('every advertised version', () => {
       { topics: [{ name: 'there' }, { name: 'missing' }], responsePartitionLimit: 1 },
       { topics: [], cursor: { topicName: 'there', partitionIndex: 1 } },
     ],
+    76: () =>
+      [0, 99, -1].map((memberEpoch) => ({
+        groupId: 'queue',
+        memberId: 'm',
+        memberEpoch,
+        subscribedTopicNames: ['there'],
+      })),
+    77: () => [{ groupIds: ['queue', 'modern', 'nobody', ''], includeAuthorizedOperations: true }],
+    84: () => [{ groupId: 'queue', topics: [{ partitions: [{ partition: 0 }] }] }],
+    85: () => [{ groupId: 'queue', topics: [{ partitions: [{ partition: 0 }] }] }],
+    90: () => [
+      {
+        groups: [
+          { groupId: 'queue', topics: null },
+          { groupId: 'nobody', topics: [{ topicName: 'there', partitions: [0, 9] }] },
+        ],
+      },
+    ],
+    91: () =>
+      ['queue', 'modern', ''].map((groupId) => ({
+        groupId,
+        topics: [{ topicName: 'there', partitions: [{ partitionIndex: 0 }, { partitionIndex: 9 }] }],
+      })),
+    92: () =>
+      ['queue', 'nobody', ''].map((groupId) => ({
+        groupId,
+        topics: [{ topicName: 'there' }, { topicName: 'missing' }],
+      })),
   }
 
   it('of every API is answered without an unexpected error', async () => {

@@ -23,6 +23,7 @@ export interface GroupCoordinatorConfig {
   readonly consumerAssignors: readonly string[]
   readonly consumerMigrationPolicy: MigrationPolicy
   readonly consumerRegexRefreshIntervalMs: number
+  readonly shareMaxSize: number
 }
 
 const MINUTE_MS = 60_000
@@ -47,5 +48,6 @@ export function groupCoordinatorConfigOf(config: BrokerConfig): GroupCoordinator
     consumerAssignors: config.get('group.consumer.assignors'),
     consumerMigrationPolicy: config.get('group.consumer.migration.policy') as MigrationPolicy,
     consumerRegexRefreshIntervalMs: config.get('group.consumer.regex.refresh.interval.ms'),
+    shareMaxSize: config.get('group.share.max.size'),
   }
 }

@@ -10,6 +10,7 @@ import type { Logger } from '../../../common/logger.ts'
 import { mapInTurns } from '../../../common/map-in-turns.ts'
 import type { Random } from '../../../common/random.ts'
 import type { Timers } from '../../../common/timers.ts'
+import { shareGroupConfig } from '../../../config/group-configs.ts'
 import type { BrokerConfig } from '../../../config/resolve.ts'
 import { parsePartitionKey } from '../../../crds/types/partition-slice.ts'
 import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../../../crds/types/topic.ts'
@@ -30,6 +31,21 @@ import type {
   ConsumerGroupHeartbeatRequest,
   ConsumerGroupHeartbeatResponseInput,
 } from '../../protocol/messages/68-consumer-group-heartbeat.ts'
+import type {
+  ShareGroupHeartbeatRequest,
+  ShareGroupHeartbeatResponseInput,
+} from '../../protocol/messages/76-share-group-heartbeat.ts'
+import type {
+  ReadShareGroupStateRequest,
+  ReadShareGroupStateResponseInput,
+} from '../../protocol/messages/84-read-share-group-state.ts'
+import type {
+  WriteShareGroupStateRequest,
+  WriteShareGroupStateResponseInput,
+} from '../../protocol/messages/85-write-share-group-state.ts'
+import type { DescribeShareGroupOffsetsRequest } from '../../protocol/messages/90-describe-share-group-offsets.ts'
+import type { AlterShareGroupOffsetsRequest } from '../../protocol/messages/91-alter-share-group-offsets.ts'
+import type { DeleteShareGroupOffsetsRequest } from '../../protocol/messages/92-delete-share-group-offsets.ts'
 import type { ReplicaManager } from '../../replication/replica-manager.ts'
 import { CoordinatorRuntime, type CoordinatorStats, type ShardCounts } from '../runtime/coordinator-runtime.ts'
 import type { CoordinatorResult, InitialRecords, TransactionMarker } from '../runtime/coordinator-shard.ts'
@@ -37,11 +53,14 @@ import { groupCoordinatorConfigOf, type GroupCoordinatorConfig } from './group-c
 import type { GroupClient } from './group.ts'
 import type { GroupView, GroupViews } from './group-view.ts'
 import type { DescribedConsumerGroup } from './consumer/consumer-group-manager.ts'
+import type { TopicDirectory } from './group-shard-context.ts'
 import { newGroupStats } from './group-stats.ts'
 import { GroupShard, type DescribedClassicGroup, type ListedGroup } from './group-shard.ts'
 import type { OffsetFetchGroup, OffsetFetchGroupResponse } from './offsets/offset-manager.ts'
 import { groupRecordSerde } from './records/group-record-serde.ts'
 import type { GroupRecord } from './records/group-record.ts'
+import type { DescribedShareGroup } from './share/share-group-manager.ts'
+import * as shareOffsets from './share/share-offsets.ts'
 import { topicDirectory } from './topic-directory.ts'
 
 export interface GroupCoordinatorDependencies {
@@ -49,6 +68,8 @@ export interface GroupCoordinatorDependencies {
   /** Whether the topic id was deleted and its name reused (docs/design/recovery.md, V15). */
   readonly isSuperseded: (topicName: string, topicId: string) => boolean
   readonly replicas: ReplicaManager
+  /** Whether `share.version` is finalized. Until then, a broker that skips the records of share groups could take over. */
+  readonly isShareEnabled: () => boolean
   /** The broker's configs as of now. */
   readonly config: () => BrokerConfig
   readonly clock: Clock
@@ -64,6 +85,7 @@ export class GroupCoordinator implements GroupViews {
   readonly stats = newGroupStats()
   readonly #dependencies: GroupCoordinatorDependencies
   readonly #runtime: CoordinatorRuntime<GroupShard, GroupRecord>
+  readonly #topics: TopicDirectory
   /** Of the topic in which groups are kept. */
   #partitionCount: number | undefined
   #config: { readonly of: BrokerConfig; readonly value: GroupCoordinatorConfig } | undefined
@@ -73,6 +95,7 @@ export class GroupCoordinator implements GroupViews {
     this.#dependencies = dependencies
     const { replicas, metadata, clock, timers, random, logger } = dependencies
     const topics = topicDirectory(metadata, dependencies.isSuperseded)
+    this.#topics = topics
     this.#runtime = new CoordinatorRuntime({
       topicName: GROUP_METADATA_TOPIC,
       replicas,
@@ -90,6 +113,8 @@ export class GroupCoordinator implements GroupViews {
           topics,
           config: () => this.#currentConfig(),
           groupConfig: (groupId) => metadata.groupConfig(groupId),
+          shareConfig: (groupId) => shareGroupConfig(metadata.groupConfig(groupId), dependencies.config()),
+          shareTotals: () => this.#shareTotals(),
           groups: new Map(),
           stats: this.stats,
         }),
@@ -152,6 +177,59 @@ export class GroupCoordinator implements GroupViews {
     client: GroupClient,
   ): Promise<ConsumerGroupHeartbeatResponseInput> {
     return this.#beat(request.groupId, (shard) => shard.consumerGroupHeartbeat(request, client))
+  }
+
+  async shareGroupHeartbeat(
+    request: ShareGroupHeartbeatRequest,
+    client: GroupClient,
+  ): Promise<ShareGroupHeartbeatResponseInput> {
+    this.#checkShareEnabled()
+    return this.#beat(request.groupId, (shard) => shard.share.heartbeat(request, client))
+  }
+
+  /** Errors are in the response. */
+  readShareState({ groupId, topics }: ReadShareGroupStateRequest): Promise<ReadShareGroupStateResponseInput> {
+    return eachPartition(topics, async (topicId, read) => {
+      const { stateEpoch, startOffset, stateBatches } = await this.#write(groupId, ({ share }) =>
+        share.states.read(groupId, topicId, read),
+      )
+      return { stateEpoch, startOffset, stateBatches }
+    })
+  }
+
+  /** Errors are in the response. */
+  writeShareState({ groupId, topics }: WriteShareGroupStateRequest): Promise<WriteShareGroupStateResponseInput> {
+    return eachPartition(topics, (topicId, write) =>
+      this.#write(groupId, ({ share }) => share.states.write(groupId, topicId, write)),
+    )
+  }
+
+  /** One description per group, in order. */
+  async describeShareGroups(groupIds: readonly string[]): Promise<DescribedShareGroup[]> {
+    return this.#describe(groupIds, (shard, groupId) => {
+      checkGroupId(groupId)
+      return shard.share.describe(groupId)
+    })
+  }
+
+  /** One description per group, in order. */
+  async describeShareOffsets(groups: DescribeShareGroupOffsetsRequest['groups']) {
+    const described = await mapInTurns(groups, (group) =>
+      this.#describe([group.groupId], ({ share }, groupId) => ({
+        groupId,
+        topics: shareOffsets.describeOffsets(share.states, this.#topics, group),
+      })),
+    )
+    return described.flat()
+  }
+
+  async alterShareOffsets(request: AlterShareGroupOffsetsRequest) {
+    this.#checkShareEnabled()
+    return shareOffsets.alterOffsets(this.#shareStatesOf(request.groupId), this.#topics, request)
+  }
+
+  async deleteShareOffsets(request: DeleteShareGroupOffsetsRequest) {
+    return shareOffsets.deleteOffsets(this.#shareStatesOf(request.groupId), this.#topics, request)
   }
 
   /** The empty group id is allowed, as it has always been. */
@@ -268,6 +346,26 @@ export class GroupCoordinator implements GroupViews {
     return partition === undefined ? undefined : this.#runtime.shard(partition)?.view(groupId)
   }
 
+  #checkShareEnabled(): void {
+    if (this.#dependencies.isShareEnabled()) return
+    const message = 'Share groups are off until all brokers are upgraded and share.version is finalized.'
+    throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, message)
+  }
+
+  #shareStatesOf(groupId: string): shareOffsets.WriteStates {
+    checkGroupId(groupId)
+    return (operation) => this.#write(groupId, ({ share }) => operation(share.states))
+  }
+
+  #shareTotals(): { groupCount: number; stateCount: number } {
+    const totals = { groupCount: 0, stateCount: 0 }
+    for (const [, { share }] of this.#runtime.shards()) {
+      totals.groupCount += share.groups.size
+      totals.stateCount += share.stateCount
+    }
+    return totals
+  }
+
   async #describe<T extends object>(
     groupIds: readonly string[],
     describe: (shard: GroupShard, groupId: string) => T,
@@ -363,6 +461,25 @@ export function groupPartition(groupId: string, partitionCount: number): number 
   let hash = 0
   for (let i = 0; i < groupId.length; i++) hash = (Math.imul(31, hash) + groupId.charCodeAt(i)) | 0
   return hash === -0x8000_0000 ? 0 : Math.abs(hash) % partitionCount
+}
+
+/** One operation per partition, since a partition's state may fill a batch of records. Small ones still share a batch. */
+async function eachPartition<P extends { readonly partition: number }, T extends object | undefined>(
+  topics: readonly { readonly topicId: string; readonly partitions: readonly P[] }[],
+  run: (topicId: string, partition: P) => Promise<T>,
+) {
+  const results = await mapInTurns(topics, async ({ topicId, partitions }) => ({
+    topicId,
+    partitions: await mapInTurns(partitions, async (each) => {
+      try {
+        return { partition: each.partition, errorCode: ErrorCode.NONE, ...(await run(topicId, each)) }
+      } catch (error) {
+        if (!(error instanceof KafkaError)) throw error
+        return { partition: each.partition, errorCode: error.code, errorMessage: error.message }
+      }
+    }),
+  }))
+  return { results }
 }
 
 function checkGroupId(groupId: string): void {

@@ -1,6 +1,6 @@
 /**
- * The group coordinator's state machine for one partition of `__consumer_offsets`: offsets, classic groups and consumer
- * groups, over one map of groups.
+ * The group coordinator's state machine for one partition of `__consumer_offsets`: offsets, classic groups, consumer
+ * groups and share groups, over one map of groups.
  *
  * Each request goes to the part that its group belongs to. A group has one type at a time; it changes it by migration
  * (KIP-848), which is the consumer groups' business.
@@ -26,6 +26,8 @@ import type { GroupView } from './group-view.ts'
 import type { GroupShardContext } from './group-shard-context.ts'
 import { OffsetManager, type OffsetFetchGroup, type OffsetFetchGroupResponse } from './offsets/offset-manager.ts'
 import type { GroupRecord } from './records/group-record.ts'
+import { ShareGroupManager } from './share/share-group-manager.ts'
+import { isShareRecord, ShareGroup } from './share/share-group.ts'
 
 type Result<Reply> = CoordinatorResult<GroupRecord, Reply>
 export type ListedGroup = NonNullable<ListGroupsResponseInput['groups']>[number]
@@ -33,6 +35,7 @@ export type DescribedClassicGroup = NonNullable<DescribeGroupsResponseInput['gro
 
 export class GroupShard implements CoordinatorShard<GroupRecord> {
   readonly offsets: OffsetManager
+  readonly share: ShareGroupManager
   /** Whether the offsets of a cluster that was restored from its bucket are all in the log. */
   isRestored = false
   readonly #groups: Map<string, Group>
@@ -43,6 +46,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     this.#groups = context.groups
     this.#classic = new ClassicGroupManager(context)
     this.#consumer = new ConsumerGroupManager(context, this.#classic)
+    this.share = new ShareGroupManager(context)
     this.offsets = new OffsetManager(context, (groupId) => this.#classic.createSimpleGroup(groupId))
   }
 
@@ -116,6 +120,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   deleteGroup(groupId: string): Result<boolean> {
     const group = this.#groups.get(groupId)
     if (group === undefined) throw groupIdNotFound(groupId)
+    if (group instanceof ShareGroup) return this.share.delete(group)
     group.validateDelete()
     const batch = this.offsets.removeAll(groupId)
     if (batch.isFull) return { records: batch.records, reply: false }
@@ -150,6 +155,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   /** Topics appeared, changed or vanished. The reply says whether all is done. */
   onTopicsChanged(topicNames: ReadonlySet<string>): Result<boolean> {
     this.#consumer.onTopicsChanged(topicNames)
+    this.share.onTopicsChanged()
     const lost = this.offsets.removeLost(topicNames)
     return { records: lost.records, reply: !lost.isFull }
   }
@@ -158,6 +164,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     if (record.type === 'OffsetCommit') this.offsets.replay(record, transactionalProducerId)
     else if (record.type === 'GroupMetadata') this.#classic.replay(record)
     else if (record.type === 'OffsetsRestored') this.isRestored = true
+    else if (isShareRecord(record)) this.share.replay(record)
     else this.#consumer.replay(record)
   }
 
@@ -168,6 +175,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   onLoaded(): void {
     this.#classic.onLoaded()
     this.#consumer.onLoaded()
+    this.share.onLoaded()
     this.offsets.onLoaded()
   }
 
@@ -188,8 +196,8 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
       protocolType,
       memberCount,
       members: () => group.members(),
-      topicNames: () => this.offsets.offsets.of(groupId).keys(),
-      offsets: () => this.offsets.views(groupId),
+      topicNames: () => (group instanceof ShareGroup ? group.topicNames() : this.offsets.offsets.of(groupId).keys()),
+      offsets: () => (group instanceof ShareGroup ? group.offsets() : this.offsets.views(groupId)),
     }
   }
 }

@@ -13,6 +13,8 @@ export interface CommittedOffsetView {
   /** Milliseconds since 1970. */
   readonly commitTimestampMs: number
   readonly metadata: string
+  /** Of a share group, whose `offset` is its start offset: the finished records above it. */
+  readonly finishedCount?: number
 }
 
 export interface GroupView {

@@ -2,7 +2,7 @@
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { GroupRecord } from './records/group-record.ts'
 
-export type GroupType = 'classic' | 'consumer'
+export type GroupType = 'classic' | 'consumer' | 'share'
 
 /** Who asks, as the connection tells it. */
 export interface GroupClient {

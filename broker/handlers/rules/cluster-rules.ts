@@ -23,6 +23,11 @@ export function needs(operation: AclOperation): Rule {
   return { apply: (request, call) => handleUnless(request, call, denial(call, operation, 'Cluster')) }
 }
 
+/** No ACL grants the API to a client. */
+export const brokersOnly: Rule = {
+  apply: (request, call) => handleUnless(request, call, call.context.isPeer ? undefined : DENIED.Cluster),
+}
+
 /** For changes to ACLs and credentials. */
 export const securityChange: Rule = {
   apply: (request, call) =>

@@ -1,5 +1,6 @@
 /** Authorization of the group coordinator's APIs. */
 import { mergeBy } from '../../admin/duplicates.ts'
+import type { Reply } from '../../network/api-handler.ts'
 import type { ErrorCode } from '../../protocol/error-codes.ts'
 import { offsetCommitRequest, offsetCommitResponse } from '../../protocol/messages/08-offset-commit.ts'
 import {
@@ -19,10 +20,13 @@ import { offsetDeleteRequest, offsetDeleteResponse } from '../../protocol/messag
 import {
   consumerGroupHeartbeatRequest,
   consumerGroupHeartbeatResponse,
+  type ConsumerGroupHeartbeatRequest,
 } from '../../protocol/messages/68-consumer-group-heartbeat.ts'
 import {
   consumerGroupDescribeRequest,
   consumerGroupDescribeResponse,
+  type ConsumerGroupDescribeRequest,
+  type ConsumerGroupDescribeResponseInput,
 } from '../../protocol/messages/69-consumer-group-describe.ts'
 import { isUnknownTopicId } from '../support/topic-ids.ts'
 import { defineRule, denial, DENIED, handleEach, handleUnless, mapReply, narrowOperations, type Call } from './rule.ts'
@@ -60,12 +64,18 @@ export const syncGroup = defineRule([syncGroupRequest, syncGroupResponse], (requ
 /** The coordinator filters what a regular expression matches. */
 export const consumerGroupHeartbeat = defineRule(
   [consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse],
-  (request, call) => {
-    let errorCode = denial(call, 'Read', 'Group', request.groupId)
-    for (const name of request.subscribedTopicNames ?? []) errorCode ??= denial(call, 'Describe', 'Topic', name)
-    return handleUnless(request, call, errorCode)
-  },
+  authorizeHeartbeat,
 )
+
+/** For consumer groups and share groups. */
+export function authorizeHeartbeat<
+  Request extends Pick<ConsumerGroupHeartbeatRequest, 'groupId' | 'subscribedTopicNames'>,
+  Response,
+>(request: Request, call: Call<Request, Response>): Reply<Response> {
+  let errorCode = denial(call, 'Read', 'Group', request.groupId)
+  for (const name of request.subscribedTopicNames ?? []) errorCode ??= denial(call, 'Describe', 'Topic', name)
+  return handleUnless(request, call, errorCode)
+}
 
 export const offsetCommit = defineRule([offsetCommitRequest, offsetCommitResponse], (request, call) => {
   if (!call.access.allows('Read', 'Group', request.groupId)) return call.refuse(request, DENIED.Group)
@@ -141,29 +151,35 @@ export const describeGroups = defineRule([describeGroupsRequest, describeGroupsR
 
 export const consumerGroupDescribe = defineRule(
   [consumerGroupDescribeRequest, consumerGroupDescribeResponse],
-  (request, call) => {
-    const reply = handleEach(request, call, ['groupIds', 'groups'], (groupId) =>
-      denial(call, 'Describe', 'Group', groupId),
-    )
-    return mapReply(reply, (response) => ({
-      ...response,
-      groups: response.groups?.map((group) => {
-        const { groupId, members = [], authorizedOperations } = group
-        const assigned = members
-          .flatMap(({ assignment, targetAssignment }) => [assignment, targetAssignment])
-          .flatMap((assignment) => assignment?.topicPartitions ?? [])
-        if (assigned.every(({ topicName = '' }) => call.access.allows('Describe', 'Topic', topicName))) {
-          return { ...group, authorizedOperations: narrowOperations(call, authorizedOperations, 'Group', groupId) }
-        }
-        return {
-          groupId,
-          errorCode: DENIED.Topic,
-          errorMessage: 'The group is assigned topics that the client may not describe.',
-        }
-      }),
-    }))
-  },
+  authorizeDescribe,
 )
+
+/** For consumer groups and share groups, whose response has a subset of these fields. */
+export function authorizeDescribe(
+  request: ConsumerGroupDescribeRequest,
+  call: Call<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponseInput>,
+): Reply<ConsumerGroupDescribeResponseInput> {
+  const reply = handleEach(request, call, ['groupIds', 'groups'], (groupId) =>
+    denial(call, 'Describe', 'Group', groupId),
+  )
+  return mapReply(reply, (response) => ({
+    ...response,
+    groups: response.groups?.map((group) => {
+      const { groupId, members = [], authorizedOperations } = group
+      const assigned = members
+        .flatMap(({ assignment, targetAssignment }) => [assignment, targetAssignment])
+        .flatMap((assignment) => assignment?.topicPartitions ?? [])
+      if (assigned.every(({ topicName = '' }) => call.access.allows('Describe', 'Topic', topicName))) {
+        return { ...group, authorizedOperations: narrowOperations(call, authorizedOperations, 'Group', groupId) }
+      }
+      return {
+        groupId,
+        errorCode: DENIED.Topic,
+        errorMessage: 'The group is assigned topics that the client may not describe.',
+      }
+    }),
+  }))
+}
 
 export const listGroups = defineRule([listGroupsRequest, listGroupsResponse], (request, { access, handle }) => {
   if (access.sees('Describe', 'Cluster')) return handle(request)

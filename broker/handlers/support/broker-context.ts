@@ -8,6 +8,7 @@ import type { ResourceStore } from '../../../store/resource-store.ts'
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
 import type { MetadataCache } from '../../metadata/metadata-cache.ts'
 import type { ProducerIdAllocator } from '../../metadata/producer-id-allocator.ts'
+import type { PartitionEnds } from '../../replication/partition-ends.ts'
 import type { ReplicaManager } from '../../replication/replica-manager.ts'
 import type { ReplicationThrottle } from '../../replication/replication-throttle.ts'
 import type { ConfigAdmin } from '../../admin/config-admin.ts'
@@ -43,6 +44,7 @@ export interface BrokerContext {
   readonly configs: LiveConfig
   readonly metadata: MetadataCache
   readonly replicas: ReplicaManager
+  readonly ends: PartitionEnds
   readonly leaderThrottle: ReplicationThrottle
   readonly groups: GroupCoordinator
   readonly transactions: Transactions

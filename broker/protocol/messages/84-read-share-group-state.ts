@@ -1,6 +1,7 @@
 /** ReadShareGroupState (API key 84): a partition leader loads a share group's delivery state (KIP-932). */
 import {
   array,
+  FIRST_PRIVATE_TAG,
   int16,
   int32,
   int64,
@@ -24,6 +25,14 @@ export const readShareGroupStateRequest = request(84, {
       partitions: array('0+', {
         partition: int32('0+'),
         leaderEpoch: int32('0+'),
+        leaderEpochs: array(
+          '0+',
+          { epoch: int32('0+'), startOffset: int64('0+') },
+          {
+            tag: FIRST_PRIVATE_TAG,
+            about: "Where each epoch starts in the leader's log, ascending, the current one included.",
+          },
+        ),
       }),
     }),
   },

@@ -1,4 +1,5 @@
 import type { Clock } from '../../../common/clock.ts'
+import type { Random } from '../../../common/random.ts'
 import type { Timers } from '../../../common/timers.ts'
 import type { LiveConfig } from '../../../config/live-config.ts'
 import type { ClusterState } from '../../../crds/types/cluster-state.ts'
@@ -19,5 +20,6 @@ export interface BackupContext {
   readonly metadata: MetadataCache
   readonly configs: LiveConfig
   readonly clock: Clock
+  readonly random: Random
   readonly timers: Timers
 }

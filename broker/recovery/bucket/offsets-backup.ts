@@ -4,6 +4,8 @@ import { ownershipOf } from '../../../crds/types/cluster-state.ts'
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
 import type { GroupShard } from '../../coordinator/group/group-shard.ts'
 import type { GroupRecord } from '../../coordinator/group/records/group-record.ts'
+import { stateRecord } from '../../coordinator/group/share/share-states.ts'
+import { newState } from '../../coordinator/group/share/stored-state.ts'
 import type { PeerPool } from '../../peers/peer-pool.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import {
@@ -30,6 +32,8 @@ interface SavedPartitionOffsets {
   /** The partition's epoch at the time. The groups have read no record of a later one. */
   readonly leaderEpoch: number
   readonly groups: (readonly [groupId: string, offset: number, metadata: string, isMirrored?: true])[]
+  /** Records that were finished above the start offset are delivered again after a restore. */
+  shareGroups?: (readonly [groupId: string, startOffset: number, initialPartitionCount: number])[]
 }
 
 const EPOCH_END = {
@@ -68,20 +72,34 @@ export async function saveOffsets(
   return await trySwap(bucket, key, next, version)
 }
 
-function offsetsOf({ metadata }: BackupContext, { offsets: { offsets } }: GroupShard): SavedPartitionOffsets[] {
+function offsetsOf({ metadata }: BackupContext, { offsets: { offsets }, share }: GroupShard): SavedPartitionOffsets[] {
   const saved = new Map<string, SavedPartitionOffsets>()
+  const savedOf = (topic: string, topicId: string, partition: number, readEpoch = -1): SavedPartitionOffsets => {
+    // Without its entry, the offset is kept whatever the epoch.
+    const leaderEpoch =
+      readEpoch >= 0 ? readEpoch : (metadata.partition(topic, partition)?.leaderEpoch ?? Number.MAX_SAFE_INTEGER)
+    const key = `${topicId} ${topic} ${partition} ${leaderEpoch}`
+    const each = saved.get(key) ?? { topic, topicId, partition, leaderEpoch, groups: [] }
+    saved.set(key, each)
+    return each
+  }
   for (const groupId of offsets.groupIds()) {
     for (const [topic, partitions] of offsets.of(groupId)) {
       for (const [partition, committed] of partitions) {
         const entry = metadata.partition(topic, partition)
         const topicId = committed.topicId === ZERO_UUID ? (entry?.topicId ?? ZERO_UUID) : committed.topicId
-        const key = `${topicId} ${topic} ${partition}`
-        // Without its entry, the offset is kept whatever the epoch.
-        const leaderEpoch = entry?.leaderEpoch ?? Number.MAX_SAFE_INTEGER
-        const each = saved.get(key) ?? { topic, topicId, partition, leaderEpoch, groups: [] }
-        saved.set(key, each)
+        const each = savedOf(topic, topicId, partition)
         const commit = [groupId, Number(committed.offset), committed.metadata] as const
         each.groups.push(committed.isMirrored ? [...commit, true] : commit)
+      }
+    }
+  }
+  for (const { groupId, states } of share.groups.values()) {
+    for (const [topicId, partitions] of states) {
+      for (const [partition, { topicName, startOffset, initialPartitionCount, leaderEpoch }] of partitions) {
+        const each = savedOf(topicName, topicId, partition, leaderEpoch)
+        each.shareGroups ??= []
+        each.shareGroups.push([groupId, startOffset, initialPartitionCount])
       }
     }
   }
@@ -112,6 +130,11 @@ export async function restoredOffsets(
     for (const [group, offset, metadata, isMirrored = false] of each.groups) {
       const value = { ...fields, offset: Math.min(offset, endOffset), metadata, isMirrored }
       records.push({ type: 'OffsetCommit', key: { group, topic, partition }, value })
+    }
+    for (const [groupId, savedOffset, initialPartitionCount] of each.shareGroups ?? []) {
+      const startOffset = Math.min(savedOffset, endOffset)
+      const state = { topicName: topic, initialPartitionCount, startOffset, writeTimestamp: clock.wallMs() }
+      records.push(stateRecord(groupId, topicId, partition, newState(state, context.random)))
     }
   })
   return [...records, { type: 'OffsetsRestored', key: {}, value: {} }]

@@ -49,3 +49,12 @@ export function isHomogeneous(members: readonly AssignorMember[]): boolean {
   }
   return true
 }
+
+export function isSameTarget(a: TargetAssignment, b: TargetAssignment): boolean {
+  if (a.size !== b.size) return false
+  for (const [topicId, partitions] of a) {
+    const others = b.get(topicId) ?? []
+    if (partitions.length !== others.length || partitions.some((partition, i) => partition !== others[i])) return false
+  }
+  return true
+}

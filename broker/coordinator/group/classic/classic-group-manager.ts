@@ -85,6 +85,7 @@ export class ClassicGroupManager {
     if (!hasAllowedSessionTimeout(request, config)) return refuse(ErrorCode.INVALID_SESSION_TIMEOUT)
     let group = this.#find(groupId)
     if (group === undefined) {
+      if (this.#context.groups.get(groupId)?.type === 'share') return refuse(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, '')
       if (memberId !== '') return refuse(ErrorCode.UNKNOWN_MEMBER_ID)
       group = new ClassicGroup(groupId, this.#nowMs())
     }

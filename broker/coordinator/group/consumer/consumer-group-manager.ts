@@ -30,7 +30,7 @@ import { groupIdNotFound, type GroupClient } from '../group.ts'
 import type { GroupShardContext } from '../group-shard-context.ts'
 import type { GroupRecord } from '../records/group-record.ts'
 import { ClassicMembers } from './classic-members.ts'
-import { ConsumerGroup, type ConsumerGroupRecord } from './consumer-group.ts'
+import { ConsumerGroup, isConsumerRecord, type ConsumerGroupRecord } from './consumer-group.ts'
 import {
   hasSamePartitions,
   JOIN_EPOCH,
@@ -231,7 +231,7 @@ export class ConsumerGroupManager {
     const { groups, topics, clock } = this.#context
     const known = groups.get(groupId)
     if (known instanceof ConsumerGroup) return { group: known, records: [], migrated: undefined }
-    if (!isJoining) {
+    if (!isJoining || known?.type === 'share') {
       const message = known === undefined ? `Consumer group ${groupId} not found.` : notConsumerGroup(groupId)
       throw new KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, message)
     }
@@ -240,9 +240,7 @@ export class ConsumerGroupManager {
     if (known.memberCount === 0) return { group, records: known.tombstones(), migrated: known }
     const records = this.#canUpgrade(known) ? upgradeRecords(known, topics, clock.wallMs()) : undefined
     if (records === undefined) throw new KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, notConsumerGroup(groupId))
-    for (const record of records)
-      if (record.type !== 'GroupMetadata' && record.type !== 'OffsetCommit' && record.type !== 'OffsetsRestored')
-        group.replay(record)
+    for (const record of records) if (isConsumerRecord(record)) group.replay(record)
     return { group, records, migrated: known }
   }
 

@@ -28,10 +28,12 @@ import {
 } from './consumer-group-member.ts'
 import { groupTombstones } from './consumer-group-records.ts'
 
-export type ConsumerGroupRecord = Exclude<
-  GroupRecord,
-  GroupRecordOf<'OffsetCommit' | 'GroupMetadata' | 'OffsetsRestored'>
->
+export type ConsumerGroupRecord = Extract<GroupRecord, { readonly type: `ConsumerGroup${string}` }>
+
+export function isConsumerRecord(record: GroupRecord): record is ConsumerGroupRecord {
+  return record.type.startsWith('ConsumerGroup')
+}
+
 export type ConsumerGroupState = 'Empty' | 'Assigning' | 'Reconciling' | 'Stable' | 'Dead'
 
 /** From this version of OffsetCommit on, the field of the generation may be a member epoch. */

@@ -2,16 +2,17 @@
  * A change of a consumer group while it is worked out: the records so far, and the group as they will leave it. Operations
  * change nothing that is replicated, so what they decide next must see what they have decided already.
  */
-import { createHash } from 'node:crypto'
 import { preferredAssignor } from '../assignor/assignors.ts'
 import {
   compareText,
+  isSameTarget,
   type AssignorMember,
   type PartitionAssignor,
   type TargetAssignment,
 } from '../assignor/partition-assignor.ts'
 import type { TopicDirectory } from '../group-shard-context.ts'
 import type { GroupRecord } from '../records/group-record.ts'
+import { existingTopics, metadataHash } from '../topic-directory.ts'
 import type { ConsumerGroup } from './consumer-group.ts'
 import type { ConsumerGroupMember, Subscription } from './consumer-group-member.ts'
 import {
@@ -189,32 +190,11 @@ export class GroupChange {
     return ids
   }
 
-  /**
-   * A number for all that a target depends on of the subscribed topics (KIP-1101): another one means another target may be
-   * due. Racks are not among it, since no assignor looks at them. 48 bits, so that it is exact as a number; 0 for no topic.
-   */
   #metadataHash(): number {
     const names = new Set<string>()
     for (const subscription of this.#subscriptions()) {
       for (const name of this.#topicNamesOf(subscription)) names.add(name)
     }
-    const hash = createHash('sha1')
-    let isEmpty = true
-    for (const name of [...names].sort(compareText)) {
-      const topic = this.#topics.topic(name)
-      if (topic === undefined) continue
-      isEmpty = false
-      hash.update(`${topic.topicId} ${topic.partitionCount} ${name}\n`)
-    }
-    return isEmpty ? 0 : hash.digest().readUIntBE(0, 6)
+    return metadataHash(existingTopics(this.#topics, names))
   }
-}
-
-function isSameTarget(a: TargetAssignment, b: TargetAssignment): boolean {
-  if (a.size !== b.size) return false
-  for (const [topicId, partitions] of a) {
-    const others = b.get(topicId) ?? []
-    if (partitions.length !== others.length || partitions.some((partition, i) => partition !== others[i])) return false
-  }
-  return true
 }

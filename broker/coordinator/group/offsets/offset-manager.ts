@@ -296,9 +296,9 @@ export class OffsetManager {
 
   #validateTransactionalCommit(request: TxnOffsetCommitRequest, apiVersion: number): void {
     const { groupId, memberId, groupInstanceId, generationId } = request
-    // Producers before KIP-447 name no member; only their epoch fences them.
-    if (generationId < 0 && memberId === '' && groupInstanceId === null) return
     const group = this.#context.groups.get(groupId)
+    // Producers before KIP-447 name no member; only their epoch fences them.
+    if (generationId < 0 && memberId === '' && groupInstanceId === null && group?.type !== 'share') return
     if (group === undefined && generationId >= 0) throw new KafkaError(ErrorCode.ILLEGAL_GENERATION)
     try {
       group?.validateOffsetCommit(
@@ -331,7 +331,8 @@ export class OffsetManager {
   #removeExpired(): RemovalBatch {
     const batch = new RemovalBatch()
     for (const [groupId, group] of this.#context.groups) {
-      this.#addExpired(batch, groupId, group)
+      // Share groups never expire.
+      if (group.type !== 'share') this.#addExpired(batch, groupId, group)
       if (batch.isFull) break
     }
     return batch

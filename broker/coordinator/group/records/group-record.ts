@@ -1,6 +1,7 @@
 /** The records of the group coordinator as values, and how they are written. */
 import type { Decoded, Message } from '../../../protocol/schema.ts'
 import * as schemas from './schemas.ts'
+import * as share from './share-schemas.ts'
 
 /** Number and schemas by type. The number is the version in front of the key; `valueVersion` is the one that is written. */
 export const GROUP_RECORD_TYPES = {
@@ -42,6 +43,27 @@ export const GROUP_RECORD_TYPES = {
     value: schemas.consumerGroupRegularExpressionValue,
     valueVersion: 0,
   },
+  ShareGroupMemberMetadata: { id: 10, key: share.memberMetadataKey, value: share.memberMetadataValue, valueVersion: 0 },
+  ShareGroupMetadata: { id: 11, key: share.metadataKey, value: share.metadataValue, valueVersion: 0 },
+  ShareGroupTargetAssignmentMetadata: {
+    id: 12,
+    key: share.targetAssignmentMetadataKey,
+    value: share.targetAssignmentMetadataValue,
+    valueVersion: 0,
+  },
+  ShareGroupTargetAssignmentMember: {
+    id: 13,
+    key: share.targetAssignmentMemberKey,
+    value: share.targetAssignmentMemberValue,
+    valueVersion: 0,
+  },
+  ShareGroupCurrentMemberAssignment: {
+    id: 14,
+    key: share.currentMemberAssignmentKey,
+    value: share.currentMemberAssignmentValue,
+    valueVersion: 0,
+  },
+  SharePartitionState: { id: 10_000, key: share.partitionStateKey, value: share.partitionStateValue, valueVersion: 0 },
   OffsetsRestored: {
     id: 20_000,
     key: schemas.offsetsRestoredKey,

@@ -20,6 +20,7 @@ describe(`the group coordinator's records of Kafka ${KAFKA_VERSION}`, function (
   })
 
   for (const type of Object.keys(GROUP_RECORD_TYPES) as GroupRecordType[]) {
+    if (type === 'SharePartitionState') continue
     if (type === 'OffsetsRestored') continue
     const { id, key, value } = GROUP_RECORD_TYPES[type]
     it(`${type} is described as Kafka defines it`, () => {

@@ -77,8 +77,8 @@ export const groupMetadataValue = data({
 })
 export type GroupMetadataValue = Decoded<typeof groupMetadataValue>
 
-const groupIdKey = (name: string) => data({ name, versions: '0', fields: { groupId: string('0') } })
-const memberKey = (name: string) =>
+export const groupIdKey = (name: string) => data({ name, versions: '0', fields: { groupId: string('0') } })
+export const memberKey = (name: string) =>
   data({ name, versions: '0', fields: { groupId: string('0'), memberId: string('0') } })
 
 export const consumerGroupMetadataKey = groupIdKey('ConsumerGroupMetadataKey')

@@ -4,6 +4,7 @@
  */
 import { silentLogger } from '../../../../common/logger.ts'
 import { SeededRandom } from '../../../../common/random.ts'
+import { shareGroupConfig } from '../../../../config/group-configs.ts'
 import { BrokerConfig } from '../../../../config/resolve.ts'
 import { ErrorCode } from '../../../protocol/error-codes.ts'
 import type { CoordinatorResult, CoordinatorTimer } from '../../runtime/coordinator-shard.ts'
@@ -67,6 +68,7 @@ export class GroupHarness {
   settleWith: number = ErrorCode.NONE
   config: GroupCoordinatorConfig
   groupConfig: Readonly<Record<string, string>> = {}
+  shareTotals = { groupCount: 0, stateCount: 0 }
   #nowMs = 1_000_000
   readonly #timers = new Map<string, Scheduled>()
   readonly #replay: (record: GroupRecord) => void
@@ -89,6 +91,8 @@ export class GroupHarness {
       topics: this.topics,
       config: () => this.config,
       groupConfig: () => this.groupConfig,
+      shareConfig: () => shareGroupConfig(this.groupConfig, new BrokerConfig({ staticBroker: configs })),
+      shareTotals: () => this.shareTotals,
       stats: newGroupStats(),
       groups: new Map(),
     }

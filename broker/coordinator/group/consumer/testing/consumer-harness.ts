@@ -15,7 +15,7 @@ import type { GroupRecord } from '../../records/group-record.ts'
 import { GroupHarness } from '../../testing/group-harness.ts'
 import type { CoordinatorResult } from '../../../runtime/coordinator-shard.ts'
 import { ConsumerGroupManager } from '../consumer-group-manager.ts'
-import { ConsumerGroup } from '../consumer-group.ts'
+import { ConsumerGroup, isConsumerRecord } from '../consumer-group.ts'
 
 export const GROUP = 'g'
 export const REBALANCE_MS = 60_000
@@ -203,7 +203,7 @@ export class ConsumerHarness {
 
   #replay(record: GroupRecord): void {
     if (record.type === 'GroupMetadata') this.classic.replay(record)
-    else if (record.type !== 'OffsetCommit' && record.type !== 'OffsetsRestored') this.manager.replay(record)
+    else if (isConsumerRecord(record)) this.manager.replay(record)
   }
 
   #load(): void {

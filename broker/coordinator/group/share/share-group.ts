@@ -1,0 +1,214 @@
+/**
+ * A share group (KIP-932), as its records describe it: members, their assignments, and the delivery state of each partition.
+ * After compaction the records come in any order, so each stands alone.
+ */
+import { ErrorCode, KafkaError } from '../../../protocol/error-codes.ts'
+import { NO_PARTITIONS, type TargetAssignment } from '../assignor/partition-assignor.ts'
+import type { Group, GroupMemberView } from '../group.ts'
+import type { GroupShardContext, TopicDirectory } from '../group-shard-context.ts'
+import type { CommittedOffsetView } from '../group-view.ts'
+import type { GroupRecord } from '../records/group-record.ts'
+import type { SharePartitionState } from '../records/share-schemas.ts'
+import { finishedCount } from './stored-state.ts'
+
+export type ShareGroupRecord = Extract<GroupRecord, { readonly type: `Share${string}` }>
+
+export function isShareRecord(record: GroupRecord): record is ShareGroupRecord {
+  return record.type.startsWith('Share')
+}
+
+export interface ShareMember {
+  readonly memberId: string
+  readonly rackId: string | null
+  readonly clientId: string
+  readonly clientHost: string
+  /** Sorted. */
+  readonly subscribedTopicNames: readonly string[]
+  readonly memberEpoch: number
+  readonly previousMemberEpoch: number
+  readonly assigned: TargetAssignment
+  readonly target: TargetAssignment
+}
+
+export function newMember(memberId: string): ShareMember {
+  return {
+    ...{ memberId, rackId: null, clientId: '', clientHost: '', subscribedTopicNames: [] },
+    ...{ memberEpoch: 0, previousMemberEpoch: 0, assigned: NO_PARTITIONS, target: NO_PARTITIONS },
+  }
+}
+
+export class ShareGroup implements Group {
+  readonly type = 'share'
+  readonly protocolType = 'share'
+  readonly groupId: string
+  readonly membersById = new Map<string, ShareMember>()
+  /** By topic id and partition. */
+  readonly states = new Map<string, Map<number, SharePartitionState>>()
+  /** As in Kafka, the first member gets epoch 2. */
+  groupEpoch = 1
+  targetEpoch = 1
+  metadataHash = 0
+  /** Not replicated: the subscribed topics may differ from those of the epoch, or lack state. */
+  isMetadataStale = true
+  readonly #topics: TopicDirectory
+
+  constructor(groupId: string, topics: TopicDirectory) {
+    this.groupId = groupId
+    this.#topics = topics
+  }
+
+  get stateName(): string {
+    return this.memberCount === 0 ? 'Empty' : 'Stable'
+  }
+
+  get memberCount(): number {
+    return this.membersById.size
+  }
+
+  get stateCount(): number {
+    let count = 0
+    for (const partitions of this.states.values()) count += partitions.size
+    return count
+  }
+
+  validateOffsetCommit(): never {
+    throw new KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${this.groupId} is not a consumer group.`)
+  }
+
+  validateOffsetFetch(): void {
+    // As in Kafka, it is answered like a group without offsets.
+  }
+
+  validateOffsetDelete(): never {
+    this.validateOffsetCommit()
+  }
+
+  validateDelete(): void {
+    if (this.memberCount > 0) throw new KafkaError(ErrorCode.NON_EMPTY_GROUP)
+  }
+
+  isSubscribedTo(topicName: string): boolean {
+    return this.membersById.values().some((member) => member.subscribedTopicNames.includes(topicName))
+  }
+
+  offsetExpirationBase(): undefined {
+    return undefined
+  }
+
+  tombstones(): GroupRecord[] {
+    const key = { groupId: this.groupId }
+    return [
+      { type: 'ShareGroupTargetAssignmentMetadata', key, value: null },
+      { type: 'ShareGroupMetadata', key, value: null },
+    ]
+  }
+
+  members(): GroupMemberView[] {
+    return [...this.membersById.values()].map(({ memberId, clientId, clientHost, assigned }) => {
+      const assignment = this.named(assigned).map(({ topicName, partitions }) => ({ topicName, partitions }))
+      return { memberId, groupInstanceId: null, clientId, clientHost, assignment }
+    })
+  }
+
+  /** Without the topics that are gone. */
+  named(assignment: TargetAssignment) {
+    return [...assignment].flatMap(([topicId, partitions]) => {
+      const topicName = this.#topics.topicNameById(topicId)
+      return topicName === undefined ? [] : [{ topicId, topicName, partitions }]
+    })
+  }
+
+  topicNames(): string[] {
+    return [...this.states.keys()].flatMap((topicId) => this.#topics.topicNameById(topicId) ?? [])
+  }
+
+  *offsets(): Generator<CommittedOffsetView, void> {
+    for (const [topicId, partitions] of this.states) {
+      const topicName = this.#topics.topicNameById(topicId)
+      if (topicName === undefined) continue
+      for (const [partition, state] of partitions) {
+        const { startOffset: offset, writeTimestamp: commitTimestampMs } = state
+        if (offset >= 0)
+          yield { topicName, partition, offset, commitTimestampMs, metadata: '', finishedCount: finishedCount(state) }
+      }
+    }
+  }
+
+  replay(record: ShareGroupRecord): void {
+    switch (record.type) {
+      case 'SharePartitionState': {
+        const { topicId, partition } = record.key
+        const partitions = this.states.get(topicId) ?? new Map<number, SharePartitionState>()
+        if (record.value === null) partitions.delete(partition)
+        else partitions.set(partition, record.value)
+        if (partitions.size === 0) this.states.delete(topicId)
+        else this.states.set(topicId, partitions)
+        if (record.value === null) this.isMetadataStale = true
+        return
+      }
+      case 'ShareGroupMetadata':
+        this.groupEpoch = record.value?.epoch ?? 0
+        this.metadataHash = record.value?.metadataHash ?? 0
+        return
+      case 'ShareGroupTargetAssignmentMetadata':
+        this.targetEpoch = record.value?.assignmentEpoch ?? 0
+        return
+      case 'ShareGroupMemberMetadata':
+        if (record.value === null) this.membersById.delete(record.key.memberId)
+        else this.#update(record.key.memberId, record.value)
+        return
+      // A member's tombstones are written together, and the one above removes it.
+      case 'ShareGroupTargetAssignmentMember':
+        if (record.value !== null)
+          this.#update(record.key.memberId, { target: assignmentOf(record.value.topicPartitions) })
+        return
+      case 'ShareGroupCurrentMemberAssignment': {
+        if (record.value === null) return
+        const { memberEpoch, previousMemberEpoch, assignedPartitions } = record.value
+        this.#update(record.key.memberId, {
+          memberEpoch,
+          previousMemberEpoch,
+          assigned: assignmentOf(assignedPartitions),
+        })
+      }
+    }
+  }
+
+  #update(memberId: string, fields: Partial<ShareMember>): void {
+    this.membersById.set(memberId, { ...(this.membersById.get(memberId) ?? newMember(memberId)), ...fields })
+  }
+}
+
+function assignmentOf(
+  topics: readonly { readonly topicId: string; readonly partitions: readonly number[] }[],
+): TargetAssignment {
+  return new Map(topics.map(({ topicId, partitions }) => [topicId, partitions]))
+}
+
+/** Throws GROUP_ID_NOT_FOUND. */
+export function requireShareGroup({ groups }: GroupShardContext, groupId: string): ShareGroup {
+  const group = groups.get(groupId)
+  if (group instanceof ShareGroup) return group
+  throw new KafkaError(
+    ErrorCode.GROUP_ID_NOT_FOUND,
+    `Group ${groupId} ${group === undefined ? 'not found' : 'is not a share group'}.`,
+  )
+}
+
+/** On one coordinator. Share groups never expire, so these bound its memory. */
+export const MAX_SHARE_GROUPS = 10_000
+export const MAX_SHARE_STATES = 200_000
+
+/** A new group joins the shard with its first record. Throws GROUP_ID_NOT_FOUND and GROUP_MAX_SIZE_REACHED. */
+export function shareGroupOrNew(context: GroupShardContext, groupId: string): ShareGroup {
+  if (context.groups.has(groupId)) return requireShareGroup(context, groupId)
+  if (context.shareTotals().groupCount >= MAX_SHARE_GROUPS) throw limitReached(`${MAX_SHARE_GROUPS} share groups`)
+  return new ShareGroup(groupId, context.topics)
+}
+
+export function limitReached(what: string): KafkaError {
+  return new KafkaError(
+    ErrorCode.GROUP_MAX_SIZE_REACHED,
+    `A broker coordinates at most ${what}. Delete share groups that are not in use.`,
+  )
+}

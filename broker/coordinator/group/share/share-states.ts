@@ -1,0 +1,205 @@
+/**
+ * The stored delivery state of a shard's share groups: what partition leaders read and write, and what admins reset and delete
+ * (docs/design/share-groups.md, Q1, Q2, Q4 and Q5). Operations return records, and throw the KafkaError that they are answered with.
+ */
+import { ErrorCode, KafkaError } from '../../../protocol/error-codes.ts'
+import type { ReadShareGroupStateRequest } from '../../../protocol/messages/84-read-share-group-state.ts'
+import type { WriteShareGroupStateRequest } from '../../../protocol/messages/85-write-share-group-state.ts'
+import type { CoordinatorResult } from '../../runtime/coordinator-shard.ts'
+import type { GroupShardContext } from '../group-shard-context.ts'
+import type { GroupRecord } from '../records/group-record.ts'
+import type { SharePartitionState } from '../records/share-schemas.ts'
+import type { NamedTopic } from '../topic-directory.ts'
+import { limitReached, MAX_SHARE_STATES, requireShareGroup, ShareGroup, shareGroupOrNew } from './share-group.ts'
+import {
+  isWellFormed,
+  merged,
+  newState,
+  newStateEpoch,
+  NO_LEADER_EPOCH,
+  NO_START_OFFSET,
+  truncated,
+} from './stored-state.ts'
+
+type Result<Reply> = CoordinatorResult<GroupRecord, Reply>
+type StateRead = ReadShareGroupStateRequest['topics'][number]['partitions'][number]
+type StateWrite = WriteShareGroupStateRequest['topics'][number]['partitions'][number]
+
+export interface OffsetReset {
+  readonly topic: NamedTopic
+  readonly partition: number
+  readonly startOffset: number
+}
+
+/** So that a state fits one batch of records. Leaders stay below it. */
+const MAX_STATE_BATCHES = 45_000
+const MAX_OPERATION_BYTES = 512 * 1024
+/** Of a state without batches, besides the group id. */
+const MAX_RECORD_BYTES = 384
+
+/** How many new or removed states of a group one operation may write. */
+export function statesPerOperation(groupId: string): number {
+  return Math.floor(MAX_OPERATION_BYTES / (MAX_RECORD_BYTES + Buffer.byteLength(groupId)))
+}
+
+export function stateRecord(
+  groupId: string,
+  topicId: string,
+  partition: number,
+  value: SharePartitionState | null,
+): GroupRecord {
+  return { type: 'SharePartitionState', key: { groupId, topicId, partition }, value }
+}
+
+export class ShareStates {
+  readonly #context: GroupShardContext
+
+  constructor(context: GroupShardContext) {
+    this.#context = context
+  }
+
+  /** By topic id and partition. */
+  of(groupId: string): ReadonlyMap<string, ReadonlyMap<number, SharePartitionState>> | undefined {
+    const group = this.#context.groups.get(groupId)
+    return group instanceof ShareGroup ? group.states : undefined
+  }
+
+  /** Always writes: the commit fences earlier leaders, and shows that no other coordinator has a newer state (Q1). */
+  read(
+    groupId: string,
+    topicId: string,
+    { partition, leaderEpoch, leaderEpochs }: StateRead,
+  ): Result<SharePartitionState> {
+    const stored = this.#require(groupId, topicId, partition, leaderEpoch)
+    // After an unclean election, the offsets beyond the end of the state's epoch hold other records.
+    const next =
+      stored.leaderEpoch === NO_LEADER_EPOCH ? undefined : leaderEpochs.find(({ epoch }) => epoch > stored.leaderEpoch)
+    const cut = next && truncated(stored, next.startOffset)
+    const state = { ...stored, leaderEpoch, ...(cut && { ...cut, stateEpoch: newStateEpoch(this.#context.random) }) }
+    return { records: [stateRecord(groupId, topicId, partition, state)], reply: state }
+  }
+
+  write(groupId: string, topicId: string, write: StateWrite): Result<undefined> {
+    const { partition, leaderEpoch } = write
+    const stored = this.#require(groupId, topicId, partition, leaderEpoch)
+    if (write.stateEpoch !== stored.stateEpoch) throw new KafkaError(ErrorCode.FENCED_STATE_EPOCH)
+    if (!isWellFormed(write))
+      throw new KafkaError(ErrorCode.INVALID_REQUEST, 'The state batches must ascend, and hold no acquired records.')
+    const state = { ...stored, ...merged(stored, write), leaderEpoch, writeTimestamp: this.#context.clock.wallMs() }
+    if (state.stateBatches.length > MAX_STATE_BATCHES)
+      throw new KafkaError(
+        ErrorCode.INVALID_REQUEST,
+        `A share partition has at most ${MAX_STATE_BATCHES} state batches.`,
+      )
+    return { records: [stateRecord(groupId, topicId, partition, state)], reply: undefined }
+  }
+
+  /**
+   * Gives a state to the partitions that have none, as many as one operation may. `ready` counts each topic up to the first that is left.
+   * Beyond the coordinator's limit it throws if `isNewSubscription`, and otherwise leaves them without.
+   */
+  initialize(group: ShareGroup, topics: readonly NamedTopic[], isNewSubscription: boolean) {
+    const missing = topics.flatMap((topic) => {
+      const states = group.states.get(topic.topicId)
+      const partitions = Array.from({ length: topic.partitionCount }, (_, partition) => partition)
+      return partitions
+        .filter((partition) => states?.has(partition) !== true)
+        .map((partition) => ({ topic, partition }))
+    })
+    const hasRoom = this.#hasRoom(missing.length)
+    if (!hasRoom && isNewSubscription) throw tooManyStates()
+    const count = hasRoom ? statesPerOperation(group.groupId) : 0
+    const records = missing.slice(0, count).map(({ topic, partition }) => {
+      // Whatever a partition holds that was added later, the group has yet to read (Q4).
+      const isAdded = partition >= initialPartitionCount(group, topic)
+      return this.#newRecord(group, { topic, partition, startOffset: isAdded ? 0 : NO_START_OFFSET })
+    })
+    const firstLeft = new Map(
+      missing
+        .slice(count)
+        .reverse()
+        .map(({ topic, partition }) => [topic, partition]),
+    )
+    const ready = topics.map((topic) => ({ ...topic, partitionCount: firstLeft.get(topic) ?? topic.partitionCount }))
+    return { records, ready: ready.filter(({ partitionCount }) => partitionCount > 0), isDone: missing.length === 0 }
+  }
+
+  /** Creates the group if there is none. */
+  reset(groupId: string, resets: readonly OffsetReset[]): Result<undefined> {
+    const group = shareGroupOrNew(this.#context, groupId)
+    group.validateDelete()
+    const added = resets.filter(({ topic, partition }) => group.states.get(topic.topicId)?.has(partition) !== true)
+    if (!this.#hasRoom(added.length)) throw tooManyStates()
+    return { records: resets.map((reset) => this.#newRecord(group, reset)), reply: undefined }
+  }
+
+  /** Removes the state of these topics, or of all, a part at a time. The reply has the ids of the topics that this part touched. */
+  delete(groupId: string, topicIds?: ReadonlySet<string>): Result<ReadonlySet<string>> {
+    const group = requireShareGroup(this.#context, groupId)
+    group.validateDelete()
+    const keys = removable(group, (topicId) => topicIds?.has(topicId) ?? true)
+    return {
+      records: keys.map(({ topicId, partition }) => stateRecord(groupId, topicId, partition, null)),
+      reply: new Set(keys.map(({ topicId }) => topicId)),
+    }
+  }
+
+  /** Removes some of a group's state in deleted topics. As for offsets, a topic's absence alone proves nothing. */
+  removeLost(group: ShareGroup): GroupRecord[] {
+    const { topics } = this.#context
+    const keys = removable(group, (topicId, { topicName }) => {
+      const current = topics.topic(topicName)
+      return current === undefined ? topics.wasDeleted(topicId) : current.topicId !== topicId
+    })
+    return keys.map(({ topicId, partition }) => stateRecord(group.groupId, topicId, partition, null))
+  }
+
+  #hasRoom(count: number): boolean {
+    return count === 0 || this.#context.shareTotals().stateCount + count <= MAX_SHARE_STATES
+  }
+
+  #newRecord(group: ShareGroup, { topic, partition, startOffset }: OffsetReset): GroupRecord {
+    const { clock, random } = this.#context
+    const fields = {
+      topicName: topic.topicName,
+      initialPartitionCount: initialPartitionCount(group, topic),
+      startOffset,
+    }
+    return stateRecord(
+      group.groupId,
+      topic.topicId,
+      partition,
+      newState({ ...fields, writeTimestamp: clock.wallMs() }, random),
+    )
+  }
+
+  #require(groupId: string, topicId: string, partition: number, leaderEpoch: number): SharePartitionState {
+    const stored = this.of(groupId)?.get(topicId)?.get(partition)
+    if (stored === undefined)
+      throw new KafkaError(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'The share group has no state in this partition.')
+    if (leaderEpoch < stored.leaderEpoch) throw new KafkaError(ErrorCode.FENCED_LEADER_EPOCH)
+    return stored
+  }
+}
+
+function initialPartitionCount(group: ShareGroup, { topicId, partitionCount }: NamedTopic): number {
+  return group.states.get(topicId)?.values().next().value?.initialPartitionCount ?? partitionCount
+}
+
+function removable(group: ShareGroup, isRemoved: (topicId: string, anyState: SharePartitionState) => boolean) {
+  return group.states
+    .entries()
+    .filter(([topicId, partitions]) =>
+      partitions
+        .values()
+        .take(1)
+        .some((state) => isRemoved(topicId, state)),
+    )
+    .flatMap(([topicId, partitions]) => partitions.keys().map((partition) => ({ topicId, partition })))
+    .take(statesPerOperation(group.groupId))
+    .toArray()
+}
+
+function tooManyStates(): KafkaError {
+  return limitReached(`${MAX_SHARE_STATES} partitions of share groups`)
+}
