@@ -60,8 +60,15 @@ import { FinalizedFeatures } from './lifecycle/finalized-features.ts'
 import { readSecurityLevel, refuseIfSecured, SECURED } from './lifecycle/secured-volume.ts'
 import { Transactions } from './coordinator/transaction/transactions.ts'
 import type { ObjectStore } from './storage/remote/object-store.ts'
-import { KNOWN_FEATURES, SECURITY_VERSION, SHARE_VERSION, TRANSACTION_VERSION } from '../crds/rules/features.ts'
+import {
+  isMirroringFinalized,
+  KNOWN_FEATURES,
+  SECURITY_VERSION,
+  SHARE_VERSION,
+  TRANSACTION_VERSION,
+} from '../crds/rules/features.ts'
 import type { ClusterBackup } from './recovery/bucket/cluster-backup.ts'
+import type { Mirroring } from './mirror/mirroring.ts'
 import type { Tiering } from './tiering/tiering.ts'
 import { supportsFullInt64 } from './metadata/int64-support-0.1.ts'
 
@@ -142,6 +149,8 @@ export class Broker {
   readonly #validation: ValidationPool
   readonly #snapshots: SnapshotWriter
   #tiering: Tiering | undefined
+  #mirroring: Mirroring | undefined
+  #mirroringStart: Promise<void> | undefined
   #lease: LeaseKeeper | undefined
   #offlineReporter: OfflineReporter | undefined
   #tieringReporter: StatusReporter | undefined
@@ -382,6 +391,8 @@ export class Broker {
     void this.#producerIds.prepare()
     this.reclaimer.start(incarnation)
     this.backup?.start()
+    this.#mirrorOnceFinalized()
+    this.metadata.subscribe(() => this.#mirrorOnceFinalized())
     this.#offlineReporter = this.#reportOffline(incarnation)
     const tiering = this.#tiering
     this.#tieringReporter =
@@ -407,6 +418,8 @@ export class Broker {
 
   /** Stops in order; safe at any time after construction. */
   async close(): Promise<void> {
+    await (this.#mirroringStart ??= Promise.resolve())
+    this.#mirroring?.close()
     await this.#offlineReporter?.close()
     await this.#tieringReporter?.close()
     await this.reclaimer.close()
@@ -449,6 +462,32 @@ export class Broker {
   /** Likewise. */
   get backup(): ClusterBackup | undefined {
     return this.#tiering?.backup
+  }
+
+  /** Undefined until the cluster has had a Mirror. */
+  get mirroring(): Mirroring | undefined {
+    return this.#mirroring
+  }
+
+  #mirrorOnceFinalized(): void {
+    if (isMirroringFinalized(this.metadata.cluster))
+      this.#mirroringStart ??= this.#startMirroring().catch(throwUncaught)
+  }
+
+  async #startMirroring(): Promise<void> {
+    const { sources } = this.#dependencies
+    if (sources === undefined) return
+    const { Mirroring } = await import('./mirror/mirroring.ts')
+    const { metadata, replicas, logs } = this
+    const floorBytes = this.#options.config.get('ottla.disk.free.bytes.min')
+    this.#mirroring = new Mirroring({
+      ...this.#dependencies,
+      ...{ sources, metadata, replicas },
+      brokerId: this.#options.brokerId,
+      // Well before producers are refused.
+      hasSpace: () => logs.volume.freeBytes >= 2 * floorBytes,
+      logger: this.clientLogger,
+    })
   }
 
   async #startTiering(): Promise<void> {

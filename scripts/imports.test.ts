@@ -43,6 +43,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
       'broker/lifecycle',
       'broker/recovery',
       'broker/tiering',
+      'broker/mirror',
       'broker/handlers',
       'broker/broker.ts',
       'broker/metrics',

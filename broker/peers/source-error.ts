@@ -14,3 +14,8 @@ export class SourceError extends Error {
     return { reason: this.reason, message: this.message }
   }
 }
+
+export function asSourceError(error: Error): SourceError {
+  if (error instanceof SourceError) return error
+  return new SourceError('SourceUnreachable', 'the connection to the source failed', { cause: error })
+}

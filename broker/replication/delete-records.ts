@@ -51,8 +51,9 @@ export function failedDeletion(errorCode: number): DeleteRecordsResult {
   return { errorCode, lowWatermark: -1 }
 }
 
-function refusalOf({ topicName, log }: Partition, offset: number): number {
+function refusalOf({ topicName, log, isReadOnly }: Partition, offset: number): number {
   if (isInternalTopic(topicName)) return ErrorCode.INVALID_TOPIC_EXCEPTION
+  if (isReadOnly) return ErrorCode.POLICY_VIOLATION
   // What only compaction may remove is kept.
   if (!log.config.cleanupPolicy.delete) return ErrorCode.POLICY_VIOLATION
   if (offset !== HIGH_WATERMARK && (offset < 0 || offset > log.highWatermark)) return ErrorCode.OFFSET_OUT_OF_RANGE

@@ -196,12 +196,11 @@ export class LeaderState {
     return staying.length === isr.length ? undefined : this.#propose(staying)
   }
 
-  /** The change that clears `mustClaim`, unless another change is under way. */
-  proposeClaimed(): IsrProposal | undefined {
+  /** A change of other fields of the current entry, unless another change is under way. */
+  proposeEntry(changed: PartitionEntry): IsrProposal | undefined {
+    if (this.#proposal !== undefined) return undefined
     const from = this.#entry
-    const { mustClaim, ...cleared } = from
-    if (this.#proposal !== undefined || mustClaim !== true) return undefined
-    this.#proposal = { from, to: { ...cleared, partitionEpoch: from.partitionEpoch + 1 } }
+    this.#proposal = { from, to: { ...changed, partitionEpoch: from.partitionEpoch + 1 } }
     return this.#proposal
   }
 

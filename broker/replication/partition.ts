@@ -12,6 +12,7 @@
 import type { Clock } from '../../common/clock.ts'
 import type { ReplicaLogEnd } from '../../crds/types/broker.ts'
 import { effectiveMinIsr, isUnderReplicated } from '../../crds/rules/in-sync-replicas.ts'
+import { isReadOnly, type PartitionMirror } from '../../crds/types/mirror.ts'
 import { NO_LEADER, type PartitionEntry } from '../../crds/types/partition-slice.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import type { AppendOptions, AppendOutcome } from '../storage/log/log-types.ts'
@@ -221,6 +222,11 @@ export class Partition {
     return this.isLeader && this.#entry.isr.length === effectiveMinIsr(this.#entry)
   }
 
+  /** Only a mirror may write to it (docs/design/mirroring.md, M1). */
+  get isReadOnly(): boolean {
+    return isReadOnly(this.#entry)
+  }
+
   /** The log takes appends and reads. */
   get isOnline(): boolean {
     return this.log.failure === undefined
@@ -285,7 +291,13 @@ export class Partition {
 
   /** Has `mustClaim` cleared, if a leader has it set. */
   confirmClaim(): void {
-    if (this.#mayPropose) this.#submit(this.#leader?.proposeClaimed())
+    const { mustClaim, ...cleared } = this.#entry
+    if (mustClaim === true && this.#mayPropose) this.#submit(this.#leader?.proposeEntry(cleared))
+  }
+
+  /** Has a leader's change of the mirror state made. It may be dropped, so the caller repeats it until the entry shows it. */
+  proposeMirror(mirror: PartitionMirror): void {
+    if (this.#mayPropose) this.#submit(this.#leader?.proposeEntry({ ...this.#entry, mirror }))
   }
 
   /** Tiered records were downloaded. */
@@ -369,6 +381,9 @@ export class Partition {
   appendAsLeader(records: Buffer, requiredAcks: number, options: Omit<AppendOptions, 'leaderEpoch'>): AppendOutcome {
     if (!this.isOnline) return failure(ErrorCode.KAFKA_STORAGE_ERROR)
     if (!this.isLeader) return failure(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    if (this.isReadOnly) {
+      return failure(ErrorCode.POLICY_VIOLATION, `${this.topicName} is a mirror, and read-only until it is promoted`)
+    }
     if (requiredAcks === -1 && this.isUnderMinIsr) {
       return failure(
         ErrorCode.NOT_ENOUGH_REPLICAS,

@@ -42,7 +42,8 @@ export async function claim(
   partition.claimed()
   replicas.decideRole(partition)
   writer.checkElected()
-  if (trailer !== undefined && matches(log, manifest))
+  // The next offsets of a mirror are its source's, which has the markers.
+  if (trailer !== undefined && matches(log, manifest) && !partition.isReadOnly)
     endTieredTransactions(partition, manifest, trailer, clock.wallMs())
 }
 

@@ -59,6 +59,8 @@ export class MarkerWriter {
     if (target.topicName === TRANSACTION_STATE_TOPIC) return ErrorCode.INVALID_TOPIC_EXCEPTION
     const partition = this.#options.replicas.findLeader(target.topicName, target.partition, target.leaderEpoch)
     if (typeof partition === 'number') return partition
+    // No local transaction has records in a mirror, and its coordinator would retry a refused marker for ever.
+    if (partition.isReadOnly) return marker.prepareOffset < 0 ? ErrorCode.POLICY_VIOLATION : ErrorCode.NONE
     const { log, leaderEpoch } = partition
     const last = this.lastMarker(partition, marker.producerId)
     if (isDuplicate(marker, last)) return this.#whenCommitted(partition)

@@ -282,6 +282,12 @@ export function setAttributes(buffer: Buffer, position: number, value: number): 
   updateCrc(buffer, position)
 }
 
+/** Writes the producer id and the CRC. */
+export function setProducerId(buffer: Buffer, position: number, value: number): void {
+  writeInt64(buffer, value, position + PRODUCER_ID)
+  updateCrc(buffer, position)
+}
+
 /** Makes the stated CRC right. */
 export function updateCrc(buffer: Buffer, position: number): void {
   buffer.writeUInt32BE(computeCrc(buffer, position), position + CRC)

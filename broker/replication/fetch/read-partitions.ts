@@ -141,8 +141,9 @@ function resultWithoutRecords(
   // A new leader may still be writing what it took as a follower: those offsets are there, and are only not to be read yet.
   if (isOutOfRange || request.fetchOffset > log.nextOffset) {
     partition.stats.failedFetchRequests++
-    // What a follower does not have yet its leader may well have.
-    const isAhead = !partition.isLeader && request.fetchOffset > log.nextOffset
+    // What a follower does not have yet its leader may well have, and likewise a mirror's source.
+    const isBehind = !partition.isLeader || (partition.isReadOnly && params.follower === undefined)
+    const isAhead = isBehind && request.fetchOffset > log.nextOffset
     const errorCode = isAhead ? ErrorCode.OFFSET_NOT_AVAILABLE : ErrorCode.OFFSET_OUT_OF_RANGE
     return isAhead || params.follower !== undefined ? { ...resultOf(partition), errorCode } : failedResult(errorCode)
   }

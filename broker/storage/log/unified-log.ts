@@ -50,7 +50,7 @@ import type {
 } from './log-types.ts'
 import { LogWriter } from '../write/log-writer.ts'
 import { journalKey } from '../write/journal/journal-frame.ts'
-import type { ProducerStateEntry, LastRecord } from '../producer/producer-state.ts'
+import { FIRST_MIRRORED_PRODUCER_ID, type ProducerStateEntry, type LastRecord } from '../producer/producer-state.ts'
 import type { ProducerStateManager } from '../producer/producer-state-manager.ts'
 import type { RemoteHistory, RemoteTier } from './remote-tier.ts'
 import { RollPolicy } from './roll-policy.ts'
@@ -253,10 +253,12 @@ export class UnifiedLog {
     return this.#core.parts.producers.producerIdCount
   }
 
-  /** The largest producer id in the producer state, -1 without one. */
+  /** The largest local producer id in the producer state, -1 without one. */
   get highestProducerId(): number {
     let highest = -1
-    for (const { producerId } of this.#core.parts.producers.activeProducers()) highest = Math.max(highest, producerId)
+    for (const { producerId } of this.#core.parts.producers.activeProducers()) {
+      if (producerId < FIRST_MIRRORED_PRODUCER_ID) highest = Math.max(highest, producerId)
+    }
     return highest
   }
 

@@ -7,6 +7,8 @@ import * as recordBatch from '../../protocol/records/record-batch.ts'
 /** Batches of a producer that are remembered, so that a repeated one is recognised: as many as it may have in flight. */
 export const BATCHES_TO_RETAIN = 5
 export const NO_TXN = -1
+/** Ids from here on belong to producers of another cluster, and are never handed out (docs/design/mirroring.md, M3). */
+export const FIRST_MIRRORED_PRODUCER_ID = 2 ** 52
 
 /** Kafka's error codes that a producer's state can cause. */
 export const producerStateErrorCodes = {

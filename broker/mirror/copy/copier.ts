@@ -1,0 +1,262 @@
+/**
+ * Copies the partitions of one Mirror that this broker leads: finds their leaders on the source (M6), resumes each copy there,
+ * and starts over after any failure. Nothing that goes wrong with one partition or one source broker holds up another.
+ */
+import { asError } from '../../../common/as-error.ts'
+import { backoffMs } from '../../../common/backoff.ts'
+import type { TimerHandle } from '../../../common/timers.ts'
+import { TokenBucket } from '../../../common/token-bucket.ts'
+import type { MirrorProblem, TopicCopyReport } from '../../../crds/types/mirror.ts'
+import { SourceError } from '../../peers/source-error.ts'
+import { ErrorCode } from '../../protocol/error-codes.ts'
+import type { Partition } from '../../replication/partition.ts'
+import type { MirrorContext } from '../mirror-context.ts'
+import { refusal, type SourceCluster, type SourceMetadata } from '../source-cluster.ts'
+import { topicReports } from './copy-report.ts'
+import type { FetchBudget } from './fetch-budget.ts'
+import { PartitionCopy } from './partition-copy.ts'
+import { type FetcherOwner, SourceFetcher } from './source-fetcher.ts'
+import { describeLogs } from './source-logs.ts'
+
+interface Route {
+  readonly copy: PartitionCopy
+  /** The source's leader, from when the copy begins to resume there until it fails. */
+  nodeId: number | undefined
+  isFetching: boolean
+  failures: number
+  retryAtMs: number
+  problem: MirrorProblem | undefined
+}
+
+const MIN_BACKOFF_MS = 100
+const MAX_BACKOFF_MS = 5000
+/** Fewer failures in a row are taken for a leader change. */
+const TRANSIENT_FAILURES = 3
+/** A deposed leader that is cut off from its controller goes on answering. */
+const METADATA_INTERVAL_MS = 10_000
+
+export class Copier implements FetcherOwner {
+  readonly #context: MirrorContext
+  readonly #source: SourceCluster
+  readonly #budget: FetchBudget
+  readonly #routes = new Map<Partition, Route>()
+  /** By node id. */
+  readonly #fetchers = new Map<number, SourceFetcher>()
+  readonly #throttle = new TokenBucket()
+  #throttleTimer: TimerHandle | undefined
+  #isDescribing = false
+  #describedMs: number
+  #specChangedMs: number
+
+  constructor(context: MirrorContext, source: SourceCluster, budget: FetchBudget) {
+    this.#context = context
+    this.#source = source
+    this.#budget = budget
+    this.#describedMs = this.#specChangedMs = context.clock.monotonicMs()
+    for (const partition of context.replicas.partitions()) this.update(partition)
+  }
+
+  get report(): Record<string, TopicCopyReport> {
+    const full = { reason: 'DiskFull', message: `broker ${this.#context.brokerId} has too little disk space` } as const
+    const states = [...this.#routes.values()].map(({ copy, problem }) => ({
+      copy,
+      problem: copy.stopped?.problem ?? problem ?? (this.#context.hasSpace() ? undefined : full),
+    }))
+    return topicReports(states, this.#specChangedMs, this.#context.clock)
+  }
+
+  /** A promotion may have been requested: no partition is quiet until the source has been asked again (M11). */
+  specChanged(): void {
+    this.#specChangedMs = this.#context.clock.monotonicMs()
+  }
+
+  /** Starts or stops copying, as the partition's role and entry say. */
+  update(partition: Partition): void {
+    const { mirror } = partition.entry
+    const isCopied = mirror?.state === 'following' && mirror.name === this.#source.mirror.metadata.name
+    const leadership = isCopied ? partition.leadership : undefined
+    const route = this.#routes.get(partition)
+    if (route?.copy.leadership === leadership) return
+    if (route !== undefined) this.#remove(route)
+    if (leadership === undefined || mirror === undefined) return
+    const copy = new PartitionCopy(this.#context, leadership, mirror)
+    const unrouted = { nodeId: undefined, isFetching: false, failures: 0, retryAtMs: -Infinity, problem: undefined }
+    this.#routes.set(partition, { copy, ...unrouted })
+  }
+
+  tick(): void {
+    const nowMs = this.#context.clock.monotonicMs()
+    const isRefresh = nowMs - this.#describedMs >= METADATA_INTERVAL_MS
+    const due: Route[] = []
+    for (const route of this.#routes.values()) {
+      const { copy, nodeId, retryAtMs, isFetching } = route
+      copy.updateEntry()
+      if (isFetching) copy.followLogStart()
+      if (nodeId === undefined ? retryAtMs <= nowMs && copy.stopped === undefined : isRefresh) due.push(route)
+    }
+    this.#advance()
+    if (due.length === 0 || this.#isDescribing) return
+    if (isRefresh) this.#describedMs = nowMs
+    void this.#route(due)
+  }
+
+  close(): void {
+    this.#throttleTimer?.cancel()
+    for (const route of this.#routes.values()) this.#remove(route)
+  }
+
+  allowedBytes(): number {
+    const { clock, timers, hasSpace } = this.#context
+    const rate = this.#source.mirror.spec.maxBytesPerSecond
+    if (!hasSpace()) return 0
+    const left = rate === undefined ? Infinity : this.#throttle.left(rate, rate / 10, clock.monotonicMs())
+    if (rate === undefined || left > 0) return this.#budget.responseBytes(rate ?? Infinity)
+    this.#throttleTimer ??= timers.schedule(Math.min(1000, 1 - (left / rate) * 1000), () => {
+      this.#throttleTimer = undefined
+      this.#advance()
+    })
+    return 0
+  }
+
+  received(bytes: number): void {
+    if (this.#source.mirror.spec.maxBytesPerSecond !== undefined) this.#throttle.take(bytes)
+  }
+
+  succeeded({ partition }: PartitionCopy): void {
+    const route = this.#routes.get(partition)
+    if (route === undefined) return
+    route.failures = 0
+    route.problem = undefined
+  }
+
+  failed({ partition }: PartitionCopy, error: SourceError): void {
+    const route = this.#routes.get(partition)
+    if (route !== undefined) this.#retry(route, error)
+  }
+
+  #advance(): void {
+    // The first one goes last next time, or it would take all of a throttle.
+    for (const [nodeId, fetcher] of [...this.#fetchers].slice(0, 1)) {
+      this.#fetchers.delete(nodeId)
+      this.#fetchers.set(nodeId, fetcher)
+    }
+    for (const fetcher of this.#fetchers.values()) fetcher.advance()
+  }
+
+  async #route(routes: readonly Route[]): Promise<void> {
+    this.#isDescribing = true
+    const names = new Set(routes.map(({ copy }) => copy.partition.topicName))
+    const metadata = await this.#source.describe([...names]).catch(asError)
+    this.#isDescribing = false
+    const moved: Route[] = []
+    for (const route of routes.filter((each) => this.#isCurrent(each) && each.copy.stopped === undefined)) {
+      const { copy, nodeId, isFetching } = route
+      const leader = metadata instanceof Error ? metadata : leaderOf(copy, metadata)
+      if (leader instanceof Error) {
+        if (nodeId === undefined) this.#retry(route, leader)
+      } else if (nodeId === undefined || (isFetching && leader.leaderEpoch > copy.sourceLeaderEpoch)) {
+        this.#disconnect(route)
+        route.nodeId = leader.leaderId
+        copy.sourceLeaderEpoch = leader.leaderEpoch
+        moved.push(route)
+      }
+    }
+    for (const [nodeId, ofNode] of Map.groupBy(moved, (route) => route.nodeId ?? -1)) void this.#resume(nodeId, ofNode)
+  }
+
+  async #resume(nodeId: number, routes: readonly Route[]): Promise<void> {
+    const copies = routes.map(({ copy }) => copy)
+    const logOf = await describeLogs(this.#source, nodeId, copies).catch(asError)
+    const resumed: Route[] = []
+    const attempt = async (route: Route, step: () => unknown): Promise<void> => {
+      try {
+        if (this.#isCurrent(route)) await step()
+      } catch (error) {
+        this.#retry(route, asError(error))
+      }
+    }
+    // One after the other, since each reads a batch.
+    for (const route of routes) {
+      await attempt(route, async () => {
+        if (logOf instanceof Error) throw logOf
+        await route.copy.resume(...logOf(route.copy))
+        resumed.push(route)
+      })
+    }
+    for (const route of resumed) {
+      await attempt(route, () => {
+        this.#fetcherFor(nodeId).add(route.copy)
+        route.isFetching = true
+      })
+    }
+    this.#fetchers.get(nodeId)?.advance()
+  }
+
+  #fetcherFor(nodeId: number): SourceFetcher {
+    let fetcher = this.#fetchers.get(nodeId)
+    if (fetcher === undefined) {
+      this.#fetchers.set(nodeId, (fetcher = new SourceFetcher(this.#context, this.#source.connect(nodeId), this)))
+      this.#budget.fetcherCount++
+    }
+    return fetcher
+  }
+
+  #retry(route: Route, error: Error): void {
+    if (!this.#isCurrent(route)) return
+    const { clock, logger } = this.#context
+    this.#disconnect(route)
+    route.retryAtMs = clock.monotonicMs() + backoffMs(route.failures++, MIN_BACKOFF_MS, MAX_BACKOFF_MS)
+    const { key: partition } = route.copy.partition
+    if (!(error instanceof SourceError)) logger.warn({ partition, err: error }, 'could not resume a mirrored partition')
+    else if (error.reason !== 'SourceUnreachable' || route.failures >= TRANSIENT_FAILURES) {
+      if (route.problem?.reason !== error.reason)
+        logger.warn({ partition, ...error.problem }, 'cannot copy a partition')
+      route.problem = error.problem
+    }
+  }
+
+  #disconnect(route: Route): void {
+    const { copy, nodeId = -1 } = route
+    route.nodeId = undefined
+    route.isFetching = false
+    copy.progress.disconnected()
+    const fetcher = this.#fetchers.get(nodeId)
+    fetcher?.remove(copy)
+    if (fetcher?.isEmpty !== true) return
+    fetcher.close()
+    this.#fetchers.delete(nodeId)
+    this.#budget.fetcherCount--
+  }
+
+  #remove(route: Route): void {
+    this.#disconnect(route)
+    this.#routes.delete(route.copy.partition)
+  }
+
+  #isCurrent(route: Route): boolean {
+    return this.#routes.get(route.copy.partition) === route
+  }
+}
+
+function leaderOf(
+  { from, partition, sourceLeaderEpoch }: PartitionCopy,
+  { clusterId, topics }: SourceMetadata,
+): { leaderId: number; leaderEpoch: number } | SourceError {
+  const { topicName, key } = partition
+  if (clusterId !== from.clusterId) {
+    return new SourceError('SourceGone', `the source is not the cluster from which ${topicName} was copied`)
+  }
+  const topic = topics.get(topicName)
+  if (topic === undefined || topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
+    return new SourceError('SourceGone', `${topicName} was deleted on the source`)
+  }
+  if (topic.errorCode !== ErrorCode.NONE) return refusal(topic.errorCode, topicName)
+  if (topic.topicId !== from.topicId) return new SourceError('SourceGone', `${topicName} was recreated on the source`)
+  const index = partition.partition
+  const listed = topic.partitions[index]
+  const found = listed?.partitionIndex === index ? listed : topic.partitions.find((p) => p.partitionIndex === index)
+  if (found === undefined || found.leaderId < 0 || found.leaderEpoch < sourceLeaderEpoch) {
+    return new SourceError('SourceUnreachable', `${key} has no leader on the source`)
+  }
+  return found
+}

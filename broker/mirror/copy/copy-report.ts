@@ -1,0 +1,48 @@
+import type { Clock } from '../../../common/clock.ts'
+import type { MirrorProblem, TopicCopyReport } from '../../../crds/types/mirror.ts'
+import { openTransactions } from './own-batches.ts'
+import type { PartitionCopy } from './partition-copy.ts'
+
+interface CopyState {
+  readonly copy: PartitionCopy
+  readonly problem: MirrorProblem | undefined
+}
+
+/** By topic name. A partition is quiet only if the source was asked about it after `notBeforeMs`. */
+export function topicReports(
+  states: readonly CopyState[],
+  notBeforeMs: number,
+  clock: Clock,
+): Record<string, TopicCopyReport> {
+  const topics = [...Map.groupBy(states, ({ copy }) => copy.partition.topicName)]
+  return Object.fromEntries(topics.map(([name, ofTopic]) => [name, topicReport(ofTopic, notBeforeMs, clock)]))
+}
+
+function topicReport(states: readonly CopyState[], notBeforeMs: number, clock: Clock): TopicCopyReport {
+  const nowMs = clock.monotonicMs()
+  let lag = 0
+  let caughtUpMs = nowMs
+  let quietPartitions = 0
+  let openCount = 0
+  let lostOffsets = 0
+  for (const { copy, problem } of states) {
+    const { log } = copy.partition
+    const ownLag = copy.progress.lag(log.highWatermark, nowMs)
+    const isStable = log.lastStableOffset === log.nextOffset
+    lag += ownLag ?? NaN
+    caughtUpMs = Math.min(caughtUpMs, copy.progress.caughtUpMs ?? NaN)
+    if (ownLag === 0 && isStable && problem === undefined && copy.progress.isQuiet(notBeforeMs)) quietPartitions++
+    if (!isStable) openCount += openTransactions(log).length
+    lostOffsets += copy.lostOffsets
+  }
+  const first = states.find(({ copy }) => copy.stopped !== undefined) ?? states.find(({ problem }) => problem)
+  return {
+    partitions: states.length,
+    quietPartitions,
+    ...(!Number.isNaN(lag) && { lag }),
+    ...(!Number.isNaN(caughtUpMs) && { caughtUpAt: new Date(clock.wallMs() - (nowMs - caughtUpMs)).toISOString() }),
+    ...(openCount > 0 && { openTransactions: openCount }),
+    ...(lostOffsets > 0 && { lostOffsets }),
+    ...(first?.problem && { problem: first.problem }),
+  }
+}

@@ -1,0 +1,215 @@
+/**
+ * The copy of one partition during one local leadership: decides what may be appended (M5, M7, M8). It only ever appends, and
+ * moves the log start. A method that throws a SourceError has the copy resumed later, from `resume`.
+ */
+import type { MirroredFrom, StopReason } from '../../../crds/types/mirror.ts'
+import { SourceError } from '../../peers/source-error.ts'
+import * as recordBatch from '../../protocol/records/record-batch.ts'
+import type { Leadership, Partition } from '../../replication/partition.ts'
+import type { MirrorContext } from '../mirror-context.ts'
+import { CopyProgress } from './copy-progress.ts'
+import { compareBatches, readLastHeader } from './last-batch.ts'
+import { abortAndFill, openTransactions } from './own-batches.ts'
+import { checkBatches, type Continuation, continuation, malformed } from './source-batches.ts'
+
+/** What the source's leader says of its log. */
+export interface SourceLog {
+  readonly logStartOffset: number
+  readonly highWatermark: number
+}
+
+/** A deposed leader of the source may answer with a shorter log for a while. */
+const SHORTER_LOG_MS = 60_000
+const MIN_RECORD_INTERVAL_MS = 10_000
+
+const STOP_MESSAGES: Readonly<Record<StopReason, string>> = {
+  Diverged: 'the source no longer has the records that were copied, as after an unclean election',
+  Stale: 'the source may have removed tombstones or transaction markers before they were copied',
+}
+
+export class PartitionCopy {
+  readonly partition: Partition
+  readonly leadership: Leadership
+  readonly from: MirroredFrom
+  readonly progress = new CopyProgress()
+  /** The highest leader epoch of the source that was seen. */
+  sourceLeaderEpoch = -1
+  /** Of the last batch that was fetched in this leadership. */
+  last: Continuation['last']
+  lostOffsets = 0
+  readonly #context: Pick<MirrorContext, 'clock' | 'logger'>
+  /** The header of the last batch, until the source has confirmed it. */
+  #unconfirmed: Buffer | undefined
+  #sourceStartOffset = 0
+  #shorterSinceMs: number | undefined
+  #stopped: StopReason | undefined
+  /** Wall clock. The source cannot have removed a tombstone that the copy needs within `delete.retention.ms` of it. */
+  #completeMs: number
+
+  constructor(context: Pick<MirrorContext, 'clock' | 'logger'>, leadership: Leadership, from: MirroredFrom) {
+    this.#context = context
+    this.partition = leadership.partition
+    this.leadership = leadership
+    this.from = from
+    this.#stopped = this.partition.entry.mirror?.stopped
+    this.#completeMs = this.partition.entry.mirror?.caughtUpMs ?? context.clock.wallMs()
+  }
+
+  /** Why the copy has ended for good, if it has. */
+  get stopped(): SourceError | undefined {
+    return this.#stopped && this.#error(this.#stopped)
+  }
+
+  /** Undefined while the copy has to wait for the log or the store. */
+  get fetchOffset(): number | undefined {
+    const { log, entry } = this.partition
+    if (log.config.cleanupPolicy.compact && entry.mirror?.caughtUpMs === undefined) return undefined
+    if (this.#unconfirmed !== undefined) return recordBatch.lastOffset(this.#unconfirmed, 0)
+    if (this.#sourceStartOffset <= log.nextOffset) return log.nextOffset
+    // Open transactions are about to be aborted, which no reader of their records may see.
+    return this.#isEmpty ? this.#sourceStartOffset : undefined
+  }
+
+  /** Before fetching from a leader. `epochEnd`: its answer for the epoch of {@link last} (KIP-320). */
+  async resume(source: SourceLog, epochEnd: { leaderEpoch: number; endOffset: number } | undefined): Promise<void> {
+    const { log } = this.partition
+    const { last } = this
+    if (last !== undefined && epochEnd !== undefined && epochEnd.endOffset >= 0) {
+      if (epochEnd.leaderEpoch < last.epoch || epochEnd.endOffset < last.endOffset) throw this.#stop('Diverged')
+    }
+    if (source.highWatermark < log.nextOffset) {
+      const nowMs = this.#context.clock.monotonicMs()
+      this.#shorterSinceMs ??= nowMs
+      throw nowMs - this.#shorterSinceMs >= SHORTER_LOG_MS ? this.#stop('Diverged') : this.#error('Diverged')
+    }
+    const header = await readLastHeader(log)
+    const isAtSource = header !== undefined && recordBatch.lastOffset(header, 0) >= source.logStartOffset
+    this.#unconfirmed = isAtSource ? header : undefined
+    if (!isAtSource) this.#confirm('removed')
+    this.#note(source)
+    this.followLogStart()
+  }
+
+  /** Takes the source's response to {@link fetchOffset}. Returns whether that appended anything. */
+  take(source: SourceLog, records: Buffer): boolean {
+    const { log, leaderEpoch, stats } = this.partition
+    const fetchOffset = this.fetchOffset ?? Infinity
+    if (source.highWatermark < log.nextOffset) {
+      throw new SourceError('SourceUnreachable', `the source's leader of ${this.partition.key} is behind the copy`)
+    }
+    this.#note(source)
+    const batches = checkBatches(records, source.highWatermark)
+    if (batches.length === 0 && recordBatch.batchEnd(records, 0) >= 0 && fetchOffset < source.highWatermark) {
+      throw malformed('a batch beyond its high watermark')
+    }
+    if (this.#unconfirmed !== undefined) {
+      if (batches.length === 0) return false
+      this.#confirm(compareBatches(this.#unconfirmed, batches))
+    }
+    const skip = fetchOffset > log.nextOffset ? this.#skip(fetchOffset, source, batches) : undefined
+    const next = continuation(batches, skip?.endOffset ?? log.nextOffset, leaderEpoch)
+    if (next === undefined) throw this.#stop('Diverged')
+    this.#updateCompleteMs()
+    if (next.hasMissingOffsets && this.#mayHaveMissedTombstones) throw this.#stop('Stale')
+    const parts = [...(skip?.batches ?? []), ...next.parts]
+    const lostOffsets = skip !== undefined && log.nextOffset > 0 ? fetchOffset - log.nextOffset : 0
+    if (parts.length > 0) stats.bytesIn += this.#append(parts)
+    stats.recordsIn += next.recordCount
+    this.lostOffsets += lostOffsets
+    this.last = next.last ?? this.last
+    return parts.length > 0
+  }
+
+  /** The source answered a request that named this partition and was sent at `sentMs`. */
+  observed(sentMs: number): void {
+    if (this.#unconfirmed === undefined) this.progress.observed(sentMs, this.partition.highWatermark)
+  }
+
+  followLogStart(): void {
+    const { log, key } = this.partition
+    const offset = Math.min(this.#sourceStartOffset, log.highWatermark)
+    if (this.#unconfirmed !== undefined || this.#stopped !== undefined || offset <= log.logStartOffset) return
+    if (this.leadership.end !== undefined) return
+    log.deleteRecordsBefore(offset).catch((error: unknown) => {
+      this.#context.logger.warn({ partition: key, err: error }, 'the log start could not follow the source')
+    })
+  }
+
+  /** Brings what a successor has to know into the entry. */
+  updateEntry(): void {
+    const { partition } = this
+    const { mirror } = partition.entry
+    if (mirror === undefined || mirror.stopped !== undefined) return
+    const { cleanupPolicy, deleteRetentionMs } = partition.log.config
+    if (this.#stopped !== undefined) partition.proposeMirror({ ...mirror, stopped: this.#stopped })
+    else if (cleanupPolicy.compact) {
+      this.#updateCompleteMs()
+      const ageMs = this.#completeMs - (mirror.caughtUpMs ?? -Infinity)
+      if (ageMs < Math.max(deleteRetentionMs / 8, MIN_RECORD_INTERVAL_MS)) return
+      partition.proposeMirror({ ...mirror, caughtUpMs: Math.floor(this.#completeMs) })
+    }
+  }
+
+  get #isEmpty(): boolean {
+    return this.partition.log.logStartOffset >= this.partition.log.nextOffset
+  }
+
+  get #mayHaveMissedTombstones(): boolean {
+    const { cleanupPolicy, deleteRetentionMs } = this.partition.log.config
+    return cleanupPolicy.compact && this.#context.clock.wallMs() - this.#completeMs > deleteRetentionMs
+  }
+
+  #updateCompleteMs(): void {
+    const { clock } = this.#context
+    const ageMs = this.#isEmpty ? 0 : clock.monotonicMs() - (this.progress.caughtUpMs ?? -Infinity)
+    this.#completeMs = Math.max(this.#completeMs, clock.wallMs() - ageMs)
+  }
+
+  #note({ logStartOffset, highWatermark }: SourceLog): void {
+    if (logStartOffset > highWatermark) throw malformed('a log that ends before it starts')
+    this.#sourceStartOffset = logStartOffset
+    this.progress.sourceEndsAt(highWatermark, this.#context.clock.monotonicMs())
+  }
+
+  #confirm(comparison: ReturnType<typeof compareBatches>): void {
+    const isDoubtful = comparison === 'removed' && this.#shorterSinceMs !== undefined
+    if (comparison === 'different' || isDoubtful) throw this.#stop('Diverged')
+    this.#unconfirmed = undefined
+    this.#shorterSinceMs = undefined
+  }
+
+  /** What takes the offsets that the source deleted before they were copied. The markers among them are lost too (M8). */
+  #skip(startOffset: number, source: SourceLog, batches: Buffer): { batches: Buffer[]; endOffset: number } | undefined {
+    const { log, leaderEpoch } = this.partition
+    if (batches.length === 0 && source.highWatermark > startOffset) return undefined
+    const firstOffset = batches.length === 0 ? startOffset : recordBatch.baseOffset(batches, 0)
+    const endOffset = Math.min(firstOffset, startOffset)
+    if (endOffset <= log.nextOffset) return undefined
+    if (openTransactions(log).length > endOffset - log.nextOffset) throw this.#stop('Stale')
+    return { batches: abortAndFill(log, endOffset, leaderEpoch, this.#context.clock.wallMs()), endOffset }
+  }
+
+  #append(parts: readonly Buffer[]): number {
+    const { log, leaderEpoch } = this.partition
+    const records = parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts)
+    const outcome = log.appendAsFollower(records, leaderEpoch)
+    if (!outcome.ok || outcome.info.sizeBytes < records.length) {
+      throw malformed(`a batch that the log of ${this.partition.key} refuses, at offset ${log.nextOffset}`)
+    }
+    return records.length
+  }
+
+  #stop(reason: StopReason): SourceError {
+    this.#stopped = reason
+    const { key, log } = this.partition
+    this.#context.logger.error(
+      { partition: key, reason, endOffset: log.nextOffset },
+      'a mirrored partition has stopped',
+    )
+    return this.#error(reason)
+  }
+
+  #error(reason: StopReason): SourceError {
+    return new SourceError(reason, `${this.partition.key}: ${STOP_MESSAGES[reason]}`)
+  }
+}

@@ -1,0 +1,24 @@
+import type { Partition } from '../../replication/partition.ts'
+import type { MirrorContext } from '../mirror-context.ts'
+import { abortAndFill } from './own-batches.ts'
+
+/**
+ * Takes the next step of a promotion on the leader of a `sealing` partition (M12). Each step follows from the entry and the
+ * log alone, and waits until the one before is committed, so a successor goes on where its predecessor stopped.
+ */
+export function seal(partition: Partition, { clock, logger }: Pick<MirrorContext, 'clock' | 'logger'>): void {
+  const { log, leaderEpoch, key } = partition
+  const { mirror } = partition.entry
+  if (mirror === undefined || log.highWatermark < log.nextOffset) return
+  if (mirror.endOffset === undefined) {
+    partition.proposeMirror({ ...mirror, endOffset: log.nextOffset })
+    return
+  }
+  const batches = abortAndFill(log, mirror.endOffset + (mirror.offsetGap ?? 0), leaderEpoch, clock.wallMs())
+  if (batches.length === 0) {
+    partition.proposeMirror({ ...mirror, state: 'promoted' })
+    return
+  }
+  const outcome = log.appendAsFollower(Buffer.concat(batches), leaderEpoch)
+  if (!outcome.ok) logger.warn({ partition: key, reason: outcome.message }, 'could not seal a mirrored partition')
+}

@@ -1,0 +1,94 @@
+/** Asks a leader of the source about its logs, before their copies resume. */
+import { ErrorCode } from '../../protocol/error-codes.ts'
+import { listOffsetsRequest, listOffsetsResponse } from '../../protocol/messages/02-list-offsets.ts'
+import {
+  offsetForLeaderEpochRequest,
+  offsetForLeaderEpochResponse,
+} from '../../protocol/messages/23-offset-for-leader-epoch.ts'
+import { partitionKey } from '../../../crds/types/partition-slice.ts'
+import { refusal, type SourceCluster } from '../source-cluster.ts'
+import type { PartitionCopy } from './partition-copy.ts'
+import { malformed } from './source-batches.ts'
+
+const LIST_OFFSETS_API = { request: listOffsetsRequest, response: listOffsetsResponse, apiVersion: 7 }
+const EPOCH_END_API = { request: offsetForLeaderEpochRequest, response: offsetForLeaderEpochResponse, apiVersion: 4 }
+const EARLIEST = -2
+/** Until a new leader's high watermark has reached its epoch, this gets OFFSET_NOT_AVAILABLE (KIP-207). */
+const LATEST = -1
+const CONSUMER = -1
+
+/** Resolves with a function that gives the arguments for a copy's `resume`, or throws that partition's error. */
+export async function describeLogs(
+  source: SourceCluster,
+  nodeId: number,
+  copies: readonly PartitionCopy[],
+): Promise<(copy: PartitionCopy) => Parameters<PartitionCopy['resume']>> {
+  const starts = await listOffsets(source, nodeId, copies, EARLIEST)
+  const ends = await listOffsets(source, nodeId, copies, LATEST)
+  const epochEnds = await listEpochEnds(source, nodeId, copies.filter(hasEpoch))
+  return (copy) => {
+    const { key } = copy.partition
+    const log = { logStartOffset: resultOf(starts, key).offset, highWatermark: resultOf(ends, key).offset }
+    if (log.logStartOffset < 0 || log.highWatermark < 0) throw malformed(`no offsets for ${key}`)
+    return [log, hasEpoch(copy) ? resultOf(epochEnds, key) : undefined]
+  }
+}
+
+function hasEpoch({ last }: PartitionCopy): boolean {
+  return last !== undefined && last.epoch >= 0
+}
+
+async function listOffsets(
+  source: SourceCluster,
+  nodeId: number,
+  copies: readonly PartitionCopy[],
+  timestamp: number,
+): Promise<Map<string, { errorCode: number; offset: number }>> {
+  const { topics } = await source.send(nodeId, LIST_OFFSETS_API, {
+    replicaId: CONSUMER,
+    topics: byTopic(copies).map(([name, ofTopic]) => ({
+      name,
+      partitions: ofTopic.map(({ partition, sourceLeaderEpoch }) => ({
+        partitionIndex: partition.partition,
+        currentLeaderEpoch: sourceLeaderEpoch,
+        timestamp,
+      })),
+    })),
+  })
+  return new Map(
+    topics.flatMap(({ name, partitions }) => partitions.map((each) => [partitionKey(name, each.partitionIndex), each])),
+  )
+}
+
+async function listEpochEnds(
+  source: SourceCluster,
+  nodeId: number,
+  copies: readonly PartitionCopy[],
+): Promise<Map<string, { errorCode: number; leaderEpoch: number; endOffset: number }>> {
+  if (copies.length === 0) return new Map()
+  const { topics } = await source.send(nodeId, EPOCH_END_API, {
+    replicaId: CONSUMER,
+    topics: byTopic(copies).map(([topic, ofTopic]) => ({
+      topic,
+      partitions: ofTopic.map(({ partition, sourceLeaderEpoch, last }) => ({
+        partition: partition.partition,
+        currentLeaderEpoch: sourceLeaderEpoch,
+        leaderEpoch: last?.epoch ?? -1,
+      })),
+    })),
+  })
+  return new Map(
+    topics.flatMap(({ topic, partitions }) => partitions.map((each) => [partitionKey(topic, each.partition), each])),
+  )
+}
+
+function byTopic(copies: readonly PartitionCopy[]): [string, PartitionCopy[]][] {
+  return [...Map.groupBy(copies, ({ partition }) => partition.topicName)]
+}
+
+function resultOf<Result extends { errorCode: number }>(results: ReadonlyMap<string, Result>, key: string): Result {
+  const result = results.get(key)
+  if (result === undefined) throw malformed(`nothing for ${key}`)
+  if (result.errorCode !== ErrorCode.NONE) throw refusal(result.errorCode, key)
+  return result
+}

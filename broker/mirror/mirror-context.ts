@@ -1,0 +1,21 @@
+import type { Clock } from '../../common/clock.ts'
+import type { Logger } from '../../common/logger.ts'
+import type { Timers } from '../../common/timers.ts'
+import type { ResourceStore } from '../../store/resource-store.ts'
+import type { MetadataCache } from '../metadata/metadata-cache.ts'
+import type { SourceNetworks } from '../peers/peer-network.ts'
+import type { ReplicaManager } from '../replication/replica-manager.ts'
+
+/** What mirroring needs of its broker. */
+export interface MirrorContext {
+  readonly brokerId: number
+  readonly store: ResourceStore
+  readonly metadata: MetadataCache
+  readonly replicas: ReplicaManager
+  readonly sources: SourceNetworks
+  /** Whether the volume has room for copied records. */
+  readonly hasSpace: () => boolean
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly logger: Logger
+}

@@ -1,0 +1,83 @@
+/**
+ * Mirroring on one broker (docs/design/mirroring.md). It is loaded once `mirror.version` is finalized, runs each Mirror, and
+ * seals partitions, which needs no Mirror.
+ */
+import { isDeepStrictEqual } from 'node:util'
+import type { TimerHandle } from '../../common/timers.ts'
+import type { Mirror } from '../../crds/types/mirror.ts'
+import type { Watch, WatchEvent } from '../../store/resource-store.ts'
+import type { Partition } from '../replication/partition.ts'
+import { FetchBudget } from './copy/fetch-budget.ts'
+import { seal } from './copy/seal.ts'
+import type { MirrorContext } from './mirror-context.ts'
+import { RunningMirror } from './running-mirror.ts'
+
+const TICK_MS = 200
+
+export class Mirroring {
+  readonly #context: MirrorContext
+  readonly #running = new Map<string, RunningMirror>()
+  readonly #sealing = new Set<Partition>()
+  readonly #budget = new FetchBudget()
+  readonly #watch: Watch
+  readonly #unsubscribe: () => void
+  #timer: TimerHandle | undefined
+
+  constructor(context: MirrorContext) {
+    this.#context = context
+    this.#watch = context.store.watch('Mirror', (event) => this.#onMirror(event))
+    this.#unsubscribe = context.replicas.subscribe((partition) => this.#onPartition(partition))
+    for (const partition of context.replicas.partitions()) this.#onPartition(partition)
+    this.#tick()
+  }
+
+  get mirrors(): Iterable<RunningMirror> {
+    return this.#running.values()
+  }
+
+  close(): void {
+    this.#watch.close()
+    this.#unsubscribe()
+    this.#timer?.cancel()
+    for (const name of this.#running.keys()) this.#stop(name)
+  }
+
+  #onMirror(event: WatchEvent<'Mirror'>): void {
+    if (event.type === 'put') this.#run(event.object)
+    else if (event.type === 'delete') this.#stop(event.object.metadata.name)
+    else {
+      const names = new Set(event.items.map(({ metadata }) => metadata.name))
+      for (const name of this.#running.keys()) if (!names.has(name)) this.#stop(name)
+      for (const mirror of event.items) this.#run(mirror)
+    }
+  }
+
+  #run(mirror: Mirror): void {
+    const { name, uid } = mirror.metadata
+    const running = this.#running.get(name)
+    const before = running?.source.mirror
+    if (before?.metadata.uid === uid && isDeepStrictEqual(before.spec.source, mirror.spec.source)) {
+      running?.update(mirror)
+      return
+    }
+    this.#stop(name)
+    this.#running.set(name, new RunningMirror(this.#context, mirror, this.#budget))
+  }
+
+  #stop(name: string): void {
+    this.#running.get(name)?.close()
+    this.#running.delete(name)
+  }
+
+  #onPartition(partition: Partition): void {
+    for (const { copier } of this.#running.values()) copier.update(partition)
+    if (partition.isLeader && partition.entry.mirror?.state === 'sealing') this.#sealing.add(partition)
+    else this.#sealing.delete(partition)
+  }
+
+  #tick(): void {
+    this.#timer = this.#context.timers.schedule(TICK_MS, () => this.#tick())
+    for (const partition of this.#sealing) seal(partition, this.#context)
+    for (const { copier } of this.#running.values()) copier.tick()
+  }
+}

@@ -1,0 +1,32 @@
+import type { Mirror, MirrorReport } from '../../crds/types/mirror.ts'
+import { Copier } from './copy/copier.ts'
+import type { FetchBudget } from './copy/fetch-budget.ts'
+import type { MirrorContext } from './mirror-context.ts'
+import { SourceCluster } from './source-cluster.ts'
+
+/** All that one broker does for one Mirror, for as long as its source stays the same. */
+export class RunningMirror {
+  readonly name: string
+  readonly source: SourceCluster
+  readonly copier: Copier
+
+  constructor(context: MirrorContext, mirror: Mirror, budget: FetchBudget) {
+    this.name = mirror.metadata.name
+    this.source = new SourceCluster(context, mirror)
+    this.copier = new Copier(context, this.source, budget)
+  }
+
+  get report(): MirrorReport {
+    return { topics: this.copier.report }
+  }
+
+  update(mirror: Mirror): void {
+    if (mirror.metadata.generation !== this.source.mirror.metadata.generation) this.copier.specChanged()
+    this.source.mirror = mirror
+  }
+
+  close(): void {
+    this.copier.close()
+    this.source.close()
+  }
+}
