@@ -25,6 +25,7 @@ import { mirroring } from './mirroring/mirroring.ts'
 import { type BenchOptions, type ContestantName, parseOptions, type Part, usage } from './options.ts'
 import { publish, renderReport } from './output/publish.ts'
 import { type Bench, type BenchContext, manyPartitions, recovery, restingMemory, startup } from './parts.ts'
+import { queues } from './queues.ts'
 import { readResults, ResultsFile } from './results.ts'
 import { slowDisk } from './slow-disk.ts'
 import { tiering } from './tiering/tiering.ts'
@@ -57,6 +58,7 @@ const sideParts: Readonly<Partial<Record<Part, SidePart>>> = {
   acls: { run: acls, brokers: 'none' },
   console: { run: webConsole, brokers: 'none' },
   'slow-disk': { run: slowDisk, brokers: 'none' },
+  queues: { run: queues, brokers: 'none', contestants: ['kafka-fsync', 'ottla-fsync', 'kafka'] },
   tiering: { run: tiering, brokers: 'none' },
   mirroring: { run: mirroring, brokers: 'none' },
 } satisfies Record<Exclude<Part, Cell['part']>, SidePart>

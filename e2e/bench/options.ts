@@ -25,6 +25,7 @@ export const allParts = [
   'acls',
   'console',
   'slow-disk',
+  'queues',
   'tiering',
   'mirroring',
 ] as const

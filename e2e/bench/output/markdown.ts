@@ -67,11 +67,40 @@ export function ownSection(results: Results): string {
     const [what = '', name = ''] = label.split(': ')
     return [what, name, figure.unit, spreadText(spread('ottla-fsync'))]
   })
-  const withoutRepeats = rows.map(([what = '', ...rest], index) => [what === rows[index - 1]?.[0] ? '' : what, ...rest])
   return paragraphs([
     `Measured on ${results.machine}.`,
-    table(['Workload', 'Figure', 'Unit', 'Median (range)'], withoutRepeats, 3),
+    table(['Workload', 'Figure', 'Unit', 'Median (range)'], withoutRepeats(rows), 3),
   ])
+}
+
+/** Share groups, beside Kafka with and without fsync. */
+export function queuesSection(results: Results): string {
+  const columns = COLUMNS.filter(([name]) => results.measurements.some(({ contestant }) => contestant === name))
+  const ratios = comparisons.filter(({ ottla, kafka }) =>
+    [ottla, kafka].every((name) => columns.some(([own]) => own === name)),
+  )
+  const rows = measurementRows(results).map(({ label, figure, spread }) => [
+    ...label.split(': '),
+    figure.unit,
+    ...columns.map(([name]) => spreadText(spread(name))),
+    ...ratios.map(({ ottla, kafka }) => ratioText(spread(ottla).median / spread(kafka).median, figure)),
+  ])
+  const header = [
+    'Workload',
+    'Figure',
+    'Unit',
+    ...columns.map(([, title]) => title),
+    ...ratios.map(({ title }) => title),
+  ]
+  return paragraphs([
+    `Apache Kafka ${results.kafkaVersion} and Ottla on ${results.machine}. **Bold** ratios are losses to Kafka.`,
+    table(header, withoutRepeats(rows), 3),
+  ])
+}
+
+/** Empties the first cell of each row that repeats the one above. */
+function withoutRepeats(rows: readonly (readonly string[])[]): string[][] {
+  return rows.map(([first = '', ...rest], index) => [first === rows[index - 1]?.[0] ? '' : first, ...rest])
 }
 
 function comparison(results: Results, plots: readonly Plot[]): string[] {

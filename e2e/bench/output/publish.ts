@@ -6,12 +6,12 @@ import { format, resolveConfig } from 'prettier'
 
 import type { Part } from '../options.ts'
 import type { Results } from '../results.ts'
-import { manualSection, markdownReport, ownSection } from './markdown.ts'
+import { manualSection, markdownReport, ownSection, queuesSection } from './markdown.ts'
 import { createPlots, type Plot } from './plots.ts'
 import { headline } from './summary.ts'
 
 /** Each has a block of its name on the performance page. */
-const OWN_SECTIONS: readonly Part[] = ['tiering', 'mirroring']
+const OWN_SECTIONS: readonly Part[] = ['tiering', 'mirroring', 'queues']
 
 /** Writes the plots to `images` under `base`, which is relative to the Markdown file's `directory`. Returns them with paths from there. */
 function writePlots(results: Results, directory: string, base: string): Plot[] {
@@ -38,7 +38,8 @@ export async function publish(results: Results, root: string): Promise<void> {
   }
   for (const section of OWN_SECTIONS) {
     const measurements = results.measurements.filter(({ part }) => part === section)
-    if (measurements.length > 0) await replaceBlock(page, section, ownSection({ ...results, measurements }))
+    const render = section === 'queues' ? queuesSection : ownSection
+    if (measurements.length > 0) await replaceBlock(page, section, render({ ...results, measurements }))
   }
 }
 

@@ -163,6 +163,29 @@ describe('benchmark report', () => {
     })
   }
 
+  it('writes the section on share groups alone, with the ratios to Kafka', async () => {
+    using root = checkoutCopy()
+    const read = (): string => readFileSync(join(root.path, PAGE), 'utf8')
+    const withoutSection = (): string => read().replace(/queues:start.*queues:end/s, '')
+    const before = withoutSection()
+    const results = resultsOf()
+    for (const [contestant, value] of [
+      ['kafka', 400],
+      ['kafka-fsync', 100],
+      ['ottla-fsync', 300],
+    ] as const) {
+      const metrics = [{ name: 'acknowledged', unit: 'records/s', better: 'higher', value }] as const
+      const conditions = { contestant, round: 1, foreignShare: 0, isDisturbed: false }
+      results.measurements.push({ part: 'queues', what: 'Single records', metrics, ...conditions })
+    }
+    await publish(results, root.path)
+    assertIncludes(
+      read().replace(/ +/g, ' '),
+      '| Single records | acknowledged | records/s | 400 | 100 | 300 | 3.00 | **0.75** |',
+    )
+    assert.equal(withoutSection(), before)
+  })
+
   it('keeps quick runs out of the documentation', async () => {
     assert.throws(() => parseOptions(['--quick', '--docs']), /cannot be combined/)
     await assert.rejects(publish({ ...resultsOf(), quick: true }, 'absent'), /refuses/)
