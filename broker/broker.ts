@@ -69,6 +69,7 @@ import {
 } from '../crds/rules/features.ts'
 import type { ClusterBackup } from './recovery/bucket/cluster-backup.ts'
 import type { Mirroring } from './mirror/mirroring.ts'
+import type { ShareManager } from './share/share-manager.ts'
 import type { Tiering } from './tiering/tiering.ts'
 import { supportsFullInt64 } from './metadata/int64-support-0.1.ts'
 
@@ -148,6 +149,8 @@ export class Broker {
   readonly #producerIds: ProducerIdAllocator
   readonly #validation: ValidationPool
   readonly #snapshots: SnapshotWriter
+  #shares: ShareManager | undefined
+  #loadingShares: Promise<ShareManager> | undefined
   #tiering: Tiering | undefined
   #mirroring: Mirroring | undefined
   #mirroringStart: Promise<void> | undefined
@@ -283,6 +286,7 @@ export class Broker {
       leaderThrottle: this.replication.leaderThrottle,
       groups: this.groups,
       transactions: this.transactions,
+      loadShares: () => this.loadShares(),
       features: this.features,
       listeners: options.boundListeners ?? [],
       interBrokerListener: listenerName,
@@ -423,6 +427,7 @@ export class Broker {
     await this.#offlineReporter?.close()
     await this.#tieringReporter?.close()
     await this.reclaimer.close()
+    ;(await this.#loadingShares)?.close()
     this.transactions.close()
     this.groups.close()
     this.ends.close()
@@ -452,6 +457,26 @@ export class Broker {
   /** Time since the store last accepted a write of this broker's Lease; 0 until it tries to register. */
   get storeContactAgeMs(): number {
     return this.#lease?.contactAgeMs ?? 0
+  }
+
+  /** Undefined until a share consumer has fetched from this broker. */
+  get shares(): ShareManager | undefined {
+    return this.#shares
+  }
+
+  loadShares(): Promise<ShareManager> {
+    this.#loadingShares ??= import('./share/share-manager.ts').then(({ ShareManager }) => {
+      const { metadata, replicas, configs, groups } = this
+      return (this.#shares = new ShareManager({
+        ...this.#dependencies,
+        ...{ metadata, replicas, configs, groups },
+        brokerId: this.#options.brokerId,
+        listenerName: this.#options.interBrokerListener,
+        config: () => configs.current,
+        logger: this.clientLogger,
+      }))
+    })
+    return this.#loadingShares
   }
 
   /** Undefined without an object store, and before the broker has joined. */

@@ -36,6 +36,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     [
       'broker/replication',
       'broker/coordinator',
+      'broker/share',
       'broker/quota',
       'broker/security',
       'broker/network',

@@ -60,6 +60,8 @@ import { listConfigResourcesHandler } from './74-list-config-resources.ts'
 import { describeTopicPartitionsHandler } from './75-describe-topic-partitions.ts'
 import { shareGroupHeartbeatHandler } from './76-share-group-heartbeat.ts'
 import { shareGroupDescribeHandler } from './77-share-group-describe.ts'
+import { shareFetchHandler } from './78-share-fetch.ts'
+import { shareAcknowledgeHandler } from './79-share-acknowledge.ts'
 import { readShareGroupStateHandler } from './84-read-share-group-state.ts'
 import { writeShareGroupStateHandler } from './85-write-share-group-state.ts'
 import { describeShareGroupOffsetsHandler } from './90-describe-share-group-offsets.ts'
@@ -135,6 +137,8 @@ export function createHandlers(broker: BrokerContext): readonly ApiHandler[] {
     [describeTopicPartitionsHandler(broker), topicRules.describeTopicPartitions],
     [shareGroupHeartbeatHandler(broker), shareGroupRules.heartbeat],
     [shareGroupDescribeHandler(broker), shareGroupRules.describe],
+    [shareFetchHandler(broker), recordRules.shareFetch],
+    [shareAcknowledgeHandler(broker), recordRules.shareAcknowledge],
     [readShareGroupStateHandler(broker), clusterRules.brokersOnly],
     [writeShareGroupStateHandler(broker), clusterRules.brokersOnly],
     [describeShareGroupOffsetsHandler(broker), shareGroupRules.describeOffsets],

@@ -127,6 +127,11 @@ export class ClientQuotas {
     return throttleMs
   }
 
+  /** Counts bytes that are sent whatever the quota says: a share group's records, which are locked by then. */
+  recordFetch(client: QuotaClient, bytes: number): void {
+    this.#sensorOf('consumer_byte_rate', client)?.rate.record(bytes, this.#clock.monotonicMs())
+  }
+
   /** The most bytes of one Fetch response: more would be over the quota even after a long rest. */
   maxFetchBytes(client: QuotaClient): number {
     if (!this.isActive) return Infinity

@@ -52,7 +52,8 @@ const CONCURRENT_CHANGES = 64
 
 export class ReplicaManager {
   readonly #dependencies: ReplicaManagerDependencies
-  readonly #readBudget: ReadBudget
+  /** Of consumers and share consumers. */
+  readonly readBudget: ReadBudget
   /** Separate, so that consumers can't slow replication. */
   readonly #followerReadBudget: ReadBudget
   readonly #partitions = new Map<string, Partition>()
@@ -87,7 +88,7 @@ export class ReplicaManager {
   constructor(dependencies: ReplicaManagerDependencies) {
     this.#dependencies = dependencies
     this.#followerReadBudget = new ReadBudget(dependencies.maxReadBytes)
-    this.#readBudget = new ReadBudget(dependencies.maxReadBytes)
+    this.readBudget = new ReadBudget(dependencies.maxReadBytes)
     this.#unassigned = new UnassignedLogs(dependencies, {
       isStarted: () => this.#isStarted,
       isClosed: () => this.#isClosed,
@@ -208,7 +209,7 @@ export class ReplicaManager {
 
   /** See {@link DelayedFetch}. */
   fetch(source: FetchSource, params: FetchParams, done: (pass: ReadPass) => void): void {
-    const budget = params.follower === undefined ? this.#readBudget : this.#followerReadBudget
+    const budget = params.follower === undefined ? this.readBudget : this.#followerReadBudget
     new DelayedFetch(source, params, budget, this.#dependencies, done).start(!this.#isClosed)
   }
 

@@ -360,6 +360,21 @@ describe('every advertised version', () => {
         subscribedTopicNames: ['there'],
       })),
     77: () => [{ groupIds: ['queue', 'modern', 'nobody', ''], includeAuthorizedOperations: true }],
+    78: () =>
+      [0, 1, 9].map((shareSessionEpoch) => ({
+        groupId: 'queue',
+        memberId: 'm',
+        shareSessionEpoch,
+        maxRecords: 1,
+        topics: [{ topicId: topicId(), partitions: [{ partitionIndex: 0 }, { partitionIndex: 9 }] }],
+      })),
+    79: () =>
+      [2, -1, 0].map((shareSessionEpoch) => ({
+        groupId: 'queue',
+        memberId: 'm',
+        shareSessionEpoch,
+        topics: [{ topicId: topicId(), partitions: [{ acknowledgementBatches: [{ acknowledgeTypes: [1] }] }] }],
+      })),
     84: () => [{ groupId: 'queue', topics: [{ partitions: [{ partition: 0 }] }] }],
     85: () => [{ groupId: 'queue', topics: [{ partitions: [{ partition: 0 }] }] }],
     90: () => [

@@ -1,4 +1,5 @@
 /** Authorization of the APIs that read and write partitions. */
+import { REPLICATION_LISTENER } from '../../../crds/types/security-settings.ts'
 import { produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts'
 import { fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts'
 import { listOffsetsRequest, listOffsetsResponse } from '../../protocol/messages/02-list-offsets.ts'
@@ -8,6 +9,9 @@ import {
   offsetForLeaderEpochResponse,
 } from '../../protocol/messages/23-offset-for-leader-epoch.ts'
 import { describeProducersRequest, describeProducersResponse } from '../../protocol/messages/61-describe-producers.ts'
+import { shareFetchRequest, shareFetchResponse } from '../../protocol/messages/78-share-fetch.ts'
+import { shareAcknowledgeRequest, shareAcknowledgeResponse } from '../../protocol/messages/79-share-acknowledge.ts'
+import { isDeadLetterTopic } from '../../share/dead-letter-topic.ts'
 import { isUnknownTopicId } from '../support/topic-ids.ts'
 import { defineRule, denial, DENIED, handleEach, handleUnless } from './rule.ts'
 
@@ -15,8 +19,13 @@ export const produce = defineRule([produceRequest, produceResponse], (request, c
   const { transactionalId } = request
   const errorCode = transactionalId === null ? undefined : denial(call, 'Write', 'TransactionalId', transactionalId)
   if (errorCode !== undefined) return call.refuse(request, errorCode)
+  // A broker that sends dead letters has checked the ACLs of the group's members (Q14).
+  const isOfBroker = call.context.isPeer && call.context.listener === REPLICATION_LISTENER
   return handleEach(request, call, ['topicData', 'responses'], ({ name }) =>
-    isUnknownTopicId('Produce', call.context.apiVersion, name) ? undefined : denial(call, 'Write', 'Topic', name),
+    isUnknownTopicId('Produce', call.context.apiVersion, name) ||
+    (isOfBroker && isDeadLetterTopic(call.broker.metadata, name))
+      ? undefined
+      : denial(call, 'Write', 'Topic', name),
   )
 })
 
@@ -45,4 +54,13 @@ export const deleteRecords = defineRule([deleteRecordsRequest, deleteRecordsResp
 
 export const describeProducers = defineRule([describeProducersRequest, describeProducersResponse], (request, call) =>
   handleEach(request, call, ['topics', 'topics'], ({ name }) => denial(call, 'Read', 'Topic', name)),
+)
+
+/** The handlers check Read on each topic, and refuse a null group id. */
+export const shareFetch = defineRule([shareFetchRequest, shareFetchResponse], (request, call) =>
+  handleUnless(request, call, denial(call, 'Read', 'Group', request.groupId ?? '')),
+)
+
+export const shareAcknowledge = defineRule([shareAcknowledgeRequest, shareAcknowledgeResponse], (request, call) =>
+  handleUnless(request, call, denial(call, 'Read', 'Group', request.groupId ?? '')),
 )

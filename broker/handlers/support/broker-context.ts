@@ -23,6 +23,7 @@ import type { TopicAdmin } from '../../admin/topic-admin.ts'
 import type { TopicCommander } from '../../admin/topic-commander.ts'
 import type { Transactions } from '../../coordinator/transaction/transactions.ts'
 import type { FinalizedFeatures } from '../../lifecycle/finalized-features.ts'
+import type { ShareManager } from '../../share/share-manager.ts'
 
 /** The broker's data dir, as clients may see it. */
 export interface LogDirView {
@@ -48,6 +49,7 @@ export interface BrokerContext {
   readonly leaderThrottle: ReplicationThrottle
   readonly groups: GroupCoordinator
   readonly transactions: Transactions
+  readonly loadShares: () => Promise<ShareManager>
   readonly features: FinalizedFeatures
   readonly store: ResourceStore
   readonly topics: TopicAdmin

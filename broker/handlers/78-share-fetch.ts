@@ -1,0 +1,145 @@
+/**
+ * ShareFetch, versions 1 and 2 (KIP-932). Version 2 adds `record_limit` (KIP-1206) and renewals (KIP-1222).
+ * Records are acquired after the request's acknowledgements are committed, so that no lock runs during that wait.
+ */
+import { defineApi, type ApiHandler, type RequestContext } from '../network/api-handler.ts'
+import { ApiKey } from '../protocol/api-keys.ts'
+import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
+import {
+  shareFetchRequest,
+  shareFetchResponse,
+  type ShareFetchRequest,
+  type ShareFetchResponseInput,
+} from '../protocol/messages/78-share-fetch.ts'
+import type { Acquisition } from '../share/acquire-batches.ts'
+import type { ShareFetchResult } from '../share/share-fetch.ts'
+import type { ShareManager } from '../share/share-manager.ts'
+import { OPENING_EPOCH, type ShareSession } from '../share/share-session.ts'
+import type { BrokerContext } from './support/broker-context.ts'
+import {
+  acknowledgeAll,
+  checkedRequest,
+  responsesOf,
+  topicAccess,
+  type PartitionResult,
+} from './support/share-requests.ts'
+
+const RECORD_LIMIT_MODE = 1
+/** A response is in memory whole, as a Fetch's is. */
+const PREFERRED_RESPONSE_BYTES = 8 * 1024 * 1024
+
+interface FetchedPartition extends PartitionResult, Partial<Acquisition> {
+  acknowledgeErrorCode?: number
+  acknowledgeErrorMessage?: string | undefined
+}
+
+export function shareFetchHandler(broker: BrokerContext): ApiHandler {
+  const handle = async (request: ShareFetchRequest, context: RequestContext): Promise<ShareFetchResponseInput> => {
+    const { quotas, clock } = broker
+    const { maxWaitMs, minBytes, maxRecords } = request
+    const { groupId, memberId } = checkedRequest(broker, request)
+    const hasAcknowledgements = checkFields(request)
+    const deadlineMs = clock.monotonicMs() + maxWaitMs
+    const shares = await broker.loadShares()
+    const session =
+      request.shareSessionEpoch === OPENING_EPOCH
+        ? shares.openSession(groupId, memberId, context.signal)
+        : shares.continueSession(groupId, memberId, request.shareSessionEpoch)
+    if (session === undefined) return refuseLater(broker, maxWaitMs)
+    const access = topicAccess(broker, context, 'ShareFetch')
+    updateSession(shares, session, request)
+    const acknowledged = await acknowledgeAll(
+      shares,
+      session,
+      hasAcknowledgements ? request : { ...request, topics: [] },
+      access,
+    )
+    // Acquired records are always sent. It is the next fetch that gets none and is throttled, after its acknowledgements.
+    const throttleTimeMs = quotas.isActive ? quotas.chargeFetch(context, 0) : 0
+    const maxBytes = Math.min(request.maxBytes, broker.config.get('fetch.max.bytes'), quotas.maxFetchBytes(context))
+    let fetched: ShareFetchResult | undefined
+    if (throttleTimeMs === 0 && maxRecords > 0 && maxBytes > 0) {
+      const params = {
+        maxWaitMs: deadlineMs - clock.monotonicMs(),
+        minBytes: Math.min(minBytes, maxBytes),
+        maxBytes: Math.min(maxBytes, Math.max(0, minBytes) + PREFERRED_RESPONSE_BYTES),
+        maxRecords,
+        isStrict: request.shareAcquireMode === RECORD_LIMIT_MODE,
+      }
+      fetched = await shares.fetch(session, params, access)
+      context.releaseWhenSent(fetched.held)
+      if (quotas.isActive) quotas.recordFetch(context, fetched.sizeBytes)
+    }
+    return {
+      throttleTimeMs,
+      acquisitionLockTimeoutMs: shares.configOf(groupId)?.recordLockDurationMs,
+      ...responsesOf(broker, context, merged(acknowledged, fetched)),
+    }
+  }
+
+  return defineApi({
+    apiKey: ApiKey.ShareFetch,
+    name: 'ShareFetch',
+    versions: [1, 2],
+    request: shareFetchRequest,
+    response: shareFetchResponse,
+    handle,
+    errorResponse: (_request, errorCode, errorMessage) => ({ errorCode, errorMessage }),
+  })
+}
+
+/** Returns whether the request has acknowledgements. Throws {@link KafkaError} (Q11). */
+function checkFields(request: ShareFetchRequest): boolean {
+  const { isRenewAck, maxBytes, minBytes, maxRecords, maxWaitMs, topics } = request
+  if (isRenewAck && (maxBytes !== 0 || minBytes !== 0 || maxRecords !== 0 || maxWaitMs !== 0))
+    throw new KafkaError(
+      ErrorCode.INVALID_REQUEST,
+      'A renewal needs maxBytes, minBytes, maxRecords and maxWaitMs of 0.',
+    )
+  const hasAcknowledgements = topics.some(({ partitions }) =>
+    partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0),
+  )
+  if (hasAcknowledgements && request.shareSessionEpoch === OPENING_EPOCH)
+    throw new KafkaError(ErrorCode.INVALID_REQUEST, 'A request that opens a session must not have acknowledgements.')
+  return hasAcknowledgements
+}
+
+function updateSession(shares: ShareManager, session: ShareSession, request: ShareFetchRequest): void {
+  shares.updateSession(session, () => {
+    for (const { topicId, partitions } of request.topics)
+      for (const { partitionIndex } of partitions) session.add(topicId, partitionIndex)
+    for (const { topicId, partitions } of request.forgottenTopicsData)
+      for (const partition of partitions) session.forget(topicId, partition)
+  })
+}
+
+/** As in Kafka, the wait keeps the client from asking again at once. */
+async function refuseLater({ timers }: BrokerContext, maxWaitMs: number): Promise<never> {
+  await new Promise<void>((resolve) => timers.schedule(Math.min(Math.max(0, maxWaitMs), 1000), resolve))
+  throw new KafkaError(ErrorCode.SHARE_SESSION_LIMIT_REACHED)
+}
+
+/** One entry per partition. */
+function merged(
+  acknowledged: readonly PartitionResult[],
+  fetched: ShareFetchResult | undefined,
+): Iterable<FetchedPartition> {
+  const entries = new Map<string, FetchedPartition>()
+  const entryOf = (topicId: string, partitionIndex: number): FetchedPartition => {
+    const key = topicId + String(partitionIndex)
+    const entry = entries.get(key) ?? { topicId, partitionIndex, errorCode: ErrorCode.NONE, records: [] }
+    entries.set(key, entry)
+    return entry
+  }
+  for (const [{ topicId, partition }, result] of fetched?.partitions ?? []) {
+    const entry = entryOf(topicId, partition)
+    if (typeof result === 'number') entry.errorCode = result
+    else Object.assign(entry, { records: result.records, acquiredRecords: result.acquiredRecords })
+  }
+  for (const { topicId, partitionIndex, errorCode, errorMessage } of acknowledged) {
+    const entry = entryOf(topicId, partitionIndex)
+    entry.acknowledgeErrorCode ||= errorCode
+    entry.acknowledgeErrorMessage ??= errorMessage
+  }
+  return entries.values()
+}

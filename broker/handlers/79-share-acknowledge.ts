@@ -1,0 +1,30 @@
+/** ShareAcknowledge, versions 1 and 2 (KIP-932). Version 2 can renew locks (KIP-1222). */
+import { defineApi, type ApiHandler } from '../network/api-handler.ts'
+import { ApiKey } from '../protocol/api-keys.ts'
+import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
+import { shareAcknowledgeRequest, shareAcknowledgeResponse } from '../protocol/messages/79-share-acknowledge.ts'
+import type { BrokerContext } from './support/broker-context.ts'
+import { acknowledgeAll, checkedRequest, responsesOf, topicAccess } from './support/share-requests.ts'
+import { OPENING_EPOCH } from '../share/share-session.ts'
+
+export function shareAcknowledgeHandler(broker: BrokerContext): ApiHandler {
+  return defineApi({
+    apiKey: ApiKey.ShareAcknowledge,
+    name: 'ShareAcknowledge',
+    versions: [1, 2],
+    request: shareAcknowledgeRequest,
+    response: shareAcknowledgeResponse,
+    handle: async (request, context) => {
+      const { groupId, memberId } = checkedRequest(broker, request)
+      if (request.shareSessionEpoch === OPENING_EPOCH) throw new KafkaError(ErrorCode.INVALID_SHARE_SESSION_EPOCH)
+      const shares = await broker.loadShares()
+      const session = shares.continueSession(groupId, memberId, request.shareSessionEpoch)
+      const results = await acknowledgeAll(shares, session, request, topicAccess(broker, context, 'ShareAcknowledge'))
+      return {
+        acquisitionLockTimeoutMs: shares.configOf(groupId)?.recordLockDurationMs,
+        ...responsesOf(broker, context, results),
+      }
+    },
+    errorResponse: (_request, errorCode, errorMessage) => ({ errorCode, errorMessage }),
+  })
+}
