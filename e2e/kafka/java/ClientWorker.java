@@ -63,9 +63,9 @@ public class ClientWorker {
     private KafkaConsumer<byte[], byte[]> consumer;
     private GroupMember member;
 
-    ClientWorker(String bootstrap) {
+    ClientWorker(String bootstrap) throws IOException {
         this.bootstrap = bootstrap;
-        Properties properties = new Properties();
+        Properties properties = ClientConfig.load();
         properties.put("bootstrap.servers", bootstrap);
         admin = Admin.create(properties);
         transactions = new TransactionOperations(bootstrap);
@@ -154,7 +154,7 @@ public class ClientWorker {
     private static String topic(JsonNode r) { return r.get("topic").asText(); }
 
     private JsonNode write(JsonNode r) throws Exception {
-        Properties p = new Properties();
+        Properties p = ClientConfig.load();
         p.put("bootstrap.servers", bootstrap);
         p.put("key.serializer", ByteArraySerializer.class.getName());
         p.put("value.serializer", ByteArraySerializer.class.getName());
@@ -185,7 +185,7 @@ public class ClientWorker {
 
     private JsonNode read(JsonNode r) throws Exception {
         if (consumer == null) {
-            Properties p = new Properties();
+            Properties p = ClientConfig.load();
             p.put("bootstrap.servers", bootstrap);
             p.put("key.deserializer", ByteArrayDeserializer.class.getName());
             p.put("value.deserializer", ByteArrayDeserializer.class.getName());
