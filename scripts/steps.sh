@@ -23,6 +23,7 @@ step() {
     outcome='FAILED: no test ran'
   fi
   if [ "$outcome" = ok ]; then passed=$((passed > 0 ? passed : 1)); else failed=$((failed > 0 ? failed : 1)); fi
+  [ "$failed" -eq 0 ] || mocha_failures "$log" >>"$steps_directory/failures"
   [ "$skipped" -eq 0 ] || outcome+=", $skipped SKIPPED"
   echo "=== $name: $outcome ($((SECONDS - started)) s)"
   printf '%s\t%s\t%s\t%s\t%s\n' "$name" $((SECONDS - started)) "$outcome" "$passed" "$failed" >>"$steps_directory/results"
@@ -38,8 +39,11 @@ with_timeout() {
 
 mocha_count() { grep -aoE "^ +[0-9]+ $1" "$2" | awk '{ sum += $1 } END { print sum + 0 }'; }
 
-# Prints each step's time and outcome, then `N passed, N failed`, and exits.
+mocha_failures() { sed -nE '/^ +[0-9]+ failing/,$p' "$1" | head -n 60; }
+
+# Prints the failed tests again, each step's time and outcome, then `N passed, N failed`, and exits.
 finish() {
+  [ ! -s "$steps_directory/failures" ] || { echo '=== failures' && cat "$steps_directory/failures"; }
   awk -F '\t' -v total="$SECONDS" '
     BEGIN { print "=== summary" }
     { printf "%-24s %5d s  %s\n", $1, $2, $3; passed += $4; failed += $5 }
