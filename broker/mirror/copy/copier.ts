@@ -24,6 +24,8 @@ interface Route {
   nodeId: number | undefined
   isFetching: boolean
   failures: number
+  /** Where the log ended at the last failure. */
+  failedAtOffset: number
   retryAtMs: number
   problem: MirrorProblem | undefined
 }
@@ -35,8 +37,10 @@ const TRANSIENT_FAILURES = 3
 /** A deposed leader that is cut off from its controller goes on answering. */
 const METADATA_INTERVAL_MS = 10_000
 
+type CopyContext = Pick<MirrorContext, 'brokerId' | 'replicas' | 'hasSpace' | 'clock' | 'timers' | 'logger'>
+
 export class Copier implements FetcherOwner {
-  readonly #context: MirrorContext
+  readonly #context: CopyContext
   readonly #source: SourceCluster
   readonly #budget: FetchBudget
   readonly #routes = new Map<Partition, Route>()
@@ -48,7 +52,7 @@ export class Copier implements FetcherOwner {
   #describedMs: number
   #specChangedMs: number
 
-  constructor(context: MirrorContext, source: SourceCluster, budget: FetchBudget) {
+  constructor(context: CopyContext, source: SourceCluster, budget: FetchBudget) {
     this.#context = context
     this.#source = source
     this.#budget = budget
@@ -80,8 +84,8 @@ export class Copier implements FetcherOwner {
     if (route !== undefined) this.#remove(route)
     if (leadership === undefined || mirror === undefined) return
     const copy = new PartitionCopy(this.#context, leadership, mirror)
-    const unrouted = { nodeId: undefined, isFetching: false, failures: 0, retryAtMs: -Infinity, problem: undefined }
-    this.#routes.set(partition, { copy, ...unrouted })
+    const withoutFailures = { failures: 0, failedAtOffset: -1, retryAtMs: -Infinity, problem: undefined }
+    this.#routes.set(partition, { copy, nodeId: undefined, isFetching: false, ...withoutFailures })
   }
 
   tick(): void {
@@ -122,9 +126,11 @@ export class Copier implements FetcherOwner {
     if (this.#source.mirror.spec.maxBytesPerSecond !== undefined) this.#throttle.take(bytes)
   }
 
-  succeeded({ partition }: PartitionCopy): void {
+  succeeded({ partition, progress }: PartitionCopy): void {
     const route = this.#routes.get(partition)
-    if (route === undefined) return
+    const { nextOffset } = partition.log
+    // The last batch is confirmed before the next one fails again.
+    if (route === undefined || (nextOffset === route.failedAtOffset && nextOffset < progress.sourceEndOffset)) return
     route.failures = 0
     route.problem = undefined
   }
@@ -206,7 +212,8 @@ export class Copier implements FetcherOwner {
     const { clock, logger } = this.#context
     this.#disconnect(route)
     route.retryAtMs = clock.monotonicMs() + backoffMs(route.failures++, MIN_BACKOFF_MS, MAX_BACKOFF_MS)
-    const { key: partition } = route.copy.partition
+    const { key: partition, log } = route.copy.partition
+    route.failedAtOffset = log.nextOffset
     if (!(error instanceof SourceError)) logger.warn({ partition, err: error }, 'could not resume a mirrored partition')
     else if (error.reason !== 'SourceUnreachable' || route.failures >= TRANSIENT_FAILURES) {
       if (route.problem?.reason !== error.reason)

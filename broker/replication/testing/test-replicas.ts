@@ -19,7 +19,10 @@ interface TestReplicas {
 }
 
 interface TestReplicasOptions extends Partial<
-  Pick<ReplicaManagerDependencies, 'maxReadBytes' | 'readEntry' | 'askEpochEnd' | 'silenceMs'>
+  Pick<
+    ReplicaManagerDependencies,
+    'maxReadBytes' | 'readEntry' | 'askEpochEnd' | 'silenceMs' | 'logConfigOf' | 'proposeIsrChange'
+  >
 > {
   readonly tailCacheBytes?: number
 }
