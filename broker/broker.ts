@@ -42,7 +42,7 @@ import { FetchSessionCache } from './handlers/support/fetch-session.ts'
 import { withConsoleQueries, type AnswerConsoleQuery } from './handlers/support/console-query.ts'
 import { createHandlers } from './handlers/handlers.ts'
 import { OfflineReporter } from './lifecycle/offline-reporter.ts'
-import { StatusReporter, tieringField } from './lifecycle/status-reporter.ts'
+import { StatusReporter, tieringField, type ReportedField } from './lifecycle/status-reporter.ts'
 import { PartitionEnds } from './replication/partition-ends.ts'
 import { ClientQuotas } from './quota/client-quotas.ts'
 import { AclAdmin } from './admin/users/acl-admin.ts'
@@ -54,7 +54,7 @@ import { RequestProcessor } from './network/request-processor.ts'
 import { TopicAdmin } from './admin/topic-admin.ts'
 import { TopicCommander } from './admin/topic-commander.ts'
 import { restoreInternalTopic } from './admin/restore-internal-topic.ts'
-import { topicToCreate } from './handlers/support/internal-topics.ts'
+import { ensureInternalTopic, topicToCreate } from './handlers/support/internal-topics.ts'
 import { DataReclaimer } from './lifecycle/data-reclaimer.ts'
 import { FinalizedFeatures } from './lifecycle/finalized-features.ts'
 import { readSecurityLevel, refuseIfSecured, SECURED } from './lifecycle/secured-volume.ts'
@@ -156,7 +156,8 @@ export class Broker {
   #mirroringStart: Promise<void> | undefined
   #lease: LeaseKeeper | undefined
   #offlineReporter: OfflineReporter | undefined
-  #tieringReporter: StatusReporter | undefined
+  readonly #statusReporters: StatusReporter[] = []
+  readonly #ensureInternalTopic: (name: string) => Promise<void>
   #incarnation: string | undefined
   #brokerEpoch = -1
 
@@ -340,6 +341,7 @@ export class Broker {
         for (const name of INTERNAL_TOPICS) await restoreInternalTopic(store, metadata, topicToCreate(context, name))
       },
     })
+    this.#ensureInternalTopic = (name) => ensureInternalTopic(context, name)
     this.handlers = createHandlers(context).map((handler) =>
       withConsoleQueries(handler, access !== undefined, dependencies.answerConsoleQuery),
     )
@@ -395,12 +397,10 @@ export class Broker {
     void this.#producerIds.prepare()
     this.reclaimer.start(incarnation)
     this.backup?.start()
-    this.#mirrorOnceFinalized()
-    this.metadata.subscribe(() => this.#mirrorOnceFinalized())
+    this.#mirrorOnceFinalized(incarnation)
+    this.metadata.subscribe(() => this.#mirrorOnceFinalized(incarnation))
     this.#offlineReporter = this.#reportOffline(incarnation)
-    const tiering = this.#tiering
-    this.#tieringReporter =
-      tiering && new StatusReporter({ store, timers, logger, brokerId, incarnation }, tieringField(tiering))
+    if (this.#tiering !== undefined) this.#report(incarnation, tieringField(this.#tiering))
   }
 
   /** Hands leaderships over while still serving; before {@link close}, which may come without. */
@@ -425,7 +425,7 @@ export class Broker {
     await (this.#mirroringStart ??= Promise.resolve())
     this.#mirroring?.close()
     await this.#offlineReporter?.close()
-    await this.#tieringReporter?.close()
+    for (const reporter of this.#statusReporters) await reporter.close()
     await this.reclaimer.close()
     ;(await this.#loadingShares)?.close()
     this.transactions.close()
@@ -494,12 +494,12 @@ export class Broker {
     return this.#mirroring
   }
 
-  #mirrorOnceFinalized(): void {
+  #mirrorOnceFinalized(incarnation: string): void {
     if (isMirroringFinalized(this.metadata.cluster))
-      this.#mirroringStart ??= this.#startMirroring().catch(throwUncaught)
+      this.#mirroringStart ??= this.#startMirroring(incarnation).catch(throwUncaught)
   }
 
-  async #startMirroring(): Promise<void> {
+  async #startMirroring(incarnation: string): Promise<void> {
     const { sources } = this.#dependencies
     if (sources === undefined) return
     const { Mirroring } = await import('./mirror/mirroring.ts')
@@ -509,10 +509,14 @@ export class Broker {
       ...this.#dependencies,
       ...{ sources, metadata, replicas },
       brokerId: this.#options.brokerId,
+      topics: this.topicAdmin,
+      ensureInternalTopic: this.#ensureInternalTopic,
+      snapshots: this.#snapshots,
       // Well before producers are refused.
       hasSpace: () => logs.volume.freeBytes >= 2 * floorBytes,
       logger: this.clientLogger,
     })
+    this.#report(incarnation, this.#mirroring.statusField)
   }
 
   async #startTiering(): Promise<void> {
@@ -560,6 +564,12 @@ export class Broker {
       sessionTimeoutMs: config.get('broker.session.timeout.ms'),
       onLost: onLeaseLost ?? throwUncaught,
     })
+  }
+
+  #report(incarnation: string, field: ReportedField): void {
+    const { store, timers, logger } = this.#dependencies
+    const { brokerId } = this.#options
+    this.#statusReporters.push(new StatusReporter({ store, timers, logger, brokerId, incarnation }, field))
   }
 
   #reportOffline(incarnation: string): OfflineReporter {

@@ -5,7 +5,7 @@ metadata:
   name: mirrors.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: cd63427ea757ac93
+    ottla.dev/definition: 32b0665668678d6e
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -81,6 +81,14 @@ spec:
                   description: Topic names, in which `*` matches any characters, but no name that starts with `__`. At most 1000 topics are copied. A copy continues until it is promoted or deleted, even if its name no longer matches.
                   type: array
                   minItems: 1
+                  maxItems: 1000
+                  items:
+                    type: string
+                    pattern: ^[a-zA-Z0-9._*-]+$
+                    maxLength: 249
+                excludeTopics:
+                  description: Topics that are not copied although they match `topics`.
+                  type: array
                   maxItems: 1000
                   items:
                     type: string

@@ -10,7 +10,7 @@ import type { LiveConfig } from '../../config/live-config.ts'
 import { enablesTiering } from '../../config/tiering-configs.ts'
 import { isTieringFinalized } from '../../crds/rules/features.ts'
 import { runningConfig } from '../../crds/rules/running-config.ts'
-import { isReadOnly } from '../../crds/types/mirror.ts'
+import { isReadOnly, type MirroredFrom } from '../../crds/types/mirror.ts'
 import { partitionKey } from '../../crds/types/partition-slice.ts'
 import { refOf } from '../../crds/types/resource.ts'
 import type { PatchOperation, ResourceStore } from '../../store/resource-store.ts'
@@ -46,6 +46,7 @@ export interface TopicToCreate {
   /** Configs that the client sent without a value, which is an error. */
   readonly nullConfigs?: readonly string[]
   readonly isAutoCreation?: boolean
+  readonly mirror?: MirroredFrom
 }
 
 export interface CreationOutcome extends AdminOutcome {
@@ -188,13 +189,28 @@ export class TopicAdmin {
     })
   }
 
+  /** Makes a Mirror's Topic follow its source. Fails if `topic` has changed, as by its promotion. It grows even if `config` is invalid. */
+  async updateCopy(topic: Topic, partitions: number, config: TopicSpec['config']): Promise<AdminOutcome> {
+    return outcomeOf(async () => {
+      const { store } = this.#dependencies
+      const name = topicNameOf(topic)
+      checkIsOwn(topic, store)
+      checkIsWritable(topic)
+      const grow = (): Promise<Topic> =>
+        store.patch('Topic', refOf(topic), [...testSpec(topic), ...growth(topic.spec, partitions)])
+      const grown = partitions > topic.spec.partitions ? await this.#limits.reserve(name, partitions, grow) : topic
+      this.#checkConfig(name, config, grown)
+      await store.patch('Topic', refOf(grown), [...testSpec(grown), ...setConfig(grown, config)])
+    })
+  }
+
   async #create(topic: TopicToCreate, { timeoutMs, isValidateOnly, charge }: AdminOptions): Promise<CreationOutcome> {
     const { store, metadata, timers } = this.#dependencies
     this.#checkName(topic.name)
     const { nullConfigs = [] } = topic
     if (nullConfigs.length > 0)
       throw new KafkaError(ErrorCode.INVALID_CONFIG, `These configs need a value: ${nullConfigs.join(', ')}`)
-    const spec = this.#specOf(topic)
+    const spec = { ...this.#specOf(topic), ...(topic.mirror && { mirror: topic.mirror }) }
     const outcome = { partitions: spec.partitions, replicationFactor: spec.replicas }
     this.#limits.check(topic.name, spec.partitions)
     if (isValidateOnly) return { ...SUCCESS, ...outcome, topicId: undefined }

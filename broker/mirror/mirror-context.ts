@@ -2,8 +2,10 @@ import type { Clock } from '../../common/clock.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { Timers } from '../../common/timers.ts'
 import type { ResourceStore } from '../../store/resource-store.ts'
+import type { TopicAdmin } from '../admin/topic-admin.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import type { SourceNetworks } from '../peers/peer-network.ts'
+import type { SnapshotWriter } from '../recovery/snapshot-writer.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 
 /** What mirroring needs of its broker. */
@@ -15,6 +17,10 @@ export interface MirrorContext {
   readonly sources: SourceNetworks
   /** Whether the volume has room for copied records. */
   readonly hasSpace: () => boolean
+  readonly topics: Pick<TopicAdmin, 'createTopics' | 'updateCopy'>
+  /** Errors: KafkaError. */
+  readonly ensureInternalTopic: (name: string) => Promise<void>
+  readonly snapshots: Pick<SnapshotWriter, 'savedMirror'>
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger

@@ -1,18 +1,8 @@
-/**
- * Builds `Broker.status.mirrors`. The operator may promote on it, so it vouches only for what the source has confirmed since this
- * broker saw the Mirror's current spec (M11). Elections rest on the same object, so its size is bounded.
- */
-import type { Clock } from '../../common/clock.ts'
-import {
-  revisionOf,
-  type Mirror,
-  type MirrorProblem,
-  type MirrorReport,
-  type TopicCopyReport,
-} from '../../crds/types/mirror.ts'
+/** Builds `Broker.status.mirrors`. Elections rest on the same object, so its size is bounded. */
+import { revisionOf, type Mirror, type MirrorProblem, type MirrorReport } from '../../crds/types/mirror.ts'
 
 export interface ReportingMirror {
-  readonly mirror: Mirror
+  readonly source: { readonly mirror: Mirror }
   readonly report: MirrorReport
 }
 
@@ -27,41 +17,20 @@ const TOO_MANY_PROBLEMS: MirrorProblem = {
   message: 'the Mirrors have too many topics to report on',
 }
 
-export class MirrorReports {
-  readonly #clock: Clock
-  /** By revision: when it was first seen, by the wall clock. */
-  #seenAtMs = new Map<string, number>()
-
-  constructor(clock: Clock) {
-    this.#clock = clock
-  }
-
-  build(running: Iterable<ReportingMirror>): Record<string, MirrorReport> {
-    const all = [...running].map(({ mirror, report }) => ({ mirror, report, revision: revisionOf(mirror) }))
-    const nowMs = this.#clock.wallMs()
-    this.#seenAtMs = new Map(all.map(({ revision }) => [revision, this.#seenAtMs.get(revision) ?? nowMs]))
-    const budget = { bytes: MAX_TOPIC_BYTES }
-    // What does not fit is left out, so promotions go first.
-    all.sort((a, b) => Number(hasPromotion(b.mirror)) - Number(hasPromotion(a.mirror)))
-    return Object.fromEntries(
-      all.map(({ mirror, report, revision }) => {
-        const confirmed = withConfirmedQuiet(report, this.#seenAtMs.get(revision) ?? nowMs)
-        return [mirror.metadata.name, { ...bounded(mirror, confirmed, budget), revision }]
-      }),
-    )
-  }
+export function mirrorReports(running: Iterable<ReportingMirror>): Record<string, MirrorReport> {
+  const budget = { bytes: MAX_TOPIC_BYTES }
+  // What does not fit is left out, so promotions go first.
+  const all = [...running].sort((a, b) => Number(hasPromotion(b.source.mirror)) - Number(hasPromotion(a.source.mirror)))
+  return Object.fromEntries(
+    all.map(({ source: { mirror }, report }) => [
+      mirror.metadata.name,
+      { ...bounded(mirror, report, budget), revision: revisionOf(mirror) },
+    ]),
+  )
 }
 
 function hasPromotion({ spec }: Mirror): boolean {
   return (spec.promote ?? []).length > 0
-}
-
-function withConfirmedQuiet(report: MirrorReport, sinceMs: number): MirrorReport {
-  const topics = Object.entries(report.topics).map(([name, copy]): [string, TopicCopyReport] => {
-    const isConfirmed = copy.caughtUpAt !== undefined && Date.parse(copy.caughtUpAt) > sinceMs
-    return [name, isConfirmed ? copy : { ...copy, quietPartitions: 0 }]
-  })
-  return { ...report, topics: Object.fromEntries(topics) }
 }
 
 function bounded({ spec }: Mirror, report: MirrorReport, budget: { bytes: number }): MirrorReport {

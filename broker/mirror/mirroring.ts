@@ -6,13 +6,16 @@ import { isDeepStrictEqual } from 'node:util'
 import type { TimerHandle } from '../../common/timers.ts'
 import type { Mirror } from '../../crds/types/mirror.ts'
 import type { Watch, WatchEvent } from '../../store/resource-store.ts'
+import type { ReportedField } from '../lifecycle/status-reporter.ts'
 import type { Partition } from '../replication/partition.ts'
 import { FetchBudget } from './copy/fetch-budget.ts'
 import { seal } from './copy/seal.ts'
 import type { MirrorContext } from './mirror-context.ts'
+import { mirrorReports } from './mirror-reports.ts'
 import { RunningMirror } from './running-mirror.ts'
 
 const TICK_MS = 200
+const REPORT_PAUSE_MS = 3000
 
 export class Mirroring {
   readonly #context: MirrorContext
@@ -33,6 +36,10 @@ export class Mirroring {
 
   get mirrors(): Iterable<RunningMirror> {
     return this.#running.values()
+  }
+
+  get statusField(): ReportedField {
+    return { name: 'mirrors', value: () => mirrorReports(this.mirrors), pauseMs: REPORT_PAUSE_MS }
   }
 
   close(): void {

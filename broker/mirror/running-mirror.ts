@@ -1,6 +1,7 @@
 import type { Mirror, MirrorReport } from '../../crds/types/mirror.ts'
 import { Copier } from './copy/copier.ts'
 import type { FetchBudget } from './copy/fetch-budget.ts'
+import { Discovery } from './discovery/discovery.ts'
 import type { MirrorContext } from './mirror-context.ts'
 import { SourceCluster } from './source-cluster.ts'
 
@@ -9,15 +10,18 @@ export class RunningMirror {
   readonly name: string
   readonly source: SourceCluster
   readonly copier: Copier
+  readonly #discovery: Discovery
 
   constructor(context: MirrorContext, mirror: Mirror, budget: FetchBudget) {
     this.name = mirror.metadata.name
     this.source = new SourceCluster(context, mirror)
     this.copier = new Copier(context, this.source, budget)
+    this.#discovery = new Discovery(context, this.source)
   }
 
   get report(): MirrorReport {
-    return { topics: this.copier.report }
+    const discovery = this.#discovery.report
+    return { ...(discovery && { discovery }), topics: this.copier.report }
   }
 
   update(mirror: Mirror): void {
@@ -27,6 +31,7 @@ export class RunningMirror {
 
   close(): void {
     this.copier.close()
+    this.#discovery.close()
     this.source.close()
   }
 }

@@ -12,6 +12,7 @@ import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { LiveConfig } from '../../config/live-config.ts'
 import { recordedDeletions } from '../../crds/types/deletions.ts'
 import { timelineOf } from '../../crds/rules/recovery.ts'
+import type { PartitionMirror } from '../../crds/types/mirror.ts'
 import type { MetadataSnapshot, SavedTopic } from '../../crds/types/volume-contents.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { Coalesced } from '../storage/coalesced.ts'
@@ -44,11 +45,11 @@ export class SnapshotWriter {
   /** Of `#snapshot`: the topic ids by name, and the deleted ones. */
   #savedIds = new Map<string, string>()
   #savedDeletions = new Set<string>()
+  #writtenTopics: readonly SavedTopic[] = []
   #incarnation: string | undefined
   #timeline: string | undefined
   #timer: TimerHandle | undefined
   #hasChanged = false
-  #writeCount = 0
   #isFailing = false
   #isClosed = false
 
@@ -90,12 +91,9 @@ export class SnapshotWriter {
     await this.#write.run()
   }
 
-  /** Resolves with whether the volume has all that the metadata cache showed at the call. */
-  async flush(): Promise<boolean> {
-    this.#hasChanged = true
-    const writeCount = this.#writeCount
-    await this.#write.run()
-    return this.#writeCount > writeCount && !this.#isFailing
+  /** The mirror state that a recovery would find on this volume. */
+  savedMirror(topicId: string, partition: number): PartitionMirror | undefined {
+    return this.#writtenTopics.find((topic) => topic.topicId === topicId)?.partitions[partition]?.mirror
   }
 
   async close(): Promise<void> {
@@ -119,7 +117,8 @@ export class SnapshotWriter {
   #noteMirrorStates(keys: Iterable<string>): boolean {
     let hasChanged = false
     for (const key of keys) {
-      const state = this.#options.metadata.entry(key)?.mirror?.state
+      const mirror = this.#options.metadata.entry(key)?.mirror
+      const state = mirror && `${mirror.state} ${mirror.endOffset ?? ''}`
       hasChanged ||= state !== undefined && state !== this.#mirrorStates.get(key)
       if (state === undefined) this.#mirrorStates.delete(key)
       else this.#mirrorStates.set(key, state)
@@ -142,7 +141,6 @@ export class SnapshotWriter {
     if (!this.#hasChanged || logs.isOffline || state === undefined || timelineOf(state) !== this.#timeline) return
     if (metadata.brokerResource(brokerId)?.status?.incarnation !== this.#incarnation) return
     this.#hasChanged = false
-    this.#writeCount++
     const snapshot = takeSnapshot({
       metadata,
       state,
@@ -156,6 +154,7 @@ export class SnapshotWriter {
     this.#deletedTopicIds.clear()
     try {
       await writeSnapshot(disk, logs.folder, snapshot)
+      this.#writtenTopics = snapshot.topics
       this.#isFailing = false
     } catch (error) {
       // The file is replaced atomically, so the previous snapshot stands.

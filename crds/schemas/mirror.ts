@@ -28,6 +28,7 @@ import { integer, list, map, object, oneOf, optional, text, truth, type Schema }
 const PORT = '([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])'
 const HOST_AND_PORT = new RegExp(`^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\]):${PORT}$`)
 const MAX_PATTERNS = 1000
+const topicPattern = text(undefined, { pattern: /^[a-zA-Z0-9._*-]+$/, maxSize: MAX_TOPIC_NAME_LENGTH })
 
 const source = object<MirrorSource>(
   'The cluster to copy from: Kafka 3.1 or later, or Ottla.',
@@ -89,8 +90,11 @@ const spec = object<MirrorSpec>('What to copy, and what to promote.', {
   source,
   topics: list(
     `Topic names, in which \`*\` matches any characters, but no name that starts with \`__\`. At most ${MAX_MIRRORED_TOPICS} topics are copied. A copy continues until it is promoted or deleted, even if its name no longer matches.`,
-    text(undefined, { pattern: /^[a-zA-Z0-9._*-]+$/, maxSize: MAX_TOPIC_NAME_LENGTH }),
+    topicPattern,
     { minSize: 1, maxSize: MAX_PATTERNS },
+  ),
+  excludeTopics: optional(
+    list('Topics that are not copied although they match `topics`.', topicPattern, { maxSize: MAX_PATTERNS }),
   ),
   groups: optional(
     list(

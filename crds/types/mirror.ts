@@ -26,6 +26,7 @@ export interface MirrorSpec {
   readonly source: MirrorSource
   /** Names, in which `*` matches any characters. */
   readonly topics: readonly string[]
+  readonly excludeTopics?: readonly string[]
   /** Likewise: the groups whose offsets are copied. Default: none. */
   readonly groups?: readonly string[]
   /** For each broker. */
@@ -195,7 +196,7 @@ export interface OffsetCopyReport extends OffsetCopyStatus {
 
 /** What one broker reports on one Mirror. */
 export interface MirrorReport {
-  /** Set by the reporter: the {@link revisionOf} the Mirror. Partitions are quiet only if the source has confirmed it since. */
+  /** The {@link revisionOf} the Mirror. Partitions are quiet only if the source has confirmed it since the broker saw that. */
   readonly revision?: string
   /** By topic name. */
   readonly topics: Readonly<Record<string, TopicCopyReport>>

@@ -52,11 +52,12 @@ async function start(batches: Buffer[], config: Partial<LogConfig> = {}, spec: P
   assert.ok(partition)
   const source = new FakeSource()
   source.batches = batches
-  const disk = { hasSpace: true }
+  const disk = { hasSpace: true, savesSnapshots: true }
   const context = {
     ...{ brokerId: 1, replicas, clock: time, timers: time, logger: silentLogger },
     sources: () => source,
     hasSpace: () => disk.hasSpace,
+    snapshots: { savedMirror: () => (disk.savesSnapshots ? entry.mirror : FOLLOWING) },
   }
   const mirror: Mirror = {
     apiVersion: 'ottla.dev/v1alpha1',
@@ -282,6 +283,16 @@ describe('the copy of a partition', () => {
     assert.deepEqual(partition.entry.mirror, { ...FOLLOWING, state: 'promoted', offsetGap: 100, endOffset: 2 })
     assert.deepEqual(await layout(), ['0-1:2@0', '2-2:1@1', '3-101:0@1'])
     assert.equal(log.lastStableOffset, 102)
+  })
+
+  it('is promoted only once the snapshot on its volume has the end of the copy (M15)', async () => {
+    const { partition, disk, run, change } = await start([at(0, 1)])
+    change({ mirror: { ...FOLLOWING, state: 'sealing' } })
+    for (const state of ['sealing', 'promoted']) {
+      disk.savesSnapshots = state === 'promoted'
+      await run()
+      assert.equal(partition.entry.mirror?.state, state)
+    }
   })
 
   it('pauses while the disk is full, or its appends are not committed (M14)', async () => {

@@ -6,7 +6,10 @@ import { abortAndFill } from './own-batches.ts'
  * Takes the next step of a promotion on the leader of a `sealing` partition (M12). Each step follows from the entry and the
  * log alone, and waits until the one before is committed, so a successor goes on where its predecessor stopped.
  */
-export function seal(partition: Partition, { clock, logger }: Pick<MirrorContext, 'clock' | 'logger'>): void {
+export function seal(
+  partition: Partition,
+  { snapshots, clock, logger }: Pick<MirrorContext, 'snapshots' | 'clock' | 'logger'>,
+): void {
   const { log, leaderEpoch, key } = partition
   const { mirror } = partition.entry
   if (mirror === undefined || log.highWatermark < log.nextOffset) return
@@ -14,6 +17,8 @@ export function seal(partition: Partition, { clock, logger }: Pick<MirrorContext
     partition.proposeMirror({ ...mirror, endOffset: log.nextOffset })
     return
   }
+  // Otherwise a recovery could make the partition follow again, after records of its own (M15).
+  if (snapshots.savedMirror(partition.entry.topicId, partition.partition)?.endOffset === undefined) return
   const batches = abortAndFill(log, mirror.endOffset + (mirror.offsetGap ?? 0), leaderEpoch, clock.wallMs())
   if (batches.length === 0) {
     partition.proposeMirror({ ...mirror, state: 'promoted' })

@@ -1,0 +1,88 @@
+/** The configs of a copy (M9). Those of durability and replication stay local: Kafka's `flush.messages` would turn off fsync. */
+import { ConfigError } from '../../../config/config-def.ts'
+import { parseTopicConfig } from '../../../config/topic-configs.ts'
+import { SourceError } from '../../peers/source-error.ts'
+import { ErrorCode } from '../../protocol/error-codes.ts'
+import {
+  describeConfigsRequest,
+  describeConfigsResponse,
+  type DescribeConfigsResponse,
+} from '../../protocol/messages/32-describe-configs.ts'
+import { refusal, type SourceCluster } from '../source-cluster.ts'
+
+type Config = Readonly<Record<string, string>>
+
+/** Without these, the local defaults would delete records that the source keeps. */
+const REQUIRED = ['cleanup.policy', 'retention.bytes', 'retention.ms']
+const FOLLOWED = [
+  ...REQUIRED,
+  'delete.retention.ms',
+  'max.compaction.lag.ms',
+  'max.message.bytes',
+  'message.timestamp.after.max.ms',
+  'message.timestamp.before.max.ms',
+  'message.timestamp.type',
+  'min.cleanable.dirty.ratio',
+  'min.compaction.lag.ms',
+  'segment.bytes',
+  'segment.jitter.ms',
+  'segment.ms',
+]
+const TIERING_CONFIG = /^(remote|local\.retention)\./
+const DESCRIBE_CONFIGS = { request: describeConfigsRequest, response: describeConfigsResponse, apiVersion: 4 }
+const TOPIC_RESOURCE = 2
+const TOPICS_PER_REQUEST = 200
+
+export type DescribedConfig = DescribeConfigsResponse['results'][number]
+
+/** By topic name. Errors: SourceError. */
+export async function describeConfigs(
+  source: Pick<SourceCluster, 'send'>,
+  names: readonly string[],
+): Promise<Map<string, DescribedConfig>> {
+  const described = new Map<string, DescribedConfig>()
+  for (let start = 0; start < names.length; start += TOPICS_PER_REQUEST) {
+    const asked = new Set(names.slice(start, start + TOPICS_PER_REQUEST))
+    const resources = [...asked].map((resourceName) => ({
+      resourceType: TOPIC_RESOURCE,
+      resourceName,
+      configurationKeys: FOLLOWED,
+    }))
+    const { results } = await source.send(undefined, DESCRIBE_CONFIGS, { resources })
+    for (const result of results) if (asked.has(result.resourceName)) described.set(result.resourceName, result)
+  }
+  return described
+}
+
+/** The copy's own configs, then the source's effective ones, then the Mirror's. Errors: SourceError. */
+export function copyConfig(own: Config, described: DescribedConfig | undefined, overrides: Config = {}): Config {
+  if (described !== undefined && described.errorCode !== ErrorCode.NONE)
+    throw refusal(described.errorCode, "the topic's configs")
+  const followed: Record<string, string> = {}
+  for (const name of FOLLOWED.filter((each) => !Object.hasOwn(overrides, each))) {
+    const value = described?.configs.find((config) => config.name === name)?.value ?? undefined
+    if (value !== undefined) followed[name] = checked(name, value)
+    else if (REQUIRED.includes(name)) throw new SourceError('InvalidResponse', `the source did not return ${name}`)
+  }
+  // One Mirror has one set of overrides for topics of all kinds.
+  const isCompacted = { ...followed, ...overrides }['cleanup.policy']?.includes('compact') === true
+  const applicable = Object.entries(overrides).filter(([name]) => !isCompacted || !TIERING_CONFIG.test(name))
+  const config = { ...own, ...followed, ...Object.fromEntries(applicable) }
+  return Object.fromEntries(Object.entries(config).filter(([name]) => !exceedsRetention(config, name)))
+}
+
+function checked(name: string, value: string): string {
+  try {
+    return parseTopicConfig(name, value).text
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error
+    throw new SourceError('InvalidTopic', `the source's ${name} is not valid here: override it in the Mirror's config`)
+  }
+}
+
+/** A local retention above the total one is invalid. Without it, the total one applies. */
+function exceedsRetention(config: Config, name: string): boolean {
+  if (!name.startsWith('local.retention.')) return false
+  const total = Number(config[name.slice('local.'.length)])
+  return total >= 0 && Number(config[name]) > total
+}
