@@ -12,6 +12,7 @@ import { BrokerConfig } from '../config/resolve.ts'
 import { openLocalStore } from '../store/local/local-store.ts'
 import { LOCAL_NAMESPACE } from '../crds/types/resource.ts'
 import { BrokerServer, defaultListener } from '../broker/broker-server.ts'
+import { shareMetrics } from '../broker/metrics/share-metrics.ts'
 import { tlsMetrics } from '../broker/metrics/tls-metrics.ts'
 import { MemoryObjectStore } from '../broker/storage/remote/testing/memory-object-store.ts'
 import { freePort } from '../common/testing/net.ts'
@@ -82,7 +83,7 @@ async function brokerMetrics(): Promise<ReadonlySet<string>> {
     await server.join()
     server.serve()
     const text = await (await fetch(`http://${HOST}:${port + 1}/metrics`)).text()
-    const withTls = [text, ...tlsMetrics(new Map())].join('')
+    const withTls = [text, ...tlsMetrics(new Map()), ...shareMetrics({ sessionCount: 0, views: () => [] })].join('')
     return new Set([...withTls.matchAll(/^# TYPE (\S+) /gm)].map(([, name = '']) => name))
   } finally {
     await server.close()

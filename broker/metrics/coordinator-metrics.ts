@@ -6,6 +6,7 @@ import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts
 const PREFIX = 'kafka_server_group_coordinator_metrics_'
 const CLASSIC_STATES = ['PreparingRebalance', 'CompletingRebalance', 'Stable', 'Dead', 'Empty']
 const CONSUMER_STATES = ['Empty', 'Assigning', 'Reconciling', 'Stable', 'Dead']
+const SHARE_STATES = ['Empty', 'Stable', 'Dead']
 
 export function addCoordinatorMetrics(registry: Registry, groups: GroupCoordinator): void {
   const count = (name: string, help: string, value: () => number): void => counter(registry, PREFIX + name, help, value)
@@ -58,6 +59,7 @@ function addGroupCounts(registry: Registry, groups: GroupCoordinator): void {
       const classic = CLASSIC_STATES.map((state) => `classic ${state}`)
       ofProtocol.set({ protocol: 'classic' }, sum(classic))
       ofProtocol.set({ protocol: 'consumer' }, sum(CONSUMER_STATES.map((state) => `consumer ${state}`)))
+      ofProtocol.set({ protocol: 'share' }, sum(SHARE_STATES.map((state) => `share ${state}`)))
       allClassic.set(sum(classic))
       for (const [state, ofState] of classicByState) ofState.set(counts.get(`classic ${state}`) ?? 0)
       for (const state of CONSUMER_STATES) {

@@ -42,6 +42,23 @@ describe('metrics of partitions and groups', () => {
 
   const named = (lines: readonly string[], prefix: string): string[] => lines.filter((line) => line.startsWith(prefix))
 
+  it('keep share groups apart, and leave their finished records out of the lag', () => {
+    const { metadata, ends } = cluster.broker
+    const offsets = [{ ...committed('orders', 0, 4), finishedCount: 2 }, committed('orders', 1, 20)]
+    const groups = fakeGroups([fakeGroup('workers', { type: 'share', committed: offsets, members: () => [MEMBER] })])
+    const lines = [...groupMetrics({ groups, metadata, ends: ends.all(), maxSeries: 10 })].join('').split('\n')
+    assert.deepEqual(named(lines, 'kafka_consumergroup_'), [])
+    assert.deepEqual(named(lines, 'ottla_sharegroup_'), [
+      'ottla_sharegroup_start_offset{sharegroup="workers",topic="orders",partition="0"} 4',
+      'ottla_sharegroup_start_offset{sharegroup="workers",topic="orders",partition="1"} 20',
+      'ottla_sharegroup_lag{sharegroup="workers",topic="orders",partition="0"} 4',
+      'ottla_sharegroup_lag{sharegroup="workers",topic="orders",partition="1"} 0',
+      'ottla_sharegroup_start_offset_sum{sharegroup="workers",topic="orders"} 24',
+      'ottla_sharegroup_lag_sum{sharegroup="workers",topic="orders"} 4',
+      'ottla_sharegroup_members{sharegroup="workers"} 1',
+    ])
+  })
+
   it('have the names and labels of kafka_exporter', () => {
     const lines = scrape({ busy: [committed('orders', 0, 4), committed('orders', 1, 20)], empty: [] })
     assert.deepEqual(named(lines, 'kafka_consumergroup_'), [

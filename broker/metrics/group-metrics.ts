@@ -1,13 +1,13 @@
 /**
  * Metrics of consumer groups by kafka_exporter's names, for the groups that this broker coordinates, with or without
- * members.
+ * members. Share groups have the same series under names of their own, so that dashboards of consumer groups don't count them.
  *
  * The snapshot is taken in one turn of the event loop: a lag is what lay between a committed offset and the high watermark
  * at one moment, or the one that another leader told just before. A commit beyond it counts as 0.
  * Partitions that no longer exist have no metrics. Bounded: with more committed offsets than a limit only sums per
  * topic are told.
  */
-import type { GroupViews } from '../coordinator/group/group-view.ts'
+import { progressOf, type CommittedOffsetView, type GroupViews } from '../coordinator/group/group-view.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { familiesText, labelsOf, labelText, type LabelledRow, type MetricFamily } from './metric-family.ts'
 import type { Ends } from '../replication/partition-ends.ts'
@@ -22,7 +22,7 @@ export interface GroupSources {
 }
 
 /** A name longer than this is no label that anybody can use, and thousands of them would fill the memory of who scrapes. */
-const MAX_GROUP_ID_LENGTH = 1024
+export const MAX_GROUP_ID_LENGTH = 1024
 
 interface GroupRow extends LabelledRow {
   readonly memberCount: number
@@ -45,17 +45,18 @@ interface OffsetRow {
 
 /** The text of all metrics of groups, as of the call. */
 export function groupMetrics(sources: GroupSources): Iterable<string> {
-  const snapshot = new Snapshot(sources)
+  const [consumers, shares] = [new Snapshot(sources), new Snapshot(sources)]
   for (const group of sources.groups.groups()) {
+    const [snapshot, label] = group.type === 'share' ? [shares, 'sharegroup'] : [consumers, 'consumergroup']
     if (group.groupId.length > MAX_GROUP_ID_LENGTH || snapshot.groups.length >= sources.maxSeries) {
       snapshot.leftOut++
       continue
     }
-    const row = { labels: labelText({ consumergroup: group.groupId }), memberCount: group.memberCount }
+    const row = { labels: labelText({ [label]: group.groupId }), memberCount: group.memberCount }
     snapshot.groups.push(row)
-    for (const { topicName, partition, offset } of group.offsets()) snapshot.add(row, topicName, partition, offset)
+    for (const offset of group.offsets()) snapshot.add(row, offset)
   }
-  return textOf(snapshot)
+  return textOf(consumers, shares)
 }
 
 /** Numbers and references alone: the text is made afterwards, a little at a time. */
@@ -73,11 +74,12 @@ class Snapshot {
   }
 
   /** The offsets of one group come one after the other. */
-  add(group: GroupRow, topicName: string, partition: number, offset: number): void {
+  add(group: GroupRow, committed: CommittedOffsetView): void {
+    const { topicName, partition, offset } = committed
     const { metadata, maxSeries, ends } = this.#sources
     const end = ends.get(topicName)?.[partition]
     if (end === undefined && metadata.partition(topicName, partition) === undefined) return
-    const lag = end === undefined ? undefined : Math.max(0, end - offset)
+    const lag = end === undefined ? undefined : Math.max(0, end - progressOf(committed))
     const topic = this.#topicOf(group, topicName)
     if (topic === undefined) return
     topic.offset += offset
@@ -107,13 +109,25 @@ class Snapshot {
   }
 }
 
-function* textOf({ groups, topics, offsets, leftOut }: Snapshot): Generator<string, void> {
+interface Families {
+  readonly offsets: readonly MetricFamily<OffsetRow>[]
+  readonly topics: readonly MetricFamily<TopicRow>[]
+  readonly groups: readonly MetricFamily<GroupRow>[]
+}
+
+function* snapshotText({ groups, topics, offsets }: Snapshot, families: Families): Generator<string, void> {
   const labelsOfTopic = ({ group, topicName }: TopicRow): string => `${group.labels},topic="${topicName}"`
-  yield* familiesText(OFFSET_FAMILIES, offsets, ({ topic, partition }) => {
+  yield* familiesText(families.offsets, offsets, ({ topic, partition }) => {
     return `${labelsOfTopic(topic)},partition="${partition}"`
   })
-  yield* familiesText(TOPIC_FAMILIES, topics, labelsOfTopic)
-  yield* familiesText(GROUP_FAMILIES, groups, labelsOf)
+  yield* familiesText(families.topics, topics, labelsOfTopic)
+  yield* familiesText(families.groups, groups, labelsOf)
+}
+
+function* textOf(consumers: Snapshot, shares: Snapshot): Generator<string, void> {
+  yield* snapshotText(consumers, { offsets: OFFSET_FAMILIES, topics: TOPIC_FAMILIES, groups: GROUP_FAMILIES })
+  yield* snapshotText(shares, SHARE_FAMILIES)
+  const leftOut = consumers.leftOut + shares.leftOut
   yield [
     '# HELP ottla_metrics_consumergroup_leftout Groups and offsets that have no series of their own, by ottla.metrics.group.series.max',
     '# TYPE ottla_metrics_consumergroup_leftout gauge',
@@ -159,3 +173,22 @@ const GROUP_FAMILIES: readonly MetricFamily<GroupRow>[] = [
     value: ({ memberCount }) => memberCount,
   },
 ]
+
+const shareGauge = <Row>(name: string, help: string, value: MetricFamily<Row>['value']): MetricFamily<Row> => ({
+  name: `ottla_sharegroup_${name}`,
+  type: 'gauge',
+  help,
+  value,
+})
+
+const SHARE_FAMILIES: Families = {
+  offsets: [
+    shareGauge('start_offset', 'First unfinished offset of the group in the partition', ({ offset }) => offset),
+    shareGauge('lag', 'Offsets of the partition that are neither accepted nor archived', ({ lag }) => lag),
+  ],
+  topics: [
+    shareGauge('start_offset_sum', 'Sum of the start offsets of the group in the topic', ({ offset }) => offset),
+    shareGauge('lag_sum', 'Sum of the lags of the group in the topic', ({ lag }) => lag),
+  ],
+  groups: [shareGauge('members', 'Members of the group', ({ memberCount }) => memberCount)],
+}

@@ -32,6 +32,7 @@ export class MetricsText {
     await broker.ends.refresh(topicsOf(groups))
     const byTier =
       broker.tiering && (await import('../metrics/tiering-metrics.ts')).tieringMetrics(broker, broker.tiering, clock)
+    const byShare = broker.shares && (await import('../metrics/share-metrics.ts')).shareMetrics(broker.shares)
     const byPartition = partitionMetrics({ brokerId, metadata, replicas })
     const byGroup = groupMetrics({ groups, metadata, ends: broker.ends.all(), maxSeries })
     const ofBroker = `${await this.#registry.metrics()}\n`
@@ -39,6 +40,7 @@ export class MetricsText {
       ofBroker,
       byPartition,
       byGroup,
+      byShare ?? [],
       byTier ?? [],
       quotaMetrics(broker.quotas),
       auditMetrics(broker.access?.audit),

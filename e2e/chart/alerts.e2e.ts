@@ -22,6 +22,8 @@ const OF_BROKER = 'namespace="kafka",ottla_cluster="ottla",pod="ottla-0"'
 const OF_OTHER = 'namespace="kafka",ottla_cluster="ottla",pod="ottla-1"'
 const GROUP = `${OF_BROKER},consumergroup="shipping"`
 const GROUP_TOPIC = `${GROUP},topic="orders"`
+const SHARE_GROUP = `${OF_BROKER},sharegroup="workers"`
+const SHARE_PARTITION = `${SHARE_GROUP},topic="jobs",partition="0"`
 
 /** A gauge that is above 0 from minute 10 to minute 39. */
 const raised = (alert: string, metric: string, forMinutes: number): Case => ({
@@ -133,6 +135,33 @@ const CASES: readonly Case[] = [
     },
     fires: [42, 49],
     silent: [15, 29, 51],
+  },
+  {
+    alert: 'OttlaShareGroupLag',
+    series: {
+      [`ottla_sharegroup_lag_sum{${SHARE_GROUP},topic="jobs"}`]: '10000x70',
+      [`ottla_sharegroup_start_offset_sum{${SHARE_GROUP},topic="jobs"}`]: '0+6000x20 120000x50',
+      [`ottla_sharegroup_members{${SHARE_GROUP}}`]: '3x49 0x20',
+    },
+    fires: [42, 49],
+    silent: [15, 29, 51],
+  },
+  {
+    alert: 'OttlaDeadLettersBlocked',
+    // Some always wait, but they are written until minute 20. None waits from minute 40 on.
+    series: {
+      [`ottla_sharegroup_pending_dead_letters{${SHARE_PARTITION}}`]: '2x39 0x20',
+      [`ottla_sharegroup_dead_lettered_records_total{${SHARE_PARTITION}}`]: '0+5x20 100x40',
+    },
+    fires: [31, 39],
+    silent: [19, 27, 41],
+  },
+  {
+    alert: 'OttlaDeliveryLimitReached',
+    // The series starts at 1 in minute 10, and rises in minute 40.
+    series: { [`ottla_sharegroup_exhausted_records_total{${SHARE_PARTITION}}`]: '_x10 1x29 2x30' },
+    fires: [10, 24, 41, 52],
+    silent: [9, 26, 39, 56],
   },
   {
     alert: 'OttlaNoMessages',

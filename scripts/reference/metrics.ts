@@ -5,8 +5,10 @@ import { createBrokerMetrics } from '../../broker/metrics/broker-metrics.ts'
 import { groupMetrics } from '../../broker/metrics/group-metrics.ts'
 import { partitionMetrics } from '../../broker/metrics/partition-metrics.ts'
 import { quotaMetrics } from '../../broker/metrics/quota-metrics.ts'
+import { shareMetrics } from '../../broker/metrics/share-metrics.ts'
 import { tieringMetrics } from '../../broker/metrics/tiering-metrics.ts'
 import { tlsMetrics } from '../../broker/metrics/tls-metrics.ts'
+import { newShareCounts } from '../../broker/share/share-view.ts'
 import { systemClock } from '../../common/clock.ts'
 import { OperatorMetrics } from '../../operator/kubernetes/metrics.ts'
 import { code, codeList, page, prose, table } from './markdown.ts'
@@ -20,6 +22,16 @@ export interface Metric {
 
 /** prom-client's own, which differ between operating systems. */
 const RUNTIME_METRIC = /^(process|nodejs)_/
+
+const SHARE_VIEW = {
+  groupId: 'g',
+  topicName: 't',
+  partition: 0,
+  inFlightCount: 0,
+  pendingDeadLetterCount: 0,
+  counts: newShareCounts(),
+}
+const isOfShareGroups = ({ name }: Metric): boolean => name.includes('sharegroup')
 
 export function metricReference(): string {
   return page('Metrics', 'the help texts of the metrics', [
@@ -53,7 +65,14 @@ export function metricSections(): Map<string, { readonly note: string; readonly 
       },
       'Consumer groups': {
         note: "Each group's coordinator exports these. See [Lag](../use/groups.md#lag).",
-        metrics: scraped(groups),
+        metrics: scraped(groups).filter((metric) => !isOfShareGroups(metric)),
+      },
+      'Share groups': {
+        note: "The group's coordinator exports lag, start offsets and members. Partition leaders export the others, and a former leader keeps its counters, so sum them across brokers. See [Share groups](../use/share-groups.md#monitor).",
+        metrics: [
+          ...scraped(groups).filter(isOfShareGroups),
+          ...scraped(shareMetrics({ sessionCount: 0, views: () => [SHARE_VIEW] })),
+        ],
       },
       Quotas: {
         note: 'Exported for each active user, client id or pair that has a [quota](../operate/quotas.md), in the unit of that quota.',
@@ -96,13 +115,13 @@ function exampleScrapes(): Record<'partitions' | 'groups' | 'quotas' | 'tiering'
   }
   const replicas = { partitions: () => [replica], formerStats: () => stats }
   const group = { groupId: 'g', memberCount: 0, offsets: () => [{ topicName: 't', partition: 0, offset: 0 }] }
-  const groups = { groups: () => [group] }
+  const groups = { groups: () => [group, { ...group, type: 'share' }] }
   const use = { quota: 'q', user: 'u', clientId: 'c', limit: 0, rate: 0, throttledCount: 0, throttledMs: 0 }
   const broker = { replicas, configs: { current: { get: () => 0 } }, backup: { savedAtMs: 0 } }
   const certificate = { current: { leaf: { validToDate: new Date(0) } } }
   return {
     partitions: partitionMetrics({ brokerId: 0, metadata, replicas } as never),
-    groups: groupMetrics({ groups, metadata, ends: new Map([['t', [0]]]), maxSeries: 1 } as never),
+    groups: [...groupMetrics({ groups, metadata, ends: new Map([['t', [0]]]), maxSeries: 1 } as never)],
     quotas: quotaMetrics({ uses: () => [use] } as never),
     tiering: tieringMetrics(broker as never, { stats, problems: { reasons: ['r'] } } as never, systemClock),
     security: [

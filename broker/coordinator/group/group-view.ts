@@ -45,3 +45,8 @@ export function topicsOf(groups: Pick<GroupViews, 'groups'>): Set<string> {
   for (const group of groups.groups()) for (const name of group.topicNames()) topics.add(name)
   return topics
 }
+
+/** The offset that lag is measured from. */
+export function progressOf({ offset, finishedCount = 0 }: CommittedOffsetView): number {
+  return offset + finishedCount
+}

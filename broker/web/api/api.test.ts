@@ -337,6 +337,12 @@ describe('the API of the web port', () => {
       )
     })
 
+    it('of the share type leave their finished records out of the lag', async () => {
+      groups = [fakeGroup('workers', { type: 'share', committed: [{ ...committed('a', 0, 0), finishedCount: 2 }] })]
+      const { lag, partitions } = await describeGroup(sources(), 'workers')
+      assert.deepEqual([lag, partitions[0]?.lag, partitions[0]?.committedOffset], [1, 1, 0])
+    })
+
     it('are described by partition, assigned or committed', async () => {
       const { partitions, members, partitionCount } = await describeGroup(sources(), 'busy')
       assert.deepEqual(

@@ -3,7 +3,7 @@
  * be any text, also '' and '..', which no path can hold.
  */
 import type { GroupMemberView } from '../../coordinator/group/group.ts'
-import { topicsOf, type GroupView } from '../../coordinator/group/group-view.ts'
+import { progressOf, topicsOf, type GroupView } from '../../coordinator/group/group-view.ts'
 import type { ApiSources } from '../web-sources.ts'
 import { notFound } from './api-error.ts'
 import { authorize } from './authorize.ts'
@@ -41,7 +41,7 @@ export interface GroupDetails extends GroupSummary {
 export interface GroupPartitionView {
   readonly topicName: string
   readonly partition: number
-  /** Null: nothing was committed. */
+  /** Null: nothing was committed. Of a share group, its start offset. */
   readonly committedOffset: number | null
   readonly commitTimestampMs: number | null
   readonly metadata: string | null
@@ -50,7 +50,7 @@ export interface GroupPartitionView {
   /** The high watermark; null where the leader does not tell. */
   readonly endOffset: number | null
   readonly lag: number | null
-  /** The member that it is assigned to. */
+  /** The member that it is assigned to; in a share group, one of them. */
   readonly memberId: string | null
 }
 
@@ -106,8 +106,9 @@ function summaryOf({ broker }: ApiSources, group: GroupView): GroupSummary {
   const topics = new Set<string>()
   let lag = 0
   let unknownLagCount = 0
-  for (const { topicName, partition, offset } of group.offsets()) {
-    const behind = broker.ends.lag(topicName, partition, offset)
+  for (const committed of group.offsets()) {
+    const { topicName, partition } = committed
+    const behind = broker.ends.lag(topicName, partition, progressOf(committed))
     if (behind === 'no-partition') continue
     topics.add(topicName)
     if (behind === undefined) unknownLagCount++
@@ -131,8 +132,9 @@ function partitionsOf(
       endOffset: broker.ends.highWatermark(topicName, partition) ?? null,
     }
   }
-  for (const { topicName, partition, offset, commitTimestampMs, metadata } of group.offsets()) {
-    const lag = broker.ends.lag(topicName, partition, offset)
+  for (const committed of group.offsets()) {
+    const { topicName, partition, offset, commitTimestampMs, metadata } = committed
+    const lag = broker.ends.lag(topicName, partition, progressOf(committed))
     if (lag === 'no-partition') continue
     views.set(keyOf(topicName, partition), {
       topicName,

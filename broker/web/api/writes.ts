@@ -5,6 +5,10 @@ import { ErrorCode, errorInfo } from '../../protocol/error-codes.ts'
 import { produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts'
 import { listOffsetsRequest, listOffsetsResponse } from '../../protocol/messages/02-list-offsets.ts'
 import { offsetCommitRequest, offsetCommitResponse } from '../../protocol/messages/08-offset-commit.ts'
+import {
+  alterShareGroupOffsetsRequest,
+  alterShareGroupOffsetsResponse,
+} from '../../protocol/messages/91-alter-share-group-offsets.ts'
 import { encodeBatch } from '../../protocol/records/encode-batch.ts'
 import type { ApiSources } from '../web-sources.ts'
 import { ApiError, invalidArgument, notFound } from './api-error.ts'
@@ -94,22 +98,44 @@ export async function commitOffsets(sources: ApiSources, query: URLSearchParams)
   const name = query.get('topic') ?? ''
   authorizeWrite(sources, 'Read', 'Group', groupId)
   authorizeWrite(sources, 'Read', 'Topic', name)
-  if (sources.groups.group(groupId) === undefined) throw notFound(`There is no group '${groupId.slice(0, 300)}'.`)
+  const group = sources.groups.group(groupId)
+  if (group === undefined) throw notFound(`There is no group '${groupId.slice(0, 300)}'.`)
   const offsets = (query.get('offsets') ?? '').split(',')
   if (offsets.length > findTopic(sources, name).partitions.size || !offsets.every((text) => /^\d{1,16}$/.test(text)))
     throw invalidArgument('offsets must list one integer for each partition.')
   sources.access?.record('Read', 'Group', groupId, `reset offsets of ${name}`)
-  const partitions = offsets.map((text, partitionIndex) => ({ partitionIndex, committedOffset: Number(text) }))
-  const { topics } = await localRequest(sources, [offsetCommitRequest, offsetCommitResponse], 9, {
-    groupId,
-    topics: [{ name, partitions }],
-  })
-  for (const { errorCode } of topics[0]?.partitions ?? []) {
-    if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID)
+  const reset = group.type === 'share' ? alterShareOffsets : commitConsumerOffsets
+  for (const { errorCode } of await reset(sources, groupId, name, offsets.map(Number))) {
+    if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID || errorCode === ErrorCode.NON_EMPTY_GROUP)
       throw new ApiError(409, 'GROUP_NOT_EMPTY', 'The group has members. Stop its consumers first.')
     if (errorCode !== ErrorCode.NONE) throw kafkaFailure(errorCode)
   }
   return null
+}
+
+type Reset = (
+  sources: ApiSources,
+  groupId: string,
+  topicName: string,
+  offsets: readonly number[],
+) => Promise<readonly { readonly errorCode: number }[]>
+
+const commitConsumerOffsets: Reset = async (sources, groupId, name, offsets) => {
+  const partitions = offsets.map((committedOffset, partitionIndex) => ({ partitionIndex, committedOffset }))
+  const { topics } = await localRequest(sources, [offsetCommitRequest, offsetCommitResponse], 9, {
+    groupId,
+    topics: [{ name, partitions }],
+  })
+  return topics[0]?.partitions ?? []
+}
+
+const alterShareOffsets: Reset = async (sources, groupId, topicName, offsets) => {
+  const partitions = offsets.map((startOffset, partitionIndex) => ({ partitionIndex, startOffset }))
+  const response = await localRequest(sources, [alterShareGroupOffsetsRequest, alterShareGroupOffsetsResponse], 0, {
+    groupId,
+    topics: [{ topicName, partitions }],
+  })
+  return [response, ...(response.responses[0]?.partitions ?? [])]
 }
 
 function kafkaFailure(errorCode: number, detail?: string | null): ApiError {

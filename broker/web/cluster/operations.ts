@@ -5,6 +5,7 @@
 import type { Client } from '../../security/authorization/access.ts'
 import { ApiError, invalidArgument } from '../api/api-error.ts'
 import { restrictedSources } from '../api/authorize.ts'
+import { listDeliveries } from '../api/deliveries.ts'
 import { describeGroup, listGroups } from '../api/groups.ts'
 import { brokerTotals } from '../api/overview.ts'
 import { readRecords } from '../api/records.ts'
@@ -20,6 +21,7 @@ export const OPERATIONS = {
   records: (sources, query) => readRecords(sources, query.get('topic') ?? '', query),
   groups: listGroups,
   group: (sources, query) => describeGroup(sources, query.get('id') ?? ''),
+  deliveries: (sources, query) => listDeliveries(sources, query.get('id') ?? ''),
   transactions: listTransactions,
   offsets: findOffsets,
   commit: commitOffsets,

@@ -1,7 +1,8 @@
 /** Merges the brokers' shares into views of the whole cluster. */
 import { NO_LEADER } from '../../../crds/types/partition-slice.ts'
 import { authorize } from '../api/authorize.ts'
-import type { GroupDetails, GroupsPage } from '../api/groups.ts'
+import { DELIVERY_COUNTS, type Delivery } from '../api/deliveries.ts'
+import type { GroupDetails, GroupPartitionView, GroupsPage } from '../api/groups.ts'
 import { overview, type OverviewView, type Totals } from '../api/overview.ts'
 import { integerParam, namePage, type NamePage } from '../api/query.ts'
 import { mergeRecords, type RecordsView } from '../api/records.ts'
@@ -13,7 +14,13 @@ import { gather, gatherFromPeers, runOn, type Coverage } from './fan-out.ts'
 
 export type ClusterOverview = OverviewView & Coverage & { readonly cluster: Totals }
 export type ClusterTopic = TopicView & Coverage & { readonly canProduce: boolean }
-export type ClusterGroup = GroupDetails & { readonly canReset: boolean }
+
+/** Only a share group has `delivery` and `missingBrokers`. */
+export interface ClusterGroup extends GroupDetails, Partial<Coverage> {
+  readonly canReset: boolean
+  readonly delivery?: Delivery
+  readonly partitions: readonly (GroupPartitionView & { readonly delivery?: Delivery })[]
+}
 
 const COUNTERS = ['sizeBytes', 'recordsIn', 'bytesIn', 'bytesOut'] as const
 const TOPIC_SUMS = [...COUNTERS, 'records', 'ledHereCount', 'remoteSizeBytes'] as const
@@ -75,7 +82,17 @@ export async function clusterGroup(sources: ApiSources, query: URLSearchParams):
   const groupId = query.get('id') ?? ''
   authorize(sources.access, 'Describe', 'Group', groupId)
   const group = await runOn(sources, coordinatorOf(sources, groupId), 'group', query)
-  return { ...group, canReset: canWrite(sources, 'Read', 'Group', groupId) }
+  const canReset = canWrite(sources, 'Read', 'Group', groupId)
+  if (group.type !== 'share') return { ...group, canReset }
+  const { shares, missingBrokers } = await gather(sources, 'deliveries', query)
+  const keyOf = (row: Pick<GroupPartitionView, 'topicName' | 'partition'>): string =>
+    `${row.topicName}-${row.partition}`
+  const byPartition = Map.groupBy(shares.flat(), keyOf)
+  const partitions = group.partitions.map((row) => ({
+    ...row,
+    delivery: sum(byPartition.get(keyOf(row)) ?? [], DELIVERY_COUNTS),
+  }))
+  return { ...group, canReset, partitions, delivery: sum(shares.flat(), DELIVERY_COUNTS), missingBrokers }
 }
 
 export async function clusterTransactions(

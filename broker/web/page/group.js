@@ -7,6 +7,7 @@ import { lagText, toneOfState } from './groups.js'
 import { emptyState, facts } from './parts.js'
 import { plot } from './plot.js'
 import { routeTo } from './route.js'
+import { shareDelivery } from './share-group.js'
 import { Table } from './table.js'
 
 /** @typedef {import('../cluster/views.ts').ClusterGroup} Group */
@@ -83,6 +84,7 @@ export function groupView({ params }) {
     keyOf: (row) => row.memberId,
     sort: { column: 'client', isDescending: false },
   })
+  const delivery = shareDelivery()
   const lag = plot('Lag', ['All partitions'], formatCount)
   const reset = resetForm(groupId)
   const noMembers = h('div')
@@ -100,8 +102,9 @@ export function groupView({ params }) {
     numbers.set('Partitions', formatCount(group.partitionCount))
     numbers.set('Type', group.type)
     numbers.set('Protocol', group.protocolType || '–')
-    partitions.update(group.partitions)
-    partitions.element.hidden = group.partitions.length === 0
+    delivery.update(group)
+    partitions.update(group.delivery === undefined ? group.partitions : [])
+    partitions.element.hidden = group.partitions.length === 0 || group.delivery !== undefined
     memberTable.update(group.members)
     memberTable.element.hidden = group.members.length === 0
     replace(
@@ -128,10 +131,12 @@ export function groupView({ params }) {
       h('p', { class: 'crumbs' }, h('a', { href: routeTo(['groups']) }, 'Groups')),
       h('div', { class: 'head' }, h('h1', { class: 'name' }, groupId || '(no name)')),
       numbers.element,
+      delivery.totals,
       lag.element,
       reset,
       h('h2', {}, 'Partitions'),
       partitions.element,
+      delivery.partitions,
       noPartitions,
       note,
       h('h2', {}, 'Members'),

@@ -38,7 +38,7 @@ export function groupsView({ params }) {
       {
         id: 'lag',
         title: 'Lag',
-        hint: 'Offsets between the committed ones and the ends of the partitions, in all',
+        hint: 'Offsets that the group has yet to commit or acknowledge, in all partitions',
         value: (row) => row.lag,
         text: lagText,
         tip: (row) =>

@@ -142,6 +142,52 @@ groups:
             if they are busy, add members, up to the number of partitions.
           runbook: docs/operate/monitoring.md#ottlaconsumergrouplag
 
+      - alert: OttlaShareGroupLag
+        expr: >-
+          max by (namespace, ottla_cluster, sharegroup, topic) (
+            ottla_sharegroup_lag_sum / rate(ottla_sharegroup_start_offset_sum[10m])
+          ) > 600
+          and on (namespace, ottla_cluster, sharegroup)
+          max by (namespace, ottla_cluster, sharegroup) (ottla_sharegroup_members) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The share group {{ $labels.sharegroup }} is far behind in {{ $labels.topic }}'
+          description: >-
+            At its current rate it needs more than ten minutes to catch up, or it has stopped. If many records are redelivered,
+            check the workers' logs. Otherwise add workers.
+          runbook: docs/operate/monitoring.md#ottlasharegrouplag
+
+      - alert: OttlaDeadLettersBlocked
+        expr: >-
+          max by (namespace, ottla_cluster, sharegroup, topic) (
+            ottla_sharegroup_pending_dead_letters > 0
+            unless increase(ottla_sharegroup_dead_lettered_records_total[5m]) > 0
+          )
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'Dead letters of {{ $labels.sharegroup }} from {{ $labels.topic }} cannot be written'
+          description: >-
+            The records are kept, and delivery stops once the partition reaches its lock limit. The log of the partition's leader
+            has the reason, such as a missing topic or ACL.
+          runbook: docs/operate/monitoring.md#ottladeadlettersblocked
+
+      - alert: OttlaDeliveryLimitReached
+        # The second term covers a counter that is above zero at its first scrape.
+        expr: >-
+          sum by (namespace, ottla_cluster, sharegroup, topic) (
+            increase(ottla_sharegroup_exhausted_records_total[15m]) > 0
+            or (ottla_sharegroup_exhausted_records_total > 0 unless ottla_sharegroup_exhausted_records_total offset 15m)
+          )
+        labels: { severity: info }
+        annotations:
+          summary: 'The share group {{ $labels.sharegroup }} gave up on records of {{ $labels.topic }}'
+          description: >-
+            Records reached the delivery limit and are not delivered again. Look for them in the group's dead-letter topic, and for
+            the cause in the workers' logs.
+          runbook: docs/operate/monitoring.md#ottladeliverylimitreached
+
       - alert: OttlaNoMessages
         expr: >-
           sum by (namespace, ottla_cluster) (
