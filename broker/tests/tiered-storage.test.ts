@@ -93,6 +93,14 @@ describe('tiered storage', function () {
     return { errorCode, sizeBytes: records?.length ?? 0 }
   }
 
+  /** A fetch that ends before its download does has neither records nor an error. */
+  async function fetchUntilDownloadEnds(fetchOffset: number) {
+    for (;;) {
+      const result = await fetch(fetchOffset, 10)
+      if (result.errorCode !== ErrorCode.NONE || result.sizeBytes > 0) return result
+    }
+  }
+
   async function offsetFor(timestamp: number) {
     const body = { replicaId: -1, topics: [{ name: 't', partitions: [{ partitionIndex: 0, timestamp }] }] }
     const { topics } = await cluster.call([listOffsetsRequest, listOffsetsResponse], 11, body)
@@ -275,7 +283,7 @@ describe('tiered storage', function () {
     await until(() => cluster.broker.tiering?.problem?.reason === 'Unavailable')
     assert.equal(log.localLogStartOffset, 6)
     assert.equal((await fetch(6, 0)).sizeBytes > 0, true)
-    assert.deepEqual(await fetch(0, 50), { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, sizeBytes: 0 })
+    assert.deepEqual(await fetchUntilDownloadEnds(0), { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, sizeBytes: 0 })
     objectStore.before = () => undefined
     await whenOffloaded()
     assert.ok((await read(log, 0)).ok)
@@ -300,7 +308,7 @@ describe('tiered storage', function () {
       else objectStore.objects.set(key, spoiled)
       await open()
       await findLog()
-      assert.deepEqual(await fetch(0, 50), { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, sizeBytes: 0 })
+      assert.deepEqual(await fetchUntilDownloadEnds(0), { errorCode: ErrorCode.KAFKA_STORAGE_ERROR, sizeBytes: 0 })
       assert.equal(cluster.broker.tiering?.problem?.reason, reason)
       assert.ok((await fetch(3, 30_000)).sizeBytes > 0)
     })
