@@ -4,8 +4,8 @@ import { matches, type Manifest } from '../storage/remote/manifest.ts'
 import type { RemoteLog } from '../storage/remote/remote-log.ts'
 import { claim } from './claim.ts'
 import { ManifestWriter } from './manifest-writer.ts'
-import { TieringError } from './problems.ts'
 import { RemoteRetention } from './remote-retention.ts'
+import { ObjectStoreError } from '../storage/remote/object-store.ts'
 import type { TieringContext } from './tiering-context.ts'
 import { Uploader } from './uploader.ts'
 
@@ -31,7 +31,7 @@ export class LeaderTasks {
   }
 
   /** Whether the next step should not wait for the task interval. */
-  get isInHurry(): boolean {
+  get isClaiming(): boolean {
     return this.#partition.entry.mustClaim === true
   }
 
@@ -74,7 +74,7 @@ export class LeaderTasks {
     const { logStartOffset, localLogStartOffset, nextOffset } = log
     const hasGap = Math.max(logStartOffset, manifest.logStartOffset, manifest.endOffset) < localLogStartOffset
     if (!hasGap && matches(log, manifest)) return
-    throw new TieringError(
+    throw new ObjectStoreError(
       'LogMismatch',
       hasGap
         ? `offsets ${Math.max(logStartOffset, manifest.endOffset)} to ${localLogStartOffset - 1} of ${key} are neither on the volume nor in the manifest`

@@ -2,20 +2,7 @@
 import { asError } from '../../common/as-error.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { TieringProblem } from '../../crds/types/broker.ts'
-import { ObjectStoreError, type ObjectStoreErrorReason } from '../storage/remote/object-store.ts'
-
-/** `LogMismatch`: a log and its manifest disagree. `Failed`: anything else. */
-export type TieringReason = ObjectStoreErrorReason | 'LogMismatch' | 'Failed'
-
-export class TieringError extends Error {
-  override readonly name = 'TieringError'
-  readonly reason: TieringReason
-
-  constructor(reason: TieringReason, message: string) {
-    super(message)
-    this.reason = reason
-  }
-}
+import { ObjectStoreError } from '../storage/remote/object-store.ts'
 
 export class Problems {
   readonly #logger: Logger
@@ -45,7 +32,7 @@ export class Problems {
       if (this.#problems.delete(task) && this.#problems.size === 0) this.#logger.info({}, 'tiered storage works again')
     } else {
       const error = asError(failure)
-      const reason = error instanceof ObjectStoreError || error instanceof TieringError ? error.reason : 'Failed'
+      const reason = error instanceof ObjectStoreError ? error.reason : 'Failed'
       const isNew = this.#problems.get(task)?.reason !== reason
       this.#problems.set(task, { reason, message: error.message })
       if (isNew) this.#logger.warn({ task, reason, err: error }, 'a task of tiered storage failed; it is tried again')

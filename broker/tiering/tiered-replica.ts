@@ -17,7 +17,7 @@ export interface TieredReplicaDependencies extends TieringContext, Pick<RemoteLo
 
 const FIRST_RETRY_MS = 250
 /** While a partition waits for its claim. */
-const HURRIED_INTERVAL_MS = 1000
+const CLAIM_INTERVAL_MS = 1000
 
 export class TieredReplica {
   readonly #partition: Partition
@@ -79,7 +79,7 @@ export class TieredReplica {
 
   get #intervalMs(): number {
     const intervalMs = this.#dependencies.config().get('remote.log.manager.task.interval.ms')
-    return Math.min(intervalMs, this.#leader?.isInHurry === true ? HURRIED_INTERVAL_MS : 2 ** 30)
+    return Math.min(intervalMs, this.#leader?.isClaiming === true ? CLAIM_INTERVAL_MS : 2 ** 30)
   }
 
   #schedule(delayMs: number): void {

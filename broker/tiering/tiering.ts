@@ -85,7 +85,7 @@ export class Tiering {
       report: (task, error) => this.problems.set(task, error),
     })
     this.#unsubscribe = options.replicas.subscribe((partition) => this.#partitionChanged(partition))
-    this.#keepHouse()
+    this.#runHousekeeping()
   }
 
   get problem(): TieringProblem | undefined {
@@ -137,10 +137,10 @@ export class Tiering {
   }
 
   /** The probe also finds a wrong bucket or key before any topic is tiered. */
-  #keepHouse(): void {
+  #runHousekeeping(): void {
     void Promise.allSettled([this.#probeOnce()])
     this.#shared.cache.trim()
-    this.#timer = this.#options.timers.schedule(HOUSEKEEPING_MS, () => this.#keepHouse())
+    this.#timer = this.#options.timers.schedule(HOUSEKEEPING_MS, () => this.#runHousekeeping())
   }
 
   #probeOnce(): Promise<void> {

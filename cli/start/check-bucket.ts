@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import type { Disk } from '../../common/disk.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { Timers } from '../../common/timers.ts'
+import { within } from '../../common/within.ts'
 import { META_PROPERTIES } from '../../broker/storage/log-dir.ts'
 import { TIERED_MARK } from '../../broker/storage/log/remote-tier.ts'
 import { ObjectStoreError, type ObjectStore } from '../../broker/storage/remote/object-store.ts'
@@ -26,16 +27,14 @@ export async function checkBucket(
 ): Promise<void> {
   const partition = await findTieredLog(disk, folders)
   if (partition === undefined) return
-  const { promise: timeout, reject } = Promise.withResolvers<never>()
-  const timer = timers.schedule(MAX_WAIT_MS, () => reject(new ObjectStoreError('Unavailable', 'no answer in time')))
   try {
-    if (await Promise.race([hasKeys(bucket, `${clusterId}/`), timeout])) return
+    const isFound = await within(timers, MAX_WAIT_MS, hasKeys(bucket, `${clusterId}/`))
+    if (isFound === undefined) throw new ObjectStoreError('Unavailable', 'no answer in time')
+    if (isFound) return
   } catch (error) {
     if (!(error instanceof ObjectStoreError)) throw error
     logger.warn({ err: error }, "could not check that tiered storage has this cluster's records")
     return
-  } finally {
-    timer.cancel()
   }
   throw new UsageError(
     `${partition} has moved records to tiered storage, but the configured directory, or bucket and prefix, has nothing of cluster ${clusterId}: use the former one, or pass --allow-empty-tiered-storage if it is lost`,

@@ -5,6 +5,7 @@
  */
 import { forEachConcurrently } from '../../../common/for-each-concurrently.ts'
 import type { TimerHandle } from '../../../common/timers.ts'
+import { within } from '../../../common/within.ts'
 import { isReadOnly } from '../../../crds/types/mirror.ts'
 import { GROUP_METADATA_TOPIC } from '../../../crds/types/topic.ts'
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
@@ -82,14 +83,11 @@ export class ClusterBackup {
 
   /** Saves once more, but waits only briefly for the bucket. */
   async saveBeforeStop(): Promise<void> {
-    const { promise, resolve } = Promise.withResolvers<undefined>()
-    const timer = this.#options.timers.schedule(MAX_STOP_DELAY_MS, () => resolve(undefined))
     const saves = [this.#metadataTask, this.#offsetsTask].map(async (each) => {
       await each.running
       await this.#run(each)
     })
-    await Promise.race([promise, Promise.all(saves)])
-    timer.cancel()
+    await within(this.#options.timers, MAX_STOP_DELAY_MS, Promise.all(saves))
   }
 
   close(): void {

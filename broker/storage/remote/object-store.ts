@@ -7,6 +7,8 @@ export type ObjectStoreErrorReason =
   | 'ObjectDamaged'
   /** The condition of a swap was false, or another write got in its way. */
   | 'Conflict'
+  /** A log and its manifest disagree. */
+  | 'LogMismatch'
   | 'BucketNotFound'
   /** The credentials are missing or wrong, or lack a permission. */
   | 'AccessDenied'
