@@ -186,7 +186,7 @@ const origin = {
 }
 
 export const mirroredFrom = object<MirroredFrom>(
-  'Written by a Mirror on the Topics that it creates, and removed at the promotion. Changing it has no effect.',
+  'Written by a Mirror on the Topics that it creates, and removed at the promotion. Without it, configs and partitions no longer follow the source, but the topic stays read-only.',
   origin,
 )
 

@@ -5,7 +5,7 @@ metadata:
   name: topics.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 7b894d0c983286bf
+    ottla.dev/definition: daf5cfe42d9e2cd9
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -108,7 +108,7 @@ spec:
                       minimum: 0
                       maximum: 2147483647
                 mirror:
-                  description: Written by a Mirror on the Topics that it creates, and removed at the promotion. Changing it has no effect.
+                  description: Written by a Mirror on the Topics that it creates, and removed at the promotion. Without it, configs and partitions no longer follow the source, but the topic stays read-only.
                   type: object
                   required:
                     - name

@@ -11,7 +11,7 @@ import {
 } from '../../../crds/types/mirror.ts'
 import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import { SliceView } from '../slice-view.ts'
-import { ref, World } from '../testing/world.ts'
+import { ref, untilAsync, World } from '../testing/world.ts'
 import { reconcileMirrors, type MirrorView } from './mirror-controller.ts'
 
 const TOPIC_ID = 'L'.repeat(22)
@@ -170,5 +170,23 @@ describe('the Mirror controller', () => {
     assert.deepEqual([name, state, problem?.reason], ['a-typo', 'NotCopied', 'TopicNotFound'])
     const conditions = (await mirror()).status?.conditions?.map(({ type, status }) => `${type}=${status}`)
     assert.deepEqual(conditions, ['Ready=False', 'Promoted=False'])
+  })
+})
+
+describe('a Topic that declares itself a copy', () => {
+  it("is one only in the cluster's own namespace, whose users may read the source", async () => {
+    const world = await World.open()
+    try {
+      world.startControllers()
+      await world.startBroker(0)
+      const spec = { partitions: 1, replicas: 1, config: {}, mirror: ORIGIN }
+      await world.createTopic('own', spec)
+      await world.store.create({ kind: 'Topic', metadata: { namespace: 'tenant', name: 'foreign' }, spec })
+      await untilAsync(async () => (await world.entries()).size === 2)
+      assert.deepEqual((await world.entry('own-0')).mirror, { ...ORIGIN, state: 'following' })
+      assert.equal((await world.entry('foreign-0')).mirror, undefined)
+    } finally {
+      await world.close()
+    }
   })
 })

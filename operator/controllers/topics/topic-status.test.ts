@@ -55,6 +55,12 @@ describe('the status of a topic', () => {
       [located(0, [0, 1, 2], { addingReplicas: [2], removingReplicas: [1] })],
     ],
     ['is copied to one more replica', { Reassigning: 'True Moving' }, 1, [located(0, [0, 1], { addingReplicas: [2] })]],
+    ...(['following', 'sealing', 'promoted'] as const).map((state): (typeof cases)[number] => [
+      `is a copy that is ${state}`,
+      state === 'promoted' ? {} : { Writable: 'False Mirrored' },
+      1,
+      [located(0, [0, 1, 2], { mirror: { name: 'm', clusterId: 'c', topicId: 's', state } })],
+    ]),
     ['is being made', { Ready: placing, FullyReplicated: placing, Writable: placing }, 2, [located(0, [0, 1, 2])]],
   ]
   for (const [what, different, partitions, entries] of cases) {

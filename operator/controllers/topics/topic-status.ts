@@ -1,6 +1,7 @@
 import { canonicalText } from '../../resources/hash.ts'
 import type { Condition } from '../../../crds/types/resource.ts'
 import { effectiveMinIsr, isUnderReplicated } from '../../../crds/rules/in-sync-replicas.ts'
+import { isReadOnly } from '../../../crds/types/mirror.ts'
 import { NO_LEADER } from '../../../crds/types/partition-slice.ts'
 import { isReassigned } from '../../../crds/rules/replica-moves.ts'
 import type { PartitionStatus, Topic, TopicStatus } from '../../../crds/types/topic.ts'
@@ -64,7 +65,7 @@ export function topicStatus(topic: Topic, facts: TopicFacts, now: string): Topic
   const told: readonly Told[] = [
     { type: 'Ready', ...(ready.status === 'True' ? (down ?? ready) : ready) },
     { type: 'FullyReplicated', ...(placing(partitions, entries) ?? down ?? fullyReplicated(entries)) },
-    { type: 'Writable', ...(placing(partitions, entries) ?? down ?? full ?? writable(entries)) },
+    { type: 'Writable', ...(placing(partitions, entries) ?? mirrored(entries) ?? down ?? full ?? writable(entries)) },
     { type: 'Reassigning', ...reassigning(entries) },
   ]
   const old = topic.status
@@ -137,6 +138,17 @@ function fullyReplicated(entries: readonly LocatedEntry[]): Omit<Told, 'type'> {
   return lagging.length > 0
     ? { status: 'False', reason: 'ReplicasLag', message: some(lagging, entries, 'a replica that lags, or is gone') }
     : { status: 'True', reason: 'InSync', message: 'all replicas are in sync' }
+}
+
+function mirrored(entries: readonly LocatedEntry[]): Omit<Told, 'type'> | undefined {
+  const mirror = entries.find(({ entry }) => isReadOnly(entry))?.entry.mirror
+  return (
+    mirror && {
+      status: 'False',
+      reason: 'Mirrored',
+      message: `a copy is read-only until the Mirror ${mirror.name} promotes it`,
+    }
+  )
 }
 
 /** With `acks=all`. */
