@@ -295,6 +295,15 @@ describe('the copy of a partition', () => {
     }
   })
 
+  it('aborts no transaction that began after the copy, when a recovery repeats the sealing (M15)', async () => {
+    const { partition, run, layout, change } = await start([at(0, 1), inTransaction(1, 1)])
+    await run()
+    const before = await layout()
+    change({ mirror: { ...FOLLOWING, state: 'sealing', endOffset: 1 } })
+    await run()
+    assert.deepEqual([partition.entry.mirror?.state, await layout()], ['promoted', before])
+  })
+
   it('pauses while the disk is full, or its appends are not committed (M14)', async () => {
     const { source, log, disk, run, change, report } = await start([at(0, 1)])
     disk.hasSpace = false

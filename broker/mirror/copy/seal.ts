@@ -1,6 +1,6 @@
 import type { Partition } from '../../replication/partition.ts'
 import type { MirrorContext } from '../mirror-context.ts'
-import { abortAndFill } from './own-batches.ts'
+import { abortAndFill, openTransactions } from './own-batches.ts'
 
 /**
  * Takes the next step of a promotion on the leader of a `sealing` partition (M12). Each step follows from the entry and the
@@ -20,7 +20,10 @@ export function seal(
   // Otherwise a recovery could make the partition follow again, after records of its own (M15).
   if (snapshots.savedMirror(partition.entry.topicId, partition.partition)?.endOffset === undefined) return
   const batches = abortAndFill(log, mirror.endOffset + (mirror.offsetGap ?? 0), leaderEpoch, clock.wallMs())
-  if (batches.length === 0) {
+  // A recovery can take a promoted partition back to `sealing`. Its own transactions are their coordinators' to end.
+  const { endOffset } = mirror
+  const wasPromoted = openTransactions(log).some(({ currentTxnFirstOffset }) => currentTxnFirstOffset >= endOffset)
+  if (batches.length === 0 || wasPromoted) {
     partition.proposeMirror({ ...mirror, state: 'promoted' })
     return
   }
