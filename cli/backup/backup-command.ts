@@ -1,6 +1,7 @@
 import { checkNothingLost, checkTarget, MAX_BACKUP_MIB, writeBackup } from './backup-file.ts'
 import { collectObjects } from './collect-objects.ts'
-import { parseFileArgs, withKubernetes } from './kubernetes-session.ts'
+import { withKubernetes } from '../shared/kubernetes-session.ts'
+import { parseFileArgs } from './file-args.ts'
 
 const USAGE = `Usage: ottla backup FILE [options]
 
@@ -28,7 +29,7 @@ export async function backupCommand(args: readonly string[]): Promise<number> {
   await checkTarget(path, values.overwrite === true)
   const createdAt = new Date().toISOString()
   const scope = { namespace: values.namespace, hasVolumes: values['no-volumes'] !== true }
-  const { objects, warnings, missing } = await withKubernetes((api) => collectObjects(api, scope))
+  const { objects, warnings, missing } = await withKubernetes('backup', (api) => collectObjects(api, scope))
   await checkNothingLost(path, missing)
   await writeBackup(path, { createdAt, objects })
   const counts = [...Map.groupBy(objects, ({ kind }) => kind)].map(([kind, { length }]) => `${kind} ${length}`)

@@ -3,7 +3,8 @@ import type { ApiClient } from '../../store/kubernetes/api-client.ts'
 import { StoreError } from '../../store/resource-store.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { readBackup } from './backup-file.ts'
-import { parseFileArgs, withKubernetes } from './kubernetes-session.ts'
+import { withKubernetes } from '../shared/kubernetes-session.ts'
+import { parseFileArgs } from './file-args.ts'
 import { planRestore, planVolumesOnly, withRestoreFrom, type RestoreOptions } from './restore-plan.ts'
 import type { RestoreStep } from './restore-step.ts'
 import { apiKind, nameOf, refTo } from './saved-object.ts'
@@ -44,7 +45,7 @@ export async function restoreCommand(args: readonly string[]): Promise<number> {
   let source = values['volumes-only'] === true ? parseClusterRef(path, options) : await readBackup(path)
   if (typeof clusterId === 'string' && 'createdAt' in source) source = withRestoreFrom(source, clusterId)
   const print = (line: string): void => void process.stdout.write(`${line}\n`)
-  await withKubernetes(async (api) => {
+  await withKubernetes('restore', async (api) => {
     if ('createdAt' in source) print(`Backup of ${source.createdAt}`)
     const steps = await ('createdAt' in source ? planRestore(api, source, options) : planVolumesOnly(api, source))
     await runSteps(api, steps, values['dry-run'] === true, print)

@@ -3,6 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import type { BrokersView, BrokerSummary } from '../../broker/web/api/brokers.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
+import { textTable } from '../shared/text-table.ts'
+import { DEFAULT_HTTP, WebClient, webUrl } from '../shared/web-client.ts'
 
 export const BROKERS_USAGE = `Usage: ottla brokers [stop|start ID] [options]
 
@@ -16,8 +18,6 @@ For a secured cluster, pass --http https://HOST:PORT and set OTTLA_USER and OTTL
 NODE_EXTRA_CA_CERTS names the file of its CA.
 `
 
-const DEFAULT_HTTP = '127.0.0.1:8080'
-const ANSWER_TIMEOUT_MS = 10_000
 const POLL_INTERVAL_MS = 100
 /** A stop waits for others to lead for at most half a minute by default; a start loads the logs. */
 const CHANGE_TIMEOUT_MS = 10 * 60_000
@@ -38,7 +38,7 @@ export async function brokersCommand(args: readonly string[]): Promise<number> {
   }
   if (extra !== undefined) throw new UsageError(`unexpected '${extra}' (see ottla brokers --help)`)
   const client = new WebClient(url)
-  if (change === undefined) process.stdout.write(brokerTable((await client.brokers()).brokers))
+  if (change === undefined) process.stdout.write(brokerTable(await listBrokers(client)))
   else await changeBroker(client, change, id)
   return 0
 }
@@ -47,7 +47,7 @@ async function changeBroker(client: WebClient, change: 'stop' | 'start', id: str
   if (id === undefined || !/^\d{1,9}$/.test(id)) {
     throw new UsageError(`'ottla brokers ${change}' takes the id of a broker, a whole number (see ottla brokers)`)
   }
-  await client.change(Number(id), change)
+  await requestChange(client, Number(id), change)
   const { state, problem } = await settled(client, Number(id))
   const wanted = change === 'stop' ? 'stopped' : 'running'
   if (problem !== null) throw new CommandFailure(`broker ${id} is ${state}, but not in order: ${problem}`)
@@ -58,7 +58,7 @@ async function changeBroker(client: WebClient, change: 'stop' | 'start', id: str
 async function settled(client: WebClient, brokerId: number): Promise<BrokerSummary> {
   const endMs = performance.now() + CHANGE_TIMEOUT_MS
   for (;;) {
-    const { brokers } = await client.brokers()
+    const brokers = await listBrokers(client)
     const broker = brokers.find((each) => each.brokerId === brokerId)
     if (broker === undefined) throw new CommandFailure(`broker ${brokerId} is not listed any more`)
     if (broker.state !== 'starting' && broker.state !== 'stopping') return broker
@@ -71,7 +71,7 @@ async function settled(client: WebClient, brokerId: number): Promise<BrokerSumma
 /** One line a broker, under a line of names. */
 export function brokerTable(brokers: readonly BrokerSummary[]): string {
   const text = (value: number | string | null): string => (value === null ? '-' : String(value))
-  const rows = [
+  return textTable([
     ['broker', 'state', 'leaders', 'replicas', 'out-of-sync', 'listens on'],
     ...brokers.map((each) => [
       String(each.brokerId),
@@ -81,70 +81,23 @@ export function brokerTable(brokers: readonly BrokerSummary[]): string {
       text(each.outOfSyncCount),
       each.endpoints.join(',') || '-',
     ]),
-  ]
-  const widths = [0, 1, 2, 3, 4].map((column) => Math.max(...rows.map((row) => row[column]?.length ?? 0)))
-  const line = (row: readonly string[]): string => row.map((cell, i) => cell.padEnd(widths[i] ?? 0)).join('  ')
-  return rows.map((row) => `${line(row).trimEnd()}\n`).join('')
+  ])
 }
 
-/** Never over plain HTTP. */
-function credentialsFor(url: string): { Authorization?: string } {
-  const { OTTLA_USER: user, OTTLA_PASSWORD: password = '', OTTLA_TOKEN: token } = process.env
-  if (!url.startsWith('https:')) return {}
-  // fetch quotes an invalid header value in its error.
-  if (token !== undefined) return { Authorization: `Bearer ${encodeURI(token.trim())}` }
-  return user === undefined ? {} : { Authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` }
+async function listBrokers(client: WebClient): Promise<readonly BrokerSummary[]> {
+  const { status, body } = await client.ask('GET', '/api/v1/brokers')
+  if (status !== 200 || !isBrokersView(body)) throw client.refusal(status, body)
+  return body.brokers
 }
 
-class WebClient {
-  readonly #url: string
-
-  /** `url`: without a slash at its end. */
-  constructor(url: string) {
-    this.#url = url
+async function requestChange(client: WebClient, brokerId: number, change: 'stop' | 'start'): Promise<void> {
+  const { status, body } = await client.ask('POST', `/api/v1/brokers/${brokerId}/${change}`)
+  if (status === 405) {
+    throw new UsageError(
+      `the broker at ${client.url} can't be stopped and started: only brokers that share a process can (ottla start --brokers 3)`,
+    )
   }
-
-  async brokers(): Promise<BrokersView> {
-    const { status, body } = await this.#ask('GET', '/api/v1/brokers')
-    if (status !== 200 || !isBrokersView(body)) throw this.#refusal(status, body)
-    return body
-  }
-
-  async change(brokerId: number, change: 'stop' | 'start'): Promise<void> {
-    const { status, body } = await this.#ask('POST', `/api/v1/brokers/${brokerId}/${change}`)
-    if (status === 405) {
-      throw new UsageError(
-        `the broker at ${this.#url} can't be stopped and started: only brokers that share a process can (ottla start --brokers 3)`,
-      )
-    }
-    if (status !== 202) throw this.#refusal(status, body)
-  }
-
-  async #ask(method: 'GET' | 'POST', path: string): Promise<{ status: number; body: unknown }> {
-    try {
-      const response = await fetch(`${this.#url}${path}`, {
-        method,
-        headers: { 'Content-Type': 'application/json', ...credentialsFor(this.#url) },
-        signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS),
-      })
-      return { status: response.status, body: jsonOf(await response.text()) }
-    } catch (error) {
-      throw new CommandFailure(`nothing answers at ${this.#url}: ${reasonOf(error)}; --http names another web port`, {
-        cause: error,
-      })
-    }
-  }
-
-  #refusal(status: number, body: unknown): Error {
-    const message = (body as { error?: { message?: unknown } } | undefined)?.error?.message
-    if (typeof message !== 'string') {
-      return new CommandFailure(
-        `what answers at ${this.#url} is no web port of Ottla, or an older one (status ${status})`,
-      )
-    }
-    const sentence = `${message.charAt(0).toLowerCase()}${message.slice(1).replace(/\.$/, '')}`
-    return status === 404 ? new UsageError(sentence) : new CommandFailure(sentence)
-  }
+  if (status !== 202) throw client.refusal(status, body)
 }
 
 interface Parsed {
@@ -169,29 +122,6 @@ function parse(args: readonly string[]): Parsed | undefined {
   }
 }
 
-/** `127.0.0.1:8080`, `[::1]:8080` or `http://…` -> a URL without a slash at its end. */
-function webUrl(text: string): string {
-  const url = URL.parse(/^https?:\/\//i.test(text) ? text : `http://${text}`)
-  if (url === null || url.hostname === '' || url.pathname !== '/' || url.search !== '' || url.username !== '') {
-    throw new UsageError(`--http takes HOST:PORT, such as ${DEFAULT_HTTP}, not '${text}'`)
-  }
-  return url.origin
-}
-
 function isBrokersView(body: unknown): body is BrokersView {
   return Array.isArray((body as Partial<BrokersView> | null | undefined)?.brokers)
-}
-
-function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text) as unknown
-  } catch {
-    return undefined
-  }
-}
-
-function reasonOf(error: unknown): string {
-  const { cause, message } = error as Error
-  const { code } = (cause ?? {}) as { code?: string }
-  return code ?? message
 }

@@ -1,0 +1,33 @@
+/** A command's connection to Kubernetes, by the user's kubeconfig. */
+import { createApiClient, type ApiClient } from '../../store/kubernetes/api-client.ts'
+import { ApiError } from '../../store/kubernetes/api-error.ts'
+import { LibraryTransport } from '../../store/kubernetes/library-transport.ts'
+import { loadKubeconfig } from './api-access.ts'
+import { CommandFailure } from './errors.ts'
+
+const TIMEOUT_MS = 30_000
+const REQUESTS_PER_SECOND = 200
+
+/** Errors: UsageError, CommandFailure. */
+export async function withKubernetes<T>(command: string, work: (api: ApiClient) => Promise<T>): Promise<T> {
+  const connection = await loadKubeconfig(process.env)
+  process.stderr.write(`Using ${connection.server}\n`)
+  const api = createApiClient({
+    connection,
+    builtInTransport: new LibraryTransport(connection),
+    fieldManager: `ottla-${command}`,
+    readTimeoutMs: TIMEOUT_MS,
+    writeTimeoutMs: TIMEOUT_MS,
+    requestsPerSecond: REQUESTS_PER_SECOND,
+  })
+  try {
+    return await work(api)
+  } catch (error) {
+    if (!(error instanceof ApiError)) throw error
+    const isUnknownKind = error.status === 404 && error.reason !== 'NotFound'
+    const hint = isUnknownKind ? ". Check that Ottla's CRDs are installed: see docs/operate/backup.md" : ''
+    throw new CommandFailure(`${error.message.trim()}${hint}`, { cause: error })
+  } finally {
+    api.close()
+  }
+}

@@ -1,0 +1,72 @@
+/** How commands call the HTTP API of a broker. */
+import { CommandFailure, UsageError } from './errors.ts'
+
+export const DEFAULT_HTTP = '127.0.0.1:8080'
+const ANSWER_TIMEOUT_MS = 10_000
+
+export class WebClient {
+  readonly url: string
+
+  /** `url`: without a slash at its end. */
+  constructor(url: string) {
+    this.url = url
+  }
+
+  async ask(method: 'GET' | 'POST', path: string): Promise<{ status: number; body: unknown }> {
+    try {
+      const response = await fetch(`${this.url}${path}`, {
+        method,
+        headers: { 'Content-Type': 'application/json', ...credentialsFor(this.url) },
+        signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS),
+      })
+      return { status: response.status, body: jsonOf(await response.text()) }
+    } catch (error) {
+      throw new CommandFailure(`nothing answers at ${this.url}: ${reasonOf(error)}; --http names another web port`, {
+        cause: error,
+      })
+    }
+  }
+
+  refusal(status: number, body: unknown): Error {
+    const message = (body as { error?: { message?: unknown } } | undefined)?.error?.message
+    if (typeof message !== 'string') {
+      return new CommandFailure(
+        `what answers at ${this.url} is no web port of Ottla, or an older one (status ${status})`,
+      )
+    }
+    const sentence = `${message.charAt(0).toLowerCase()}${message.slice(1).replace(/\.$/, '')}`
+    return status === 404 ? new UsageError(sentence) : new CommandFailure(sentence)
+  }
+}
+
+/** `127.0.0.1:8080`, `[::1]:8080` or `http://…` -> a URL without a slash at its end. */
+export function webUrl(text: string): string {
+  const url = URL.parse(/^https?:\/\//i.test(text) ? text : `http://${text}`)
+  if (url === null || url.hostname === '' || url.pathname !== '/' || url.search !== '' || url.username !== '') {
+    throw new UsageError(`--http takes HOST:PORT, such as ${DEFAULT_HTTP}, not '${text}'`)
+  }
+  return url.origin
+}
+
+/** Never over plain HTTP. */
+function credentialsFor(url: string): { Authorization?: string } {
+  const { OTTLA_USER: user, OTTLA_PASSWORD: password = '', OTTLA_TOKEN: token } = process.env
+  if (!url.startsWith('https:')) return {}
+  // fetch quotes an invalid header value in its error.
+  if (token !== undefined) return { Authorization: `Bearer ${encodeURI(token.trim())}` }
+  return user === undefined ? {} : { Authorization: `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}` }
+}
+
+function jsonOf(text: string): unknown {
+  try {
+    return JSON.parse(text) as unknown
+  } catch {
+    return undefined
+  }
+}
+
+function reasonOf(error: unknown): string {
+  const { cause, message } = error as Error
+  const { code } = (cause ?? {}) as { code?: string }
+  return code ?? message
+}
