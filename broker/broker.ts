@@ -24,6 +24,7 @@ import { LeaseKeeper } from './metadata/lease-keeper.ts'
 import { MetadataCache } from './metadata/metadata-cache.ts'
 import { ProducerIdAllocator } from './metadata/producer-id-allocator.ts'
 import type { PeerNetwork, SourceNetworks } from './peers/peer-network.ts'
+import { PeerPool } from './peers/peer-pool.ts'
 import { SnapshotWriter } from './recovery/snapshot-writer.ts'
 import { watchTimeline } from './recovery/timeline-watch.ts'
 import { silenceMsOf } from './replication/replica-lag.ts'
@@ -508,6 +509,8 @@ export class Broker {
     this.#mirroring = new Mirroring({
       ...this.#dependencies,
       ...{ sources, metadata, replicas },
+      groups: this.groups,
+      peers: new PeerPool({ ...this.#dependencies, metadata, listenerName: this.#options.interBrokerListener }, 1),
       brokerId: this.#options.brokerId,
       topics: this.topicAdmin,
       ensureInternalTopic: this.#ensureInternalTopic,

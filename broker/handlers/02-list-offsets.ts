@@ -148,7 +148,8 @@ async function find(
   switch (wanted.timestamp) {
     case LATEST:
       if (nothing !== NOTHING) return nothing
-      if (wanted.mirroredTopicId !== ZERO_UUID) return mirroredEnd(partition, wanted.mirroredTopicId)
+      if (wanted.mirroredTopicId !== ZERO_UUID && !isConfirmedCopy(partition, wanted))
+        return { ...NOTHING, errorCode: ErrorCode.OFFSET_NOT_AVAILABLE }
       return {
         ...NOTHING,
         offset: upperBoundOffset,
@@ -174,13 +175,10 @@ async function find(
   }
 }
 
-/** The high watermark, without what a promotion or a local producer appended (docs/design/mirroring.md, M10). */
-function mirroredEnd({ entry: { topicId, mirror }, highWatermark }: Partition, wantedTopicId: string): Found {
-  if (topicId !== wantedTopicId || mirror === undefined)
-    return { ...NOTHING, errorCode: ErrorCode.INCONSISTENT_TOPIC_ID }
-  const endOffset = mirror.state === 'following' ? highWatermark : mirror.endOffset
-  if (endOffset === undefined) return { ...NOTHING, errorCode: ErrorCode.OFFSET_NOT_AVAILABLE }
-  return { ...NOTHING, offset: Math.min(endOffset, highWatermark) }
+/** Whether the log holds only copied records, which the source still had in that epoch (docs/design/mirroring.md, M10). */
+function isConfirmedCopy({ entry, leadership }: Partition, { mirroredTopicId, sourceLeaderEpoch }: Wanted): boolean {
+  const isFollowing = entry.topicId === mirroredTopicId && entry.mirror?.state === 'following'
+  return isFollowing && (leadership?.confirmedSourceEpoch ?? -Infinity) >= sourceLeaderEpoch
 }
 
 function notYetKnown(apiVersion: number): number {

@@ -3,9 +3,11 @@ import type { Logger } from '../../common/logger.ts'
 import type { Timers } from '../../common/timers.ts'
 import type { ResourceStore } from '../../store/resource-store.ts'
 import type { TopicAdmin } from '../admin/topic-admin.ts'
+import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import type { SourceNetworks } from '../peers/peer-network.ts'
 import type { SnapshotWriter } from '../recovery/snapshot-writer.ts'
+import type { PeerPool } from '../peers/peer-pool.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 
 /** What mirroring needs of its broker. */
@@ -14,6 +16,9 @@ export interface MirrorContext {
   readonly store: ResourceStore
   readonly metadata: MetadataCache
   readonly replicas: ReplicaManager
+  readonly groups: GroupCoordinator
+  /** To the brokers of this cluster. */
+  readonly peers: PeerPool
   readonly sources: SourceNetworks
   /** Whether the volume has room for copied records. */
   readonly hasSpace: () => boolean

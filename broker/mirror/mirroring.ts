@@ -47,6 +47,7 @@ export class Mirroring {
     this.#unsubscribe()
     this.#timer?.cancel()
     for (const name of this.#running.keys()) this.#stop(name)
+    this.#context.peers.close()
   }
 
   #onMirror(event: WatchEvent<'Mirror'>): void {

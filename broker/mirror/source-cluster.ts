@@ -45,6 +45,11 @@ export class SourceCluster {
     this.#bootstrapServers = mirror.spec.source.bootstrapServers.map(endpointOf)
   }
 
+  /** As of the last {@link describe}. */
+  get brokerIds(): number[] {
+    return [...this.#brokers.keys()]
+  }
+
   /** Null: all topics that the login may describe. */
   async describe(topicNames: readonly string[] | null): Promise<SourceMetadata> {
     const { clusterId, brokers, topics } = await this.send(undefined, METADATA_API, {

@@ -71,6 +71,8 @@ export interface FollowedLeader {
 export interface Leadership {
   readonly partition: Partition
   end: { readonly writtenOffset: number; readonly highWatermark: number; readonly errorCode: number } | undefined
+  /** Set by a mirror: the last leader epoch in which its source had the records of this log. */
+  confirmedSourceEpoch?: number
 }
 
 /** How long a leader waits with another change of the ISR after the store refused one. */

@@ -122,7 +122,9 @@ export class PartitionCopy {
 
   /** The source answered a request that named this partition and was sent at `sentMs`. */
   observed(sentMs: number): void {
-    if (this.#unconfirmed === undefined) this.progress.observed(sentMs, this.partition.highWatermark)
+    if (this.#unconfirmed !== undefined) return
+    this.progress.observed(sentMs, this.partition.highWatermark)
+    this.leadership.confirmedSourceEpoch = this.sourceLeaderEpoch
   }
 
   followLogStart(): void {

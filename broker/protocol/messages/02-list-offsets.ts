@@ -40,7 +40,12 @@ export const listOffsetsRequest = request(2, {
         mirroredTopicId: uuid('6+', {
           tag: FIRST_PRIVATE_TAG,
           about:
-            'Set by brokers that copy group offsets: the latest offset is the end of the records mirrored into this topic.',
+            'Set by brokers that copy group offsets: only the leader of this topic answers, and only until its promotion.',
+        }),
+        sourceLeaderEpoch: int32('6+', {
+          tag: FIRST_PRIVATE_TAG + 1,
+          about:
+            "With it: the leader must have compared its copy with the source's leader of this epoch, or a later one.",
         }),
       }),
     }),

@@ -1,0 +1,51 @@
+/** Asks the local leaders where the copied records of their partitions end. */
+import { NO_LEADER, partitionKey, type PartitionEntry } from '../../../crds/types/partition-slice.ts'
+import type { TopicImage } from '../../metadata/metadata-cache.ts'
+import type { PeerPool } from '../../peers/peer-pool.ts'
+import { ErrorCode } from '../../protocol/error-codes.ts'
+import { listOffsetsRequest, listOffsetsResponse } from '../../protocol/messages/02-list-offsets.ts'
+
+const LIST_OFFSETS = { apiVersion: 7, request: listOffsetsRequest, response: listOffsetsResponse } as const
+const LATEST = -1
+
+export interface DescribedTopic extends TopicImage {
+  /** By partition. */
+  readonly sourceLeaderEpochs: ReadonlyMap<number, number>
+}
+
+/** By partition key. A partition is absent if its leader is silent, or has not compared the copy with the source's leader yet. */
+export async function mirroredEnds(
+  peers: Pick<PeerPool, 'send'>,
+  topics: readonly DescribedTopic[],
+): Promise<Map<string, number>> {
+  const ends = new Map<string, number>()
+  const open: { name: string; partitionIndex: number; sourceLeaderEpoch: number; entry: PartitionEntry }[] = []
+  for (const { name, partitions, sourceLeaderEpochs } of topics) {
+    for (const [partitionIndex, entry] of partitions) {
+      const endOffset = entry.mirror?.state === 'promoted' ? entry.mirror.endOffset : undefined
+      const sourceLeaderEpoch = sourceLeaderEpochs.get(partitionIndex)
+      if (endOffset !== undefined) ends.set(partitionKey(name, partitionIndex), endOffset)
+      else if (sourceLeaderEpoch !== undefined && entry.leader !== NO_LEADER)
+        open.push({ name, partitionIndex, sourceLeaderEpoch, entry })
+    }
+  }
+  const ask = async ([leader, led]: [number, typeof open]): Promise<void> => {
+    const wanted = [...Map.groupBy(led, ({ name }) => name)].map(([name, partitions]) => ({
+      name,
+      partitions: partitions.map(({ partitionIndex, sourceLeaderEpoch, entry }) => ({
+        partitionIndex,
+        currentLeaderEpoch: entry.leaderEpoch,
+        timestamp: LATEST,
+        mirroredTopicId: entry.topicId,
+        sourceLeaderEpoch,
+      })),
+    }))
+    const response = await peers.send(leader, LIST_OFFSETS, { replicaId: -1, topics: wanted })
+    for (const { name, partitions } of response?.topics ?? []) {
+      for (const { partitionIndex, errorCode, offset } of partitions)
+        if (errorCode === ErrorCode.NONE) ends.set(partitionKey(name, partitionIndex), offset)
+    }
+  }
+  await Promise.all([...Map.groupBy(open, ({ entry }) => entry.leader)].map(ask))
+  return ends
+}

@@ -1,0 +1,273 @@
+import assert from 'node:assert/strict'
+import { silentLogger } from '../../../common/logger.ts'
+import { ManualTime } from '../../../common/testing/manual-time.ts'
+import type { Mirror, PartitionMirror } from '../../../crds/types/mirror.ts'
+import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
+import { GROUP_METADATA_TOPIC } from '../../../crds/types/topic.ts'
+import { GroupShard } from '../../coordinator/group/group-shard.ts'
+import { GroupHarness } from '../../coordinator/group/testing/group-harness.ts'
+import { SourceError } from '../../peers/source-error.ts'
+import { ErrorCode } from '../../protocol/error-codes.ts'
+import type { ListOffsetsRequest } from '../../protocol/messages/02-list-offsets.ts'
+import { OFFSET_COPY_INTERVAL_MS, OffsetCopier } from './offset-copier.ts'
+import { MAX_GROUPS } from './offset-round.ts'
+
+interface SourceCommit {
+  readonly offset: number
+  readonly errorCode?: number
+  readonly metadata?: string
+}
+
+/** A broker that coordinates the groups whose ids do not start with `other`, and a source with the topic `t`. */
+class World {
+  readonly time = new ManualTime()
+  readonly harness: GroupHarness = new GroupHarness((record) => this.shard.replay(record, 0))
+  readonly shard: GroupShard = new GroupShard(this.harness.context)
+  readonly topicId = this.harness.topics.put('t', 1)
+  readonly commits = new Map<string, SourceCommit>()
+  readonly errors: unknown[] = []
+  readonly copier: OffsetCopier
+  patterns = ['*']
+  mirror: PartitionMirror = { name: 'old', clusterId: 'K', topicId: 'T', state: 'following' }
+  sourceIds = { clusterId: 'K', topicId: 'T' }
+  /** What the leader of `t` answers. */
+  endOffset: number | undefined = 100
+  shardEpoch = 0
+  /** The leader of `t` has confirmed epoch 0. */
+  sourceEpoch = 0
+  deniedGroup = ''
+  isListing = true
+  isSourceDown = false
+  /** Runs once the source has read its offsets. */
+  onFetch = (): void => undefined
+
+  constructor() {
+    const mirror = (): Mirror => ({ metadata: { name: 'old' }, spec: { groups: this.patterns } }) as never
+    const source = {
+      get mirror() {
+        return mirror()
+      },
+      brokerIds: [1],
+      describe: () =>
+        this.#answer({
+          ...this.sourceIds,
+
+          topics: new Map([
+            ['t', { ...this.sourceIds, partitions: [{ partitionIndex: 0, leaderEpoch: this.sourceEpoch }] }],
+          ]),
+        }),
+      send: (_nodeId: unknown, api: { request: { name: string } }, body: never) =>
+        this.#answer(this.#respond(api.request.name, body)),
+    }
+    const entry = (leader: number, more = {}) => ({ leader, leaderEpoch: this.shardEpoch, ...more }) as PartitionEntry
+    const image = (name: string, entries: PartitionEntry[]) => ({
+      name,
+      topicId: this.topicId,
+      partitions: new Map(entries.entries()),
+    })
+    this.copier = new OffsetCopier(
+      {
+        brokerId: 0,
+        metadata: {
+          partition: () => entry(0),
+          topic: () => image(GROUP_METADATA_TOPIC, [entry(0), entry(1)]),
+          topics: () => [image('t', [entry(1, { mirror: this.mirror })])],
+        },
+        groups: {
+          partitionFor: (groupId) => (groupId.startsWith('other') ? 1 : 0),
+          readShard: (_partition, read) => Promise.resolve(read(this.shard)),
+          writeShard: (_partition, write) => Promise.resolve(this.harness.run(write(this.shard))),
+        },
+        peers: { send: (_brokerId, _api, body) => Promise.resolve(this.#ends(body as never) as never) },
+        ...{ clock: this.time, timers: this.time },
+        logger: { ...silentLogger, error: (fields: unknown) => void this.errors.push(fields) },
+      },
+      source as never,
+    )
+  }
+
+  async round(): Promise<void> {
+    await this.time.advance(this.copier.report === undefined ? 0 : OFFSET_COPY_INTERVAL_MS)
+    assert.deepEqual(this.errors, [])
+  }
+
+  copied(groupId = 'g'): unknown[] {
+    const commit = this.shard.offsets.offsets.get(groupId, 't', 0)
+    return commit === undefined ? [] : [commit.offset, commit.metadata]
+  }
+
+  promote(): void {
+    this.mirror = { ...this.mirror, state: 'promoted', endOffset: 100 }
+    this.endOffset = 10_000_100
+  }
+
+  #ends({ topics }: ListOffsetsRequest): object | undefined {
+    const errorCode = topics[0]?.partitions[0]?.sourceLeaderEpoch === 0 ? 0 : ErrorCode.OFFSET_NOT_AVAILABLE
+    const partitions = [{ partitionIndex: 0, errorCode, offset: this.endOffset }]
+    return this.endOffset === undefined ? undefined : { topics: [{ name: 't', partitions }] }
+  }
+
+  #answer(response: object): Promise<object> {
+    return this.isSourceDown ? Promise.reject(new SourceError('SourceUnreachable', 'down')) : Promise.resolve(response)
+  }
+
+  #respond(name: string, body: { coordinatorKeys: string[]; groups: { groupId: string }[] }): object {
+    if (name === 'ListGroupsRequest') {
+      const groups = this.isListing ? [...this.commits.keys()] : []
+      return { errorCode: 0, groups: groups.map((groupId) => ({ groupId, protocolType: 'consumer' })) }
+    }
+    if (name === 'FindCoordinatorRequest') {
+      const codeOf = (key: string): number => (key === this.deniedGroup ? ErrorCode.GROUP_AUTHORIZATION_FAILED : 0)
+      return { coordinators: body.coordinatorKeys.map((key) => ({ key, nodeId: 1, errorCode: codeOf(key) })) }
+    }
+    const groups = body.groups.map(({ groupId }) => {
+      const { offset = -1, errorCode = 0, metadata = 'm' } = this.commits.get(groupId) ?? {}
+      const partitions = [{ partitionIndex: 0, committedOffset: offset, metadata, errorCode }]
+      return { groupId, errorCode: 0, topics: ['t', 'unmirrored'].map((topic) => ({ name: topic, partitions })) }
+    })
+    this.onFetch()
+    return { groups }
+  }
+}
+
+describe('the copy of group offsets', () => {
+  let world: World
+
+  beforeEach(() => {
+    world = new World()
+    world.commits.set('g', { offset: 7 })
+  })
+
+  const isFinal = (): boolean => world.copier.report?.promotedTopicIds.includes(world.topicId) === true
+
+  it('covers the matching groups that this broker coordinates, in mirrored topics', async () => {
+    world.patterns = ['g*', 'other']
+    world.commits.set('h', { offset: 1 }).set('other', { offset: 1 }).set('g-reset', { offset: -1 })
+    await world.round()
+    assert.deepEqual([world.copied(), world.shard.offsets.offsets.count], [[7, 'm'], 1])
+    assert.deepEqual(world.copier.report, {
+      ...{ partitions: [0], promotedTopicIds: [], groups: 1, skippedGroups: 0, skippedGroupNames: [] },
+      copiedAt: '2026-01-01T00:00:00.000Z',
+    })
+  })
+
+  it('does nothing without spec.groups, or once it is closed', async () => {
+    world.patterns = []
+    await world.round()
+    world.copier.close()
+    assert.deepEqual([world.copier.report, world.copied(), world.time.pendingCount], [undefined, [], 0])
+  })
+
+  it('caps an offset at the end of the copy, also after a promotion', async () => {
+    world.commits.set('g', { offset: 150 })
+    world.endOffset = 60
+    await world.round()
+    assert.deepEqual(world.copied(), [60, ''])
+    world.promote()
+    await world.round()
+    assert.deepEqual(world.copied(), [100, ''])
+  })
+
+  for (const id of ['topicId', 'clusterId'] as const) {
+    it(`takes nothing from a source whose ${id} changes during the round`, async () => {
+      world.promote()
+      world.onFetch = () => (world.sourceIds[id] = 'new')
+      await world.round()
+      assert.deepEqual([world.copied(), isFinal()], [[], false])
+    })
+  }
+
+  const doubts: Readonly<Record<string, () => unknown>> = {
+    'from a source leader with which the copy was not compared': () => (world.onFetch = () => world.sourceEpoch++),
+    'for a diverged partition': () => (world.mirror = { ...world.mirror, stopped: 'Diverged' }),
+    'after a forced promotion': () =>
+      (world.mirror = { ...world.mirror, state: 'promoted', endOffset: 9, offsetGap: 0 }),
+  }
+  for (const [doubt, cause] of Object.entries(doubts)) {
+    it(`takes nothing ${doubt}`, async () => {
+      cause()
+      await world.round()
+      assert.deepEqual(world.copied(), [])
+    })
+  }
+
+  it('writes nothing after the shard has had another leader', async () => {
+    world.promote()
+    world.onFetch = () => (world.shardEpoch += 2)
+    await world.round()
+    assert.deepEqual([world.copied(), isFinal()], [[], false])
+  })
+
+  it('is final only after a round that began after the promotion, and stays so', async () => {
+    world.onFetch = () => {
+      world.commits.set('g', { offset: 100 })
+      world.promote()
+    }
+    await world.round()
+    assert.deepEqual([world.copied(), isFinal()], [[7, 'm'], false])
+    await world.round()
+    assert.deepEqual([world.copied(), isFinal()], [[100, 'm'], true])
+    world.isSourceDown = true
+    await world.round()
+    assert.deepEqual([isFinal(), world.copier.report?.groups], [true, 1])
+  })
+
+  it('is not final while an offset is unstable, and its age grows although other groups are copied', async () => {
+    await world.round()
+    world.promote()
+    world.commits.set('g', { offset: -1, errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT }).set('h', { offset: 3 })
+    await world.round()
+    await world.round()
+    assert.deepEqual([world.copied(), world.copied('h'), isFinal()], [[7, 'm'], [3, 'm'], false])
+    assert.equal(world.copier.ageMs, 2 * OFFSET_COPY_INTERVAL_MS)
+    world.commits.set('g', { offset: 9 })
+    await world.round()
+    assert.deepEqual([world.copied(), isFinal(), world.copier.ageMs], [[9, 'm'], true, 0])
+  })
+
+  it('follows a group that the source does not list while its coordinator moves', async () => {
+    await world.round()
+    world.isListing = false
+    world.commits.set('g', { offset: 8 })
+    await world.round()
+    assert.deepEqual(world.copied(), [8, 'm'])
+  })
+
+  it('waits for a local leader that does not answer', async () => {
+    world.endOffset = undefined
+    await world.round()
+    assert.deepEqual([world.copied(), world.copier.report?.copiedAt], [[], undefined])
+  })
+
+  it('names the groups that it leaves alone, which do not hold up a promotion', async () => {
+    await world.round()
+    const commit = world.shard.offsets.offsets.get('g', 't', 0)
+    assert.ok(commit)
+    world.shard.offsets.offsets.put('g', 't', 0, { ...commit, offset: 2, isMirrored: false })
+    world.patterns = ['g']
+    world.promote()
+    await world.round()
+    assert.deepEqual([world.copied(), world.copier.report?.skippedGroupNames, isFinal()], [[2, 'm'], ['g'], true])
+  })
+
+  const faults: readonly (readonly [string, string, () => void])[] = [
+    ['NotAuthorized', 'a denied group', () => (world.deniedGroup = 'h')],
+    ['Unsupported', 'huge metadata', () => world.commits.set('h', { offset: 1, metadata: 'é'.repeat(20_000) })],
+    [
+      'Unsupported',
+      'too many groups',
+      () => {
+        for (let i = 0; i < MAX_GROUPS; i++) world.commits.set(`g${i}`, { offset: -1 })
+      },
+    ],
+  ]
+  for (const [reason, fault, cause] of faults) {
+    it(`reports ${fault}, copies the rest, and is not final`, async () => {
+      world.commits.set('h', { offset: 1 })
+      world.promote()
+      cause()
+      await world.round()
+      assert.deepEqual([world.copier.report?.problem?.reason, world.copied(), isFinal()], [reason, [7, 'm'], false])
+    })
+  }
+})

@@ -1,0 +1,241 @@
+/**
+ * One copy of the offsets of the groups that this broker coordinates (docs/design/mirroring.md, M10).
+ *
+ * Invariants:
+ * - The source's ids and leader epochs are read after its offsets, so none is copied from a recreated or diverged log.
+ * - No offset passes the end of the copied records.
+ * - A shard is written only in the leader epoch in which the round began, so a slow round cannot undo a later one.
+ * - A failure holds back only the groups that it concerns.
+ */
+import { forEachConcurrently } from '../../../common/for-each-concurrently.ts'
+import { matchesAny } from '../../../crds/rules/name-patterns.ts'
+import type { MirroredFrom, MirrorProblem } from '../../../crds/types/mirror.ts'
+import { partitionKey } from '../../../crds/types/partition-slice.ts'
+import { GROUP_METADATA_TOPIC } from '../../../crds/types/topic.ts'
+import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
+import type { GroupShard } from '../../coordinator/group/group-shard.ts'
+import type { MirroredTopicOffsets } from '../../coordinator/group/offsets/mirrored-offsets.ts'
+import type { MetadataCache, TopicImage } from '../../metadata/metadata-cache.ts'
+import type { PeerPool } from '../../peers/peer-pool.ts'
+import { SourceError } from '../../peers/source-error.ts'
+import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
+import type { SourceCluster } from '../source-cluster.ts'
+import { mirroredEnds, type DescribedTopic } from './mirrored-ends.ts'
+import { fetchOffsets, findCoordinators, listGroups, type SourceGroup } from './source-groups.ts'
+
+export interface RoundContext {
+  readonly metadata: Pick<MetadataCache, 'partition'>
+  readonly groups: Pick<GroupCoordinator, 'partitionFor' | 'readShard' | 'writeShard'>
+  readonly peers: Pick<PeerPool, 'send'>
+}
+
+export type OffsetSource = Pick<SourceCluster, 'mirror' | 'brokerIds' | 'describe' | 'send'>
+
+export interface MirroredTopic extends TopicImage {
+  readonly from: MirroredFrom
+}
+
+export interface RoundPlan {
+  readonly patterns: readonly string[]
+  /** The leader epochs of the partitions of `__consumer_offsets` that this broker leads. */
+  readonly shards: ReadonlyMap<number, number>
+  readonly topics: ReadonlyMap<string, MirroredTopic>
+}
+
+/** For each broker and Mirror. */
+export const MAX_GROUPS = 10_000
+const GROUPS_PER_REQUEST = 200
+const CONCURRENT_BROKERS = 4
+/** What a Kafka string holds, and so all that a client can have committed. */
+const MAX_METADATA_BYTES = 32_767
+
+export class OffsetRound {
+  /** False if a group may have been missed. */
+  isListed = true
+  readonly copiedGroups = new Set<string>()
+  readonly skippedGroups = new Set<string>()
+  /** Some of their offsets were not copied. */
+  readonly incompleteGroups = new Set<string>()
+  /** The first one. */
+  problem: MirrorProblem | undefined
+  readonly #incompleteTopics = new Set<string>()
+  #hasFailed = false
+  readonly #context: RoundContext
+  readonly #source: OffsetSource
+  readonly #plan: RoundPlan
+
+  constructor(context: RoundContext, source: OffsetSource, plan: RoundPlan) {
+    this.#context = context
+    this.#source = source
+    this.#plan = plan
+  }
+
+  /** After the run: whether every group's offsets in the topic were copied, or left alone on purpose. */
+  isComplete(topicName: string): boolean {
+    return this.isListed && !this.#hasFailed && !this.#incompleteTopics.has(topicName)
+  }
+
+  async run(): Promise<void> {
+    if (this.#plan.topics.size === 0) return
+    const groupIds = new Set<string>()
+    await this.#attempt(null, () => this.#list(groupIds))
+    const located: { groupId: string; nodeId: number }[] = []
+    await this.#inChunks([...groupIds], async (chunk) => {
+      for (const [groupId, nodeId] of await findCoordinators(this.#source, chunk)) {
+        if (nodeId instanceof SourceError) this.#fail([groupId], nodeId)
+        else located.push({ groupId, nodeId })
+      }
+    })
+    const byNode = [...Map.groupBy(located, ({ nodeId }) => nodeId)]
+    await forEachConcurrently(byNode, CONCURRENT_BROKERS, ([nodeId, groups]) =>
+      this.#inChunks(
+        groups.map(({ groupId }) => groupId),
+        (chunk) => this.#copy(nodeId, chunk),
+      ),
+    )
+  }
+
+  async #list(groupIds: Set<string>): Promise<void> {
+    const { groups } = this.#context
+    const { patterns, shards, topics } = this.#plan
+    const add = (found: readonly string[]): void => {
+      for (const groupId of found) {
+        if (groupIds.has(groupId) || !shards.has(groups.partitionFor(groupId) ?? -1)) continue
+        if (!matchesAny(patterns, groupId)) continue
+        if (groupIds.size === MAX_GROUPS)
+          throw new SourceError('Unsupported', `spec.groups matches over ${MAX_GROUPS} groups of one broker`)
+        groupIds.add(groupId)
+      }
+    }
+    const { clusterId } = await this.#source.describe([])
+    for (const [name, { from }] of topics) if (from.clusterId !== clusterId) this.#incompleteTopics.add(name)
+    if (this.#incompleteTopics.size === topics.size)
+      throw new SourceError('SourceGone', 'the source is not the cluster from which the topics were copied')
+    const names = patterns.filter((pattern) => !pattern.includes('*'))
+    add(names)
+    if (names.length === patterns.length) return
+    // No broker lists a group while its coordinator moves.
+    for (const partition of shards.keys())
+      await this.#attempt(null, async () => add(await groups.readShard(partition, (shard) => copiedIn(shard, topics))))
+    await forEachConcurrently(this.#source.brokerIds, CONCURRENT_BROKERS, (nodeId) =>
+      this.#attempt(null, async () => add(await listGroups(this.#source, nodeId))),
+    )
+  }
+
+  async #copy(nodeId: number, groupIds: readonly string[]): Promise<void> {
+    const fetched = new Map<string, SourceGroup['topics']>()
+    for (const [groupId, topics] of await fetchOffsets(this.#source, nodeId, groupIds)) {
+      if (topics instanceof SourceError) this.#fail([groupId], topics)
+      else fetched.set(groupId, topics)
+    }
+    const names = new Set(fetched.values().flatMap((topics) => topics.map(({ name }) => name)))
+    const topics = await this.#stillAtSource([...this.#plan.topics.values()].filter(({ name }) => names.has(name)))
+    const ends = await mirroredEnds(this.#context.peers, [...topics.values()])
+    const commits = [...fetched].map(([groupId, ofGroup]) => {
+      const offsets = ofGroup.flatMap(({ name, partitions }) => {
+        const topic = topics.get(name)
+        return topic === undefined ? [] : [this.#capped(groupId, topic, partitions, ends)]
+      })
+      return this.#attempt([groupId], () => this.#commit(groupId, offsets))
+    })
+    await Promise.all(commits)
+  }
+
+  async #stillAtSource(topics: readonly MirroredTopic[]): Promise<Map<string, DescribedTopic>> {
+    const same = new Map<string, DescribedTopic>()
+    if (topics.length === 0) return same
+    const described = await this.#source.describe(topics.map(({ name }) => name))
+    for (const topic of topics) {
+      const { name, from } = topic
+      const found = described.topics.get(name)
+      if (described.clusterId === from.clusterId && found?.topicId === from.topicId) {
+        const sourceLeaderEpochs = new Map(found.partitions.map((each) => [each.partitionIndex, each.leaderEpoch]))
+        same.set(name, { ...topic, sourceLeaderEpochs })
+      } else this.#incompleteTopics.add(name)
+    }
+    return same
+  }
+
+  #capped(
+    groupId: string,
+    { name, topicId, partitions: entries }: TopicImage,
+    fetched: SourceGroup['topics'][number]['partitions'],
+    ends: ReadonlyMap<string, number>,
+  ): MirroredTopicOffsets {
+    // A partition that a response repeats would be rewritten without end.
+    const distinct = new Map(fetched.map((each) => [each.partitionIndex, each]))
+    const partitions = [...distinct].flatMap(([partition, { errorCode, committedOffset, metadata }]) => {
+      const mirror = entries.get(partition)?.mirror
+      if (mirror === undefined || mirror.stopped !== undefined) return []
+      if (errorCode === ErrorCode.NONE && committedOffset < 0) return []
+      const endOffset = ends.get(partitionKey(name, partition))
+      if (errorCode !== ErrorCode.NONE || endOffset === undefined) {
+        this.incompleteGroups.add(groupId)
+        this.#incompleteTopics.add(name)
+        return []
+      }
+      if (Buffer.byteLength(metadata ?? '') > MAX_METADATA_BYTES) {
+        this.#fail(
+          [groupId],
+          new SourceError('Unsupported', `a commit has over ${MAX_METADATA_BYTES} bytes of metadata`),
+        )
+        return []
+      }
+      // The metadata describes the source's position, such as the stream time of Kafka Streams.
+      if (committedOffset > endOffset) return [{ partition, offset: endOffset, metadata: '' }]
+      return [{ partition, offset: Number(committedOffset), metadata: metadata ?? '' }]
+    })
+    return { name, topicId, partitions }
+  }
+
+  async #commit(groupId: string, offsets: readonly MirroredTopicOffsets[]): Promise<void> {
+    const { groups, metadata } = this.#context
+    const topics = offsets.filter(({ partitions }) => partitions.length > 0)
+    const partition = groups.partitionFor(groupId) ?? -1
+    for (let isDone = topics.length === 0; !isDone;) {
+      if (metadata.partition(GROUP_METADATA_TOPIC, partition)?.leaderEpoch !== this.#plan.shards.get(partition))
+        throw new KafkaError(ErrorCode.NOT_COORDINATOR)
+      const result = await groups.writeShard(partition, (shard) => shard.offsets.commitMirrored(groupId, topics))
+      isDone = result.isDone
+      if (isDone) (result.isSkipped ? this.skippedGroups : this.copiedGroups).add(groupId)
+    }
+  }
+
+  /** Stops at the first failure: each further request to a silent broker would wait for its timeout. */
+  async #inChunks(groupIds: readonly string[], work: (chunk: readonly string[]) => Promise<void>): Promise<void> {
+    for (let start = 0; start < groupIds.length; start += GROUPS_PER_REQUEST) {
+      const rest = groupIds.slice(start)
+      if (!(await this.#attempt(rest, () => work(rest.slice(0, GROUPS_PER_REQUEST))))) return
+    }
+  }
+
+  /** `groupIds`: those that a failure holds back; null if they are unknown. Returns whether it succeeded. */
+  async #attempt(groupIds: readonly string[] | null, work: () => Promise<void>): Promise<boolean> {
+    try {
+      await work()
+      return true
+    } catch (error) {
+      if (!(error instanceof SourceError || error instanceof KafkaError)) throw error
+      this.#fail(groupIds, error)
+      return false
+    }
+  }
+
+  /** A local coordinator's error is no problem of the Mirror: it shows in the age of the offsets. */
+  #fail(groupIds: readonly string[] | null, error: SourceError | KafkaError): void {
+    this.#hasFailed = true
+    if (error instanceof SourceError) this.problem ??= error.problem
+    if (groupIds === null) this.isListed = false
+    else for (const groupId of groupIds) this.incompleteGroups.add(groupId)
+  }
+}
+
+/** The groups with copied offsets in one of the topics. */
+function copiedIn({ offsets: { offsets } }: GroupShard, topics: ReadonlyMap<string, unknown>): string[] {
+  return [...offsets.groupIds()].filter((groupId) =>
+    offsets
+      .of(groupId)
+      .entries()
+      .some(([name, partitions]) => topics.has(name) && partitions.values().every(({ isMirrored }) => isMirrored)),
+  )
+}
