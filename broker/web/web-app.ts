@@ -7,6 +7,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import express, { type Express, type Request, type Response, type Router } from 'express'
 import { ApiError } from './api/api-error.ts'
 import { restrictedSources } from './api/authorize.ts'
+import { mirrorsView } from './api/mirrors.ts'
 import { replicaMap } from './api/replicas.ts'
 import { answer, checkHost, createApp, endApi, endApp, param, sendApiError, serveBrokers, tell } from './app-parts.ts'
 import { produceToLeader, resetOffsets } from './cluster/changes.ts'
@@ -74,6 +75,10 @@ function apiRouter(sources: WebSources, startedMs: number): Router {
   get('/v1/group', views.clusterGroup)
   get('/v1/transactions', views.clusterTransactions)
   get('/v1/replicas', replicaMap)
+  get('/v1/mirrors', ({ broker, clock, access }) => {
+    const mirrors = Array.from(broker.mirroring?.mirrors ?? [], ({ source }) => source.mirror)
+    return mirrorsView(mirrors, clock.wallMs(), access)
+  })
   post('/v1/topics/:topic/records', (request) =>
     produceToLeader(sourcesOf(request), param(request, 'topic'), request.body),
   )

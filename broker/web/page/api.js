@@ -102,6 +102,11 @@ export function getBrokers(signal) {
   return getJson(['brokers'], {}, signal)
 }
 
+/** @param {AbortSignal} signal @returns {Promise<import('../api/mirrors.ts').MirrorsView>} */
+export function getMirrors(signal) {
+  return getJson(['mirrors'], {}, signal)
+}
+
 /** @param {number} max @param {string} filter @param {AbortSignal} signal */
 export async function getTransactions(max, filter, signal) {
   /** @type {import('../api/transactions.ts').TransactionView[]} */

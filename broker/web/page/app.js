@@ -9,6 +9,7 @@ import { byId, h, replace, setText } from './dom.js'
 import { formatTime } from './format.js'
 import { groupView } from './group.js'
 import { groupsView } from './groups.js'
+import { mirrorsView } from './mirrors.js'
 import { overviewView } from './overview.js'
 import { emptyState } from './parts.js'
 import { replicasView } from './replicas.js'
@@ -43,6 +44,7 @@ function viewOf(route) {
   if (first === 'brokers') return brokersView()
   if (first === 'replicas') return replicasView()
   if (first === 'transactions') return transactionsView(route)
+  if (first === 'mirrors') return mirrorsView(route)
   return overviewView()
 }
 
@@ -147,6 +149,7 @@ const keys = {
   4: () => (location.hash = '#/brokers'),
   5: () => (location.hash = '#/replicas'),
   6: () => (location.hash = '#/transactions'),
+  7: () => (location.hash = '#/mirrors'),
   '?': () => help.showModal(),
 }
 

@@ -5,7 +5,7 @@ import { h, setText } from './dom.js'
  * What app.js shows. `refresh` loads and draws, and may throw ApiFailure.
  *
  * @typedef {object} View
- * @property {'overview' | 'topics' | 'groups' | 'brokers' | 'replicas' | 'transactions'} page
+ * @property {'overview' | 'topics' | 'groups' | 'brokers' | 'replicas' | 'transactions' | 'mirrors'} page
  * @property {string} title
  * @property {HTMLElement} element
  * @property {(signal: AbortSignal) => Promise<void>} refresh

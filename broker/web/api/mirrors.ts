@@ -1,0 +1,68 @@
+/** GET /api/v1/mirrors: each Mirror's status, as the console and `ottla mirror` show it. */
+import {
+  PROMOTION_BLOCKERS,
+  type Mirror,
+  type MirroredTopicStatus,
+  type OffsetCopyStatus,
+  type Promotion,
+} from '../../../crds/types/mirror.ts'
+import type { Access } from '../../security/authorization/access.ts'
+import { authorize } from './authorize.ts'
+
+export interface MirroredTopicView extends MirroredTopicStatus {
+  /** What `blockedBy` means. */
+  readonly blockedByMessage?: string
+  /** The mode in which `spec.promote` lists the topic. */
+  readonly promotion?: NonNullable<Promotion['mode']>
+}
+
+export interface MirrorView {
+  readonly name: string
+  readonly bootstrapServers: readonly string[]
+  /** Whether the status reflects the latest spec. */
+  readonly isCurrent: boolean
+  /** Why the Mirror is not ready. */
+  readonly problem?: { readonly reason: string; readonly message: string }
+  readonly offsets?: OffsetCopyStatus
+  readonly topics: readonly MirroredTopicView[]
+}
+
+export interface MirrorsView {
+  /** The broker's time, from which the ages of `caughtUpAt` and `copiedAt` are computed. */
+  readonly nowMs: number
+  readonly mirrors: readonly MirrorView[]
+}
+
+export function mirrorsView(mirrors: readonly Mirror[], nowMs: number, access?: Access): MirrorsView {
+  authorize(access, 'Describe', 'Cluster')
+  const views = mirrors.map((mirror) => mirrorView(mirror, access))
+  return { nowMs, mirrors: views.sort((a, b) => (a.name < b.name ? -1 : 1)) }
+}
+
+function mirrorView({ metadata, spec, status = {} }: Mirror, access: Access | undefined): MirrorView {
+  const sees = (type: 'Topic' | 'Group', name: string): boolean => access?.sees('Describe', type, name) ?? true
+  const modes = new Map(spec.promote?.map(({ topic, mode = 'Planned' }) => [topic, mode]))
+  const { offsets, conditions, topics = [] } = status
+  const visible = topics.filter(({ name }) => sees('Topic', name))
+  const notReady = conditions?.find((each) => each.type === 'Ready' && each.status !== 'True')
+  return {
+    name: metadata.name,
+    bootstrapServers: spec.source.bootstrapServers,
+    isCurrent: status.observedGeneration === metadata.generation,
+    // The message can name any of the topics.
+    ...(notReady && {
+      problem: { reason: notReady.reason, message: visible.length === topics.length ? notReady.message : '' },
+    }),
+    ...(offsets && {
+      offsets: { ...offsets, skippedGroupNames: offsets.skippedGroupNames.filter((name) => sees('Group', name)) },
+    }),
+    topics: visible.map((topic) => {
+      const promotion = modes.get(topic.name)
+      return {
+        ...topic,
+        ...(topic.blockedBy && { blockedByMessage: PROMOTION_BLOCKERS[topic.blockedBy] }),
+        ...(promotion && { promotion }),
+      }
+    }),
+  }
+}
