@@ -13,6 +13,7 @@ Commands:
   operator   run the operator, which reconciles Ottla's resources on Kubernetes
   backup     save the resources and Secrets of Clusters on Kubernetes to a file
   restore    restore them from that file, and reattach the brokers' volumes
+  mirror     show the progress of Mirrors, and promote their topics
   import     convert Strimzi resources to Ottla manifests
   hook       what the Helm chart runs before an upgrade, and before it is uninstalled
 
@@ -55,6 +56,10 @@ async function runCommand(args: readonly string[]): Promise<number> {
     case 'restore': {
       const { restoreCommand } = await import('./backup/restore-command.ts')
       return restoreCommand(rest)
+    }
+    case 'mirror': {
+      const { mirrorCommand } = await import('./mirror/mirror-command.ts')
+      return mirrorCommand(rest)
     }
     case 'import': {
       const { importCommand } = await import('./import/import-command.ts')

@@ -6,7 +6,7 @@ import { decodeText } from '../shared/decode-text.ts'
 import { isMap, parseYamlMap, scalar, unreadable } from '../shared/yaml-file.ts'
 import { OPTION_NAMES, Precedence, type Settings } from './settings.ts'
 
-const MAX_FILE_BYTES = 1024 * 1024
+export const MAX_FILE_BYTES = 1024 * 1024
 const YAML_KEYS = [
   ...OPTION_NAMES,
   'config',

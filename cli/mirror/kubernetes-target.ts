@@ -1,0 +1,45 @@
+/** The Mirror resources of a namespace. */
+import { mirrorsView } from '../../broker/web/api/mirrors.ts'
+import type { Mirror } from '../../crds/types/mirror.ts'
+import { API_VERSION } from '../../crds/types/resource.ts'
+import type { ApiClient, ApiKind } from '../../store/kubernetes/api-client.ts'
+import { ApiError } from '../../store/kubernetes/api-error.ts'
+import { CommandFailure, UsageError } from '../shared/errors.ts'
+import type { MirrorTarget } from './mirror-target.ts'
+
+const MIRROR: ApiKind<Mirror> = { apiVersion: API_VERSION, kind: 'Mirror', plural: 'mirrors' }
+const MAX_ATTEMPTS = 3
+
+export function kubernetesTarget(api: Pick<ApiClient, 'get' | 'list' | 'patch'>, namespace: string): MirrorTarget {
+  return {
+    async read() {
+      try {
+        return mirrorsView((await api.list(MIRROR, { namespace })).items, Date.now())
+      } catch (error) {
+        throw error instanceof ApiError ? new CommandFailure(error.message.trim(), { cause: error }) : error
+      }
+    },
+
+    async changePromotions(name, changes) {
+      for (let attempt = 1; ; attempt++) {
+        const mirror = await api.get(MIRROR, { namespace, name })
+        if (mirror === undefined) throw new UsageError(`the Mirror '${name}' was deleted`)
+        const others = mirror.spec.promote?.filter(({ topic }) => !changes.has(topic)) ?? []
+        try {
+          await api.patch(MIRROR, { namespace, name }, [
+            // Not the resourceVersion, which changes with every status.
+            { op: 'test', path: '/metadata/generation', value: mirror.metadata.generation },
+            {
+              op: 'add',
+              path: '/spec/promote',
+              value: [...others, ...changes.values().filter((each) => each !== null)],
+            },
+          ])
+          return
+        } catch (error) {
+          if (!(error instanceof ApiError && error.reason === 'Invalid') || attempt === MAX_ATTEMPTS) throw error
+        }
+      }
+    },
+  }
+}

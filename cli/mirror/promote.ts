@@ -1,0 +1,162 @@
+/** `ottla mirror promote`: requests promotions, and prints their steps until they are done. */
+import type { MirroredTopicView, MirrorView } from '../../broker/web/api/mirrors.ts'
+import type { Clock } from '../../common/clock.ts'
+import type { Timers } from '../../common/timers.ts'
+import { DEFAULT_OFFSET_GAP, type Promotion } from '../../crds/types/mirror.ts'
+import { CommandFailure, UsageError } from '../shared/errors.ts'
+import { findMirror, type MirrorTarget } from './mirror-target.ts'
+import { problemText, skippedGroupsText } from './status-text.ts'
+
+export interface PromoteRequest {
+  readonly mirror: string
+  readonly topics: readonly string[] | 'all'
+  readonly mode: NonNullable<Promotion['mode']>
+  readonly offsetGap?: number | undefined
+  /** 0: do not wait. */
+  readonly timeoutMs: number
+}
+
+export interface PromoteContext {
+  readonly target: MirrorTarget
+  readonly clock: Clock
+  readonly timers: Timers
+  readonly print: (line: string) => void
+}
+
+const POLL_INTERVAL_MS = 1000
+/** How often a changing lag is printed. */
+const PROGRESS_INTERVAL_MS = 10_000
+/** A cluster that has not seen the request by then never will. */
+const PICK_UP_MS = 20_000
+
+/** Errors: UsageError, CommandFailure. */
+export async function promote(context: PromoteContext, request: PromoteRequest): Promise<void> {
+  const { target, print } = context
+  const { mode, offsetGap } = request
+  const chosen = chosenTopics(findMirror(await target.read(), request.mirror), request)
+  for (const { name, state } of chosen) if (state === 'Promoted') print(`${name}: already promoted`)
+  const open = chosen.filter(({ state }) => state !== 'Promoted')
+  if (open.length === 0) return
+  const requested = open.filter(({ promotion }) => mode === 'Forced' || promotion === undefined)
+  for (const topic of requested) checkPromotable(topic, request)
+  const gap = offsetGap === undefined ? {} : { offsetGap }
+  const changes = new Map(requested.map(({ name: topic }) => [topic, { topic, mode, ...gap }]))
+  if (changes.size > 0) await target.changePromotions(request.mirror, changes)
+  for (const { name, lag, state } of requested) {
+    const loss = mode === 'Forced' && state !== 'Promoting' ? `; offsets not copied: ${lag ?? 'unknown'}` : ''
+    print(`${name}: ${mode.toLowerCase()} promotion requested${loss}`)
+  }
+  if (request.timeoutMs === 0) return
+  await awaitPromoted(context, request, new Set(open.map(({ name }) => name)))
+}
+
+/** Withdraws the requests of promotions that have not begun. Errors: UsageError, CommandFailure. */
+export async function cancelPromotion({ target, print }: PromoteContext, request: PromoteRequest): Promise<void> {
+  const chosen = chosenTopics(findMirror(await target.read(), request.mirror), request)
+  const hasBegun = ({ state }: MirroredTopicView): boolean => state === 'Promoting' || state === 'Promoted'
+  const begun = chosen.find(hasBegun)
+  if (begun !== undefined && request.topics !== 'all')
+    throw new UsageError(`${begun.name} is ${begun.state}, which cannot be undone`)
+  const names = chosen.filter((topic) => !hasBegun(topic)).map(({ name }) => name)
+  await target.changePromotions(request.mirror, new Map(names.map((name) => [name, null])))
+  print("No promotion of these topics is requested now. 'ottla mirror status' shows whether one had just begun.")
+}
+
+function chosenTopics({ name, topics }: MirrorView, request: PromoteRequest): MirroredTopicView[] {
+  if (request.topics === 'all') {
+    const copied = topics.filter(({ state }) => state !== 'NotCopied')
+    if (copied.length === 0) throw new UsageError(`the Mirror ${name} has copied no topic (see ottla mirror status)`)
+    return copied
+  }
+  return [...new Set(request.topics)].map((wanted) => {
+    const found = topics.find((topic) => topic.name === wanted)
+    if (found === undefined)
+      throw new UsageError(`the Mirror ${name} has no topic '${wanted}' (see ottla mirror status)`)
+    return found
+  })
+}
+
+function checkPromotable({ name, state, problem, lag = 0 }: MirroredTopicView, request: PromoteRequest): void {
+  const why = problem === undefined ? '' : ` (${problemText(problem)})`
+  if (state === 'NotCopied') throw new UsageError(`${name} is not copied${why}`)
+  if (state === 'Stopped' && request.mode === 'Planned')
+    throw new UsageError(`the copy of ${name} has stopped${why}; --force promotes what it has`)
+  if (request.mode === 'Forced' && request.offsetGap === undefined && lag > DEFAULT_OFFSET_GAP)
+    throw new UsageError(`${name} lags by ${lag} offsets, more than the default gap: pass a larger --offset-gap`)
+}
+
+async function awaitPromoted(context: PromoteContext, request: PromoteRequest, waiting: Set<string>): Promise<void> {
+  const { clock, timers, print } = context
+  const startMs = clock.monotonicMs()
+  const steps = new StepPrinter(context)
+  for (;;) {
+    await new Promise<void>((resolve) => timers.schedule(POLL_INTERVAL_MS, resolve))
+    const mirror = await readWhileWaiting(context, request.mirror, steps)
+    const elapsedMs = clock.monotonicMs() - startMs
+    for (const topic of mirror === undefined ? [] : chosenTopics(mirror, { ...request, topics: [...waiting] })) {
+      const { name, state, promotion } = topic
+      if (state === 'Promoted') {
+        waiting.delete(name)
+        print(`${name}: promoted`)
+      } else if (state !== 'Promoting' && promotion !== request.mode && promotion !== 'Forced') {
+        if (elapsedMs >= PICK_UP_MS) throw notRequested(name)
+      } else if (mirror?.isCurrent === true) {
+        if (state !== 'Promoting' && promotion === 'Planned') checkPromotable(topic, request)
+        steps.show(name, stepOf(topic, mirror), topic.blockedBy === 'Lagging' ? ` (lag ${topic.lag ?? 'unknown'})` : '')
+      } else steps.show(name, 'waiting: the operator has not read the request yet')
+    }
+    if (waiting.size === 0) {
+      if (mirror?.offsets?.skippedGroups) print(skippedGroupsText(mirror.offsets))
+      return
+    }
+    if (elapsedMs >= request.timeoutMs)
+      throw new CommandFailure(
+        `not promoted yet: ${[...waiting].join(', ')}. The request stays, unless you --cancel it`,
+      )
+  }
+}
+
+/** A broker or the API server may restart meanwhile. */
+async function readWhileWaiting(
+  { target }: PromoteContext,
+  name: string,
+  steps: StepPrinter,
+): Promise<MirrorView | undefined> {
+  try {
+    return findMirror(await target.read(), name)
+  } catch (error) {
+    if (!(error instanceof CommandFailure)) throw error
+    steps.show('The status cannot be read', error.message)
+    return undefined
+  }
+}
+
+function notRequested(name: string): CommandFailure {
+  return new CommandFailure(
+    `the Mirror does not list the promotion of ${name}: it was withdrawn, or 'ottla start' reads another file or logs a mistake in this one`,
+  )
+}
+
+function stepOf({ blockedBy, blockedByMessage, problem }: MirroredTopicView, mirror: MirrorView): string {
+  const cause =
+    blockedBy === 'GroupOffsets' ? mirror.offsets?.problem : blockedBy === 'Problem' && (problem ?? mirror.problem)
+  return `waiting: ${blockedByMessage ?? 'the promotion is about to begin'}${cause ? ` (${problemText(cause)})` : ''}`
+}
+
+/** Prints a step when it changes, and its progress now and then. */
+class StepPrinter {
+  readonly #context: PromoteContext
+  readonly #last = new Map<string, { step: string; progress: string; atMs: number }>()
+
+  constructor(context: PromoteContext) {
+    this.#context = context
+  }
+
+  show(subject: string, step: string, progress = ''): void {
+    const atMs = this.#context.clock.monotonicMs()
+    const last = this.#last.get(subject)
+    if (last?.step === step && (last.progress === progress || atMs - last.atMs < PROGRESS_INTERVAL_MS)) return
+    this.#last.set(subject, { step, progress, atMs })
+    this.#context.print(`${subject}: ${step}${progress}`)
+  }
+}

@@ -1,0 +1,78 @@
+/** The Mirrors of `ottla start`: the HTTP API has their status, and the config file owns their spec. */
+import { open, type FileHandle } from 'node:fs/promises'
+import { isMap, isSeq, parseDocument, Scalar, YAMLSeq } from 'yaml'
+import type { MirrorsView } from '../../broker/web/api/mirrors.ts'
+import { asError } from '../../common/as-error.ts'
+import { UsageError } from '../shared/errors.ts'
+import type { WebClient } from '../shared/web-client.ts'
+import { MAX_FILE_BYTES } from '../start/config-file.ts'
+import type { MirrorTarget, PromotionChanges } from './mirror-target.ts'
+
+export function standaloneTarget(client: WebClient, configPath: string | undefined): MirrorTarget {
+  return {
+    async read() {
+      const { status, body } = await client.ask('GET', '/api/v1/mirrors')
+      if (status !== 200 || !isMirrorsView(body)) throw client.refusal(status, body)
+      return body
+    },
+
+    async changePromotions(name, changes) {
+      if (configPath === undefined)
+        throw new UsageError("pass --config with the config file of 'ottla start', or --namespace for Kubernetes")
+      try {
+        await using file = await open(configPath, 'r+')
+        await rewrite(file, (text) => withPromotions(text, name, changes))
+      } catch (error) {
+        throw new UsageError(`${configPath} cannot be changed: ${asError(error).message}`, { cause: error })
+      }
+    },
+  }
+}
+
+/** In place, because a rename would lose the owner, a symbolic link or a container's mount of the file. */
+async function rewrite(file: FileHandle, edit: (text: string) => string): Promise<void> {
+  if ((await file.stat()).size > MAX_FILE_BYTES) throw new Error('it is larger than 1 MiB')
+  const before = await file.readFile()
+  const after = Buffer.from(edit(new TextDecoder('utf-8', { fatal: true }).decode(before)))
+  if (after.length > MAX_FILE_BYTES) throw new Error('it would be larger than 1 MiB')
+  // Line ends are valid after either text. They claim the space first, so that a full disk leaves the old text whole.
+  const padded = Buffer.alloc(Math.max(before.length, after.length), '\n')
+  await writeAll(file, padded.subarray(before.length), before.length)
+  after.copy(padded)
+  await writeAll(file, padded, 0)
+  await file.truncate(after.length)
+  await file.sync()
+}
+
+async function writeAll(file: FileHandle, bytes: Buffer, position: number): Promise<void> {
+  for (let done = 0; done < bytes.length;)
+    done += (await file.write(bytes, done, bytes.length - done, position + done)).bytesWritten
+}
+
+/** Keeps comments, and every other value as it is written. Its errors quote nothing, because the file may hold passwords. */
+export function withPromotions(text: string, name: string, changes: PromotionChanges): string {
+  const document = parseDocument(text, { schema: 'failsafe' })
+  if (document.errors[0]) throw new Error(`it is not valid YAML at line ${document.errors[0].linePos?.[0].line ?? 1}`)
+  const mirrors = document.get('mirrors')
+  const mirror = isSeq(mirrors) ? mirrors.items.find((each) => isMap(each) && each.get('name') === name) : undefined
+  if (!isMap(mirror)) throw new Error(`its 'mirrors' has no entry named '${name}'`)
+  const written = mirror.get('promote')
+  const promote = ['', 'null', '~', undefined].some((none) => none === written) ? new YAMLSeq() : written
+  if (!isSeq(promote) || promote.anchor !== undefined || !promote.items.every((each) => isMap(each)))
+    throw new Error("'promote' is not a plain list: edit it by hand")
+  promote.items = promote.items.filter((each) => !changes.has(String(each.get('topic'))))
+  for (const promotion of changes.values()) {
+    if (promotion === null) continue
+    // A topic may be named 007 or true.
+    const topic = Object.assign(new Scalar(promotion.topic), { type: Scalar.QUOTE_SINGLE })
+    const { mode, offsetGap } = promotion
+    promote.add(document.createNode({ topic, mode, offsetGap: offsetGap?.toString() }, { flow: true }))
+  }
+  if (promote.items.length > 0) mirror.set('promote', promote)
+  else mirror.delete('promote')
+  return document.toString({ lineWidth: 0 })
+}
+
+function isMirrorsView(body: unknown): body is MirrorsView {
+  return Array.isArray((body as Partial<MirrorsView> | null | undefined)?.mirrors)
+}

@@ -1,0 +1,76 @@
+/** What `ottla mirror status` prints. */
+import type { MirroredTopicView, MirrorView } from '../../broker/web/api/mirrors.ts'
+import type { OffsetCopyStatus } from '../../crds/types/mirror.ts'
+import { textTable } from '../shared/text-table.ts'
+
+export function statusText(mirror: MirrorView, nowMs: number): string {
+  const { name, bootstrapServers, topics, offsets, problem } = mirror
+  const promoted = topics.filter(({ state }) => state === 'Promoted').length
+  const lines = [
+    `Mirror ${name}, from ${bootstrapServers.join(', ')}: ${promoted} of ${topics.length} topics promoted`,
+    ...(mirror.isCurrent ? [] : ['The status does not reflect the latest spec yet.']),
+    ...(problem === undefined ? [] : [`Not ready: ${problemText(problem)}`]),
+    ...offsetLines(offsets, nowMs),
+  ]
+  const rows = topics.map((topic) => [
+    topic.name,
+    topic.state,
+    String(topic.partitions),
+    isCopying(topic) ? String(topic.lag ?? 'unknown') : '-',
+    isCopying(topic) ? ago(topic.caughtUpAt, nowMs) : '-',
+    promotionText(topic),
+  ])
+  const header = ['topic', 'state', 'partitions', 'lag', 'caught up', 'promotion']
+  const notes = topics.flatMap((topic) => [
+    ...(topic.problem === undefined ? [] : [`${topic.name}: ${problemText(topic.problem)}`]),
+    ...(topic.lostOffsets
+      ? [`${topic.name}: the source deleted ${topic.lostOffsets} offsets before they were copied`]
+      : []),
+  ])
+  const parts = [linesText(lines), rows.length === 0 ? '' : textTable([header, ...rows]), linesText(notes)]
+  return parts.filter((part) => part !== '').join('\n')
+}
+
+export function problemText({ reason, message }: NonNullable<MirrorView['problem']>): string {
+  return message === '' ? reason : `${reason}: ${message}`
+}
+
+export function skippedGroupsText({ skippedGroups, skippedGroupNames }: OffsetCopyStatus): string {
+  const more = skippedGroups - skippedGroupNames.length
+  const names = [...skippedGroupNames, ...(more > 0 ? [`${more} more`] : [])].join(', ')
+  return `Groups left alone, because they have members or commits here: ${names}`
+}
+
+/** Group ids come from the source, and may hold a terminal's control characters. */
+export function linesText(lines: readonly string[]): string {
+  return lines.map((line) => `${line.replace(/\p{Cc}/gu, '?')}\n`).join('')
+}
+
+function offsetLines(offsets: OffsetCopyStatus | undefined, nowMs: number): string[] {
+  if (offsets === undefined) return ['Group offsets: not copied']
+  const { groups, copiedAt, skippedGroups, problem } = offsets
+  return [
+    `Group offsets: ${groups} ${groups === 1 ? 'group' : 'groups'}, last complete copy ${ago(copiedAt, nowMs)}`,
+    ...(skippedGroups === 0 ? [] : [skippedGroupsText(offsets)]),
+    ...(problem === undefined ? [] : [`Group offsets: ${problemText(problem)}`]),
+  ]
+}
+
+function isCopying({ state }: MirroredTopicView): boolean {
+  return state === 'Following' || state === 'Stopped'
+}
+
+function promotionText({ state, promotion, blockedByMessage }: MirroredTopicView): string {
+  if (state === 'Promoted') return 'done'
+  if (state === 'NotCopied') return '-'
+  if (promotion === undefined && state !== 'Promoting')
+    return blockedByMessage ? `blocked: ${blockedByMessage}` : 'ready'
+  return `${promotion?.toLowerCase() ?? 'under way'}${blockedByMessage ? `, waiting: ${blockedByMessage}` : ''}`
+}
+
+function ago(time: string | undefined, nowMs: number): string {
+  if (time === undefined) return 'unknown'
+  const seconds = Math.max(0, Math.floor((nowMs - Date.parse(time)) / 1000))
+  if (seconds < 120) return `${seconds} s ago`
+  return seconds < 7200 ? `${Math.floor(seconds / 60)} min ago` : `${Math.floor(seconds / 3600)} h ago`
+}
