@@ -13,6 +13,7 @@ import { openLocalStore } from '../store/local/local-store.ts'
 import { LOCAL_NAMESPACE } from '../crds/types/resource.ts'
 import { BrokerServer, defaultListener } from '../broker/broker-server.ts'
 import { shareMetrics } from '../broker/metrics/share-metrics.ts'
+import { mirrorMetrics } from '../broker/metrics/mirror-metrics.ts'
 import { tlsMetrics } from '../broker/metrics/tls-metrics.ts'
 import { MemoryObjectStore } from '../broker/storage/remote/testing/memory-object-store.ts'
 import { freePort } from '../common/testing/net.ts'
@@ -83,7 +84,12 @@ async function brokerMetrics(): Promise<ReadonlySet<string>> {
     await server.join()
     server.serve()
     const text = await (await fetch(`http://${HOST}:${port + 1}/metrics`)).text()
-    const withTls = [text, ...tlsMetrics(new Map()), ...shareMetrics({ sessionCount: 0, views: () => [] })].join('')
+    const withTls = [
+      text,
+      ...tlsMetrics(new Map()),
+      ...shareMetrics({ sessionCount: 0, views: () => [] }),
+      ...mirrorMetrics({ mirrors: [], partitions: [], nowMs: 0 }),
+    ].join('')
     return new Set([...withTls.matchAll(/^# TYPE (\S+) /gm)].map(([, name = '']) => name))
   } finally {
     await server.close()

@@ -33,6 +33,13 @@ export class MetricsText {
     const byTier =
       broker.tiering && (await import('../metrics/tiering-metrics.ts')).tieringMetrics(broker, broker.tiering, clock)
     const byShare = broker.shares && (await import('../metrics/share-metrics.ts')).shareMetrics(broker.shares)
+    const byMirror =
+      broker.mirroring &&
+      (await import('../metrics/mirror-metrics.ts')).mirrorMetrics({
+        mirrors: broker.mirroring.mirrors,
+        partitions: replicas.partitions(),
+        nowMs: clock.wallMs(),
+      })
     const byPartition = partitionMetrics({ brokerId, metadata, replicas })
     const byGroup = groupMetrics({ groups, metadata, ends: broker.ends.all(), maxSeries })
     const ofBroker = `${await this.#registry.metrics()}\n`
@@ -42,6 +49,7 @@ export class MetricsText {
       byGroup,
       byShare ?? [],
       byTier ?? [],
+      byMirror ?? [],
       quotaMetrics(broker.quotas),
       auditMetrics(broker.access?.audit),
       tlsMetrics(this.#sources.certificates?.()),

@@ -20,6 +20,7 @@ interface Case {
 
 const OF_BROKER = 'namespace="kafka",ottla_cluster="ottla",pod="ottla-0"'
 const OF_OTHER = 'namespace="kafka",ottla_cluster="ottla",pod="ottla-1"'
+const COPY = `${OF_BROKER},mirror="old",topic="orders"`
 const GROUP = `${OF_BROKER},consumergroup="shipping"`
 const GROUP_TOPIC = `${GROUP},topic="orders"`
 const SHARE_GROUP = `${OF_BROKER},sharegroup="workers"`
@@ -172,6 +173,47 @@ const CASES: readonly Case[] = [
     fires: [50, 90],
     // Who has been silent for long is meant to be.
     silent: [30, 40, 120],
+  },
+  {
+    alert: 'OttlaMirrorFails',
+    series: {
+      [`ottla_mirror_problem{${COPY},reason="SourceUnreachable"}`]: '_x10 1x9 stale 1x18 stale',
+      [`ottla_mirror_problem{${COPY},reason="Diverged"}`]: '1x60',
+    },
+    fires: [15, 20, 22, 39],
+    silent: [14, 42],
+  },
+  {
+    alert: 'OttlaMirrorStopped',
+    series: {
+      [`ottla_mirror_problem{${COPY},reason="Diverged"}`]: '_x10 1x29 stale',
+      [`ottla_mirror_problem{${COPY},reason="SourceUnreachable"}`]: '1x60',
+    },
+    fires: [12, 39],
+    silent: [11, 41],
+  },
+  {
+    alert: 'OttlaMirrorLag',
+    // It first catches up at minute 20, and falls behind at minute 40.
+    series: {
+      [`ottla_mirror_partitions{${COPY}}`]: '3x60',
+      [`ottla_mirror_caught_up_age_seconds{${COPY}}`]: '_x20 1x19 60+60x20',
+    },
+    fires: [10, 19, 50],
+    silent: [9, 20, 49],
+  },
+  {
+    alert: 'OttlaMirrorLostRecords',
+    // A new leader counts a loss before its first scrape, at minute 10. There is another at minute 40.
+    series: { [`ottla_mirror_lost_offsets_total{${COPY}}`]: '_x10 5x29 9x20' },
+    fires: [10, 24, 40, 50],
+    silent: [9, 26, 39, 56],
+  },
+  {
+    alert: 'OttlaMirrorOffsetsStale',
+    series: { [`ottla_mirror_group_offsets_age_seconds{${OF_BROKER},mirror="old"}`]: '3x9 3+60x29 3x20' },
+    fires: [16, 39],
+    silent: [15, 41],
   },
   {
     alert: 'OttlaUploadLag',

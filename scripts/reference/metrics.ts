@@ -3,6 +3,7 @@ import type { Registry } from 'prom-client'
 import { auditMetrics } from '../../broker/metrics/audit-metrics.ts'
 import { createBrokerMetrics } from '../../broker/metrics/broker-metrics.ts'
 import { groupMetrics } from '../../broker/metrics/group-metrics.ts'
+import { mirrorMetrics } from '../../broker/metrics/mirror-metrics.ts'
 import { partitionMetrics } from '../../broker/metrics/partition-metrics.ts'
 import { quotaMetrics } from '../../broker/metrics/quota-metrics.ts'
 import { shareMetrics } from '../../broker/metrics/share-metrics.ts'
@@ -82,6 +83,10 @@ export function metricSections(): Map<string, { readonly note: string; readonly 
         note: 'Exported with [tiered storage](../use/tiered-storage.md). Series with a `topic` cover the partitions that the broker leads. `kafka_log_log_size` is the size on the volume.',
         metrics: scraped(tiering),
       },
+      Mirroring: {
+        note: 'Exported for each [Mirror](../operate/mirroring.md). Series with a `topic` cover the partitions that the broker leads, until their promotion. Copied records also count in `kafka_server_brokertopicmetrics_bytesin_total` and `..._messagesin_total`.',
+        metrics: scraped(exampleMirrorScrape()),
+      },
       Security: { note: 'Exported when security is configured.', metrics: scraped(security) },
       Operator: { note: "The `strimzi_*` metrics serve Strimzi's dashboards.", metrics: registered(operator.registry) },
     }),
@@ -129,6 +134,12 @@ function exampleScrapes(): Record<'partitions' | 'groups' | 'quotas' | 'tiering'
       ...tlsMetrics(new Map([['l', certificate as never]])),
     ],
   }
+}
+
+function exampleMirrorScrape(): readonly string[] {
+  const topics = { t: { partitions: 1, lag: 0, caughtUpAt: '2026-01-01', problem: { reason: 'r' } } }
+  const mirror = { name: 'm', report: { topics, offsets: { groups: 0, skippedGroups: 0 } }, offsets: { ageMs: 0 } }
+  return mirrorMetrics({ mirrors: [mirror as never], partitions: [], nowMs: 0 })
 }
 
 function scraped(chunks: Iterable<string>): Metric[] {

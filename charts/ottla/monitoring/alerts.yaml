@@ -254,6 +254,72 @@ groups:
             neither the bucket nor the restored cluster.
           runbook: docs/operate/monitoring.md#ottlabucketfenced
 
+  - name: ottla-mirroring
+    rules:
+      - alert: OttlaMirrorFails
+        # The range bridges the moments in which a request succeeds, or fails for another reason.
+        expr: >-
+          max by (namespace, ottla_cluster, mirror, reason)
+          (max_over_time(ottla_mirror_problem{reason!~"Diverged|Stale|SourceGone|SourceAdvanced"}[2m]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The Mirror {{ $labels.mirror }} fails: {{ $labels.reason }}'
+          description: >-
+            Brokers keep retrying, and the copy falls behind. The status has the error: ottla mirror status {{ $labels.mirror }}
+            -n {{ $labels.namespace }}.
+          runbook: docs/operate/monitoring.md#ottlamirrorfails
+
+      - alert: OttlaMirrorStopped
+        expr: >-
+          max by (namespace, ottla_cluster, mirror, topic, reason)
+          (ottla_mirror_problem{reason=~"Diverged|Stale|SourceGone|SourceAdvanced"})
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The Mirror {{ $labels.mirror }} no longer copies {{ $labels.topic }}: {{ $labels.reason }}'
+          description: >-
+            The copy keeps its records, but differs from the source, and that needs your decision: ottla mirror status
+            {{ $labels.mirror }} -n {{ $labels.namespace }}.
+          runbook: docs/operate/monitoring.md#ottlamirrorstopped
+
+      - alert: OttlaMirrorLag
+        # A copy that has never caught up has no age.
+        expr: >-
+          sum by (namespace, ottla_cluster, mirror, topic)
+          (ottla_mirror_partitions unless ottla_mirror_caught_up_age_seconds < 60)
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The copy of {{ $labels.topic }} has been behind its source for over ten minutes'
+          description: >-
+            A failover would lose the records that are not copied yet. The status shows the lag: ottla mirror status
+            {{ $labels.mirror }} -n {{ $labels.namespace }}.
+          runbook: docs/operate/monitoring.md#ottlamirrorlag
+
+      - alert: OttlaMirrorLostRecords
+        # The count starts anew with each leader, so an increase can precede the first scrape.
+        expr: >-
+          sum by (namespace, ottla_cluster, mirror, topic) (increase(ottla_mirror_lost_offsets_total[15m]) > 0
+          or (ottla_mirror_lost_offsets_total > 0 unless ottla_mirror_lost_offsets_total offset 15m))
+        labels: { severity: critical }
+        annotations:
+          summary: 'The source deleted records of {{ $labels.topic }} before they were copied'
+          description: >-
+            The copy continues after them. Raise the topic's retention on the source, or let the Mirror {{ $labels.mirror }} copy faster.
+          runbook: docs/operate/monitoring.md#ottlamirrorlostrecords
+
+      - alert: OttlaMirrorOffsetsStale
+        expr: max by (namespace, ottla_cluster, mirror) (ottla_mirror_group_offsets_age_seconds) > 300
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The group offsets of the Mirror {{ $labels.mirror }} are {{ $value | humanizeDuration }} old'
+          description: >-
+            After a failover, groups would process that much again, and a planned promotion cannot finish: ottla mirror status
+            {{ $labels.mirror }} -n {{ $labels.namespace }}.
+          runbook: docs/operate/monitoring.md#ottlamirroroffsetsstale
+
   - name: ottla-operator
     rules:
       - alert: OttlaNoOperator
