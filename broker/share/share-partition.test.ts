@@ -164,6 +164,13 @@ describe('a share partition', () => {
     assert.ok(world.share.isClosed)
   })
 
+  it('checks the state epoch for a member that came during the load', async () => {
+    const world = new World()
+    world.append(1)
+    world.writeError = ErrorCode.FENCED_STATE_EPOCH
+    assert.equal(await world.fetch('b'), 'none')
+  })
+
   it('acquires nothing if the leader epoch or the session ends during the read', async () => {
     for (const hasMoved of [true, false]) {
       const world = new World()

@@ -59,7 +59,8 @@ const MAX_DEAD_LETTER_RETRY_MS = 10_000
 /** After a read that found nothing, unless the log changes first. */
 const READ_PAUSE_MS = 500
 const MIN_READ_BYTES = 16 * 1024
-const MAX_WRITES_IN_FLIGHT = 1
+/** With one, an acknowledgement would miss the coordinator's next batch while it waits for the write before it. */
+const MAX_WRITES_IN_FLIGHT = 8
 
 export class SharePartition implements ReadWaiter {
   /** Whether the member that used the partition last may write to a topic. Dead letters are written on its behalf. */
@@ -73,6 +74,7 @@ export class SharePartition implements ReadWaiter {
   #stateEpoch = -1
   /** Nothing is delivered before this version is committed. */
   #readyVersion = 0
+  #addedReaderCount = 0
   #sentVersion = 0
   #writesInFlight = 0
   #failedWrites = 0
@@ -121,6 +123,7 @@ export class SharePartition implements ReadWaiter {
   /** A new member may follow a reset, so the state epoch is checked before anything more is delivered (Q5). */
   addReader(reader: ShareReader): void {
     this.#readers.add(reader)
+    this.#addedReaderCount++
     if (this.#state !== undefined) this.#readyVersion = ++this.#state.version
     this.#changed()
   }
@@ -239,8 +242,8 @@ export class SharePartition implements ReadWaiter {
     if (startOffset === undefined) return ErrorCode.OFFSET_NOT_AVAILABLE
     this.#stateEpoch = stored.stateEpoch
     this.#state = new DeliveryState(startOffset, stored.stateBatches, config, counts)
-    // Otherwise the next leader would choose again, and `latest` would skip records (Q4).
-    if (isNew) this.#readyVersion = ++this.#state.version
+    // The next leader must not choose a start again (Q4). A second reader may have followed a reset during the load (Q5).
+    if (isNew || this.#addedReaderCount > 1) this.#readyVersion = ++this.#state.version
     this.#changed()
     return ErrorCode.NONE
   }
@@ -304,13 +307,12 @@ export class SharePartition implements ReadWaiter {
       state.committedVersion = Math.max(state.committedVersion, version)
       for (const waiter of this.#waiters) if (waiter.version <= version) waiter.resolve(ErrorCode.NONE)
     } else if (isFencing(errorCode)) this.close()
-    else {
+    else if (version > state.committedVersion) {
       const delayMs = backoffMs(this.#failedWrites++, FIRST_RETRY_MS, MAX_RETRY_MS)
       if (delayMs === MAX_RETRY_MS)
         this.#warn("could not store a share group's state; retrying", { error: errorInfo(errorCode).name })
       await this.#sleep(delayMs)
       this.#sentVersion = state.committedVersion
-      if (state.committedVersion >= version) this.#failedWrites = 0
     }
     this.#writesInFlight--
     this.#changed()
