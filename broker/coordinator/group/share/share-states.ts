@@ -33,6 +33,7 @@ export interface OffsetReset {
 
 /** So that a state fits one batch of records. Leaders stay below it. */
 const MAX_STATE_BATCHES = 45_000
+const REPLACED_AFTER_MS = 24 * 3_600_000
 const MAX_OPERATION_BYTES = 512 * 1024
 /** Of a state without batches, besides the group id. */
 const MAX_RECORD_BYTES = 384
@@ -144,12 +145,18 @@ export class ShareStates {
     }
   }
 
-  /** Removes some of a group's state in deleted topics. As for offsets, a topic's absence alone proves nothing. */
+  /**
+   * Removes some of a group's state in deleted topics. This broker's view of topics may be late, so neither a topic's absence nor
+   * another id under its name proves a deletion. The latter counts once the state has not been written for long.
+   */
   removeLost(group: ShareGroup): GroupRecord[] {
-    const { topics } = this.#context
-    const keys = removable(group, (topicId, { topicName }) => {
-      const current = topics.topic(topicName)
-      return current === undefined ? topics.wasDeleted(topicId) : current.topicId !== topicId
+    const { topics, clock } = this.#context
+    const keys = removable(group, (topicId, { topicName, writeTimestamp }) => {
+      const currentId = topics.topic(topicName)?.topicId
+      if (currentId === topicId) return false
+      return (
+        topics.wasDeleted(topicId) || (currentId !== undefined && clock.wallMs() - writeTimestamp > REPLACED_AFTER_MS)
+      )
     })
     return keys.map(({ topicId, partition }) => stateRecord(group.groupId, topicId, partition, null))
   }
