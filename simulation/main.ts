@@ -1,5 +1,5 @@
 /**
- * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--tiered] [--trace]`. Several runs are shared out to as many processes as there
+ * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--shares] [--tiered] [--trace]`. Several runs are shared out to as many processes as there
  * are cores, one seed at a time.
  */
 import { fork } from 'node:child_process'
@@ -18,6 +18,7 @@ const { values } = parseArgs({
     seed: { type: 'string', default: '1' },
     runs: { type: 'string', default: '1' },
     brokers: { type: 'string' },
+    shares: { type: 'boolean', default: false },
     restores: { type: 'boolean', default: false },
     tiered: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
@@ -28,6 +29,7 @@ async function runSeed(seed: number): Promise<Outcome> {
   const result = await simulate({
     seed,
     hasRestores: values.restores,
+    ...(values.shares && { shares: true }),
     ...(values.tiered && { tiering: true }),
     ...(values.trace ? { traceLines: 1_000_000 } : {}),
     ...(values.brokers === undefined ? {} : { brokers: Number(values.brokers) }),
@@ -40,7 +42,7 @@ async function runSeed(seed: number): Promise<Outcome> {
 function report({ seed, violation, summary }: SimulationResult): string {
   const what =
     violation instanceof InvariantViolation ? `${violation.invariant}: ${violation.message}` : violation?.stack
-  const flags = `${values.tiered ? ' --tiered' : ''}${values.restores ? ' --restores' : ''}`
+  const flags = `${values.tiered ? ' --tiered' : ''}${values.shares ? ' --shares' : ''}${values.restores ? ' --restores' : ''}`
   return `seed ${seed}: FAILED: ${what ?? ''} (${summary})\nto repeat: npm run simulate -- --seed ${seed}${flags} --trace`
 }
 

@@ -7,6 +7,8 @@ import type { DeletionDrill } from './deletion-drills.ts'
 import { JOURNAL_MUTATIONS } from './journal-mutations.ts'
 import type { BucketDrill } from './recovery/bucket-drills.ts'
 import { BUCKET_MUTATIONS } from './recovery/bucket-mutations.ts'
+import type { ShareDrill } from './share/drills.ts'
+import { SHARE_MUTATIONS } from './share/mutations.ts'
 import type { TieringDrill } from './tiering/drills.ts'
 import { TIERING_MUTATIONS } from './tiering/mutations.ts'
 import type { TransactionDrill } from './transactions/drills.ts'
@@ -33,8 +35,10 @@ export interface Mutation extends SourceEdit {
   readonly restore?: BucketDrill
   /** The deletion drill that has to find it, in place of random faults. */
   readonly deletion?: DeletionDrill
-  /** The transaction drill that has to find it, in place of random faults. */
-  readonly transaction?: TransactionDrill
+  /** Whether the runs have share groups, or the share drill that has to find it. */
+  readonly shares?: true | ShareDrill
+  /** Whether the runs have transactions, or the transaction drill that has to find it. */
+  readonly transaction?: true | TransactionDrill
   /** Whether the runs are tiered, or the tiering drill that has to find it. */
   readonly tiering?: true | TieringDrill
 }
@@ -261,6 +265,7 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   ...BUCKET_MUTATIONS,
   ...JOURNAL_MUTATIONS,
+  ...SHARE_MUTATIONS,
   ...TRANSACTION_MUTATIONS,
   ...TIERING_MUTATIONS,
 ]

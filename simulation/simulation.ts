@@ -21,6 +21,9 @@ import { SimNetwork } from './network.ts'
 import { OperatorNode } from './operator-node.ts'
 import { Probe } from './probe.ts'
 import { Scheduler } from './scheduler.ts'
+import { SHARE_BROKER_CONFIGS } from './share/context.ts'
+import type { ShareDrill } from './share/drills.ts'
+import { ShareRun } from './share/share-run.ts'
 import { SimProcess } from './sim-process.ts'
 import { StoreServer } from './store-server.ts'
 import { SimBucket } from './tiering/bucket.ts'
@@ -46,6 +49,8 @@ export interface SimulationOptions {
   readonly cut?: Cut | undefined
   /** Whether transactional clients run; default: with every third seed. Or a drill to run alone, on three brokers. */
   readonly transactions?: boolean | TransactionDrill
+  /** Whether share groups read the topics; default: with seeds 13 to 15 of every 16. Or a drill to run alone, on three brokers. */
+  readonly shares?: boolean | ShareDrill
   /** Whether topics are tiered; default: with every fourth seed. Or a drill to run alone, on three brokers. */
   readonly tiering?: boolean | TieringDrill
 }
@@ -96,6 +101,7 @@ class Run {
   readonly #hasTrims: boolean
   /** Whether records count before they are flushed, as in Kafka. */
   readonly #isFlushRelaxed: boolean
+  readonly #shares: boolean | ShareDrill
   readonly #transactions: boolean | TransactionDrill
   readonly #tiering: boolean | TieringDrill
   readonly #isDrill: boolean
@@ -107,14 +113,15 @@ class Run {
     this.#options = options
     const random = new SeededRandom(options.seed)
     this.#random = random
+    const isDrill = [options.transactions, options.tiering, options.shares].some((part) => typeof part === 'string')
+    this.#isDrill = isDrill
     // Atomicity is not promised after a restore.
-    const mayTransact = options.hasRestores !== true && typeof options.tiering !== 'string'
+    const mayTransact = options.hasRestores !== true && !isDrill
     this.#transactions = options.transactions ?? (options.seed % 3 === 0 && mayTransact)
-    const mayTier = typeof this.#transactions !== 'string' && options.cut === undefined
+    const mayTier = !isDrill && options.cut === undefined
     // Only a tiered run draws anything for tiering.
     this.#tiering = options.tiering ?? (options.seed % 4 === 3 && mayTier)
-    const isDrill = typeof this.#transactions === 'string' || typeof this.#tiering === 'string'
-    this.#isDrill = isDrill
+    this.#shares = options.shares ?? (options.seed % 16 >= 13 && mayTransact && mayTier)
     const trace = new Trace(this.#scheduler, options.traceLines ?? 200)
     this.#trace = trace
     this.#ledger = new Ledger((violation) => this.fail(violation))
@@ -156,6 +163,7 @@ class Run {
         ...(segmentMs !== undefined && { 'log.roll.ms': String(segmentMs) }),
         // Small journals rotate and fill up within a run.
         'ottla.journal.bytes': String([0, 2 ** 20, 2 ** 16, 2 ** 18, 2 ** 22][options.seed % 5]),
+        ...(this.#shares !== false && SHARE_BROKER_CONFIGS),
         'log.cleaner.backoff.ms': '1000',
         'log.cleaner.min.cleanable.ratio': '0.1',
         'offsets.topic.replication.factor': String(replicas),
@@ -209,6 +217,7 @@ class Run {
     const hasFailed = (): boolean => this.#violation !== undefined
     const tiering = this.#startTiering(probe, hasFailed)
     const transactions = this.#startTransactions(probe, hasFailed)
+    const shares = this.#startShares(probe, hasFailed, transactions)
     const look = (): void => {
       probe.look()
       tiering?.invariants.look()
@@ -217,6 +226,7 @@ class Run {
     look()
     if (typeof this.#transactions === 'string') await transactions?.runDrill(this.#transactions)
     if (typeof this.#tiering === 'string') await tiering?.runDrill(this.#tiering)
+    if (typeof this.#shares === 'string') await shares?.runDrill(this.#shares)
     const cut = this.#options.cut ?? this.#drawCut()
     if (cut !== undefined) {
       const cluster = { world: this.#world, brokers: this.#brokers, topics: this.#topics }
@@ -242,6 +252,7 @@ class Run {
     if (!hasFailed()) {
       faults.heal()
       this.#admin.isDone = true
+      shares?.heal()
       if (tiering !== undefined) tiering.isDone = true
       const isWhole = (): boolean => hasFailed() || probe.isWhole(this.#topics)
       if (!(await this.#scheduler.run(healMs + LIVENESS_MS, isWhole))) {
@@ -250,8 +261,9 @@ class Run {
     }
     if (!hasFailed()) await this.#finish(probe)
     if (!hasFailed()) await transactions?.finish()
+    if (!hasFailed()) await shares?.finish()
     if (!hasFailed()) await tiering?.finish()
-    const extras = [transactions, tiering].map((run) => (run === undefined ? '' : `, ${run.summary}`)).join('')
+    const extras = [transactions, tiering, shares].map((run) => (run === undefined ? '' : `, ${run.summary}`)).join('')
     const { acknowledgedCount, readCount, commitCount } = this.#ledger
     return {
       seed: this.#options.seed,
@@ -269,6 +281,15 @@ class Run {
     this.#tieringRun = new TieringRun({ ...cluster, newClient: () => this.#client() }, hasFailed)
     for (const plan of this.#topics) this.#tieringRun.startWorkload(plan, true)
     return this.#tieringRun
+  }
+
+  #startShares(probe: Probe, hasFailed: () => boolean, transactions: TransactionRun | undefined): ShareRun | undefined {
+    if (this.#shares === false) return undefined
+    const cluster = { world: this.#world, brokers: this.#brokers, ledger: this.#ledger, probe }
+    const run = new ShareRun({ ...cluster, newClient: () => this.#client() }, hasFailed)
+    const [topic] = this.#topics
+    if (topic !== undefined) void run.startWorkload(topic, this.#hasDeletions, transactions?.history)
+    return run
   }
 
   #startTransactions(probe: Probe, hasFailed: () => boolean): TransactionRun | undefined {

@@ -173,6 +173,21 @@ const DRILLS = {
     assert.ok((await second.state()).nextProducerId > nextProducerId + 1e10)
   },
 
+  async shareGroups(old) {
+    const startOffsets = (drill: RecoveryDrill) =>
+      Promise.all(['behind', 'ahead'].map((group) => drill.shareStartOffset('orders', group)))
+    await fill(old)
+    await old.resetShareGroup('orders', 'behind', 1)
+    await old.resetShareGroup('orders', 'ahead', 5)
+    await old.loseKubernetes()
+    await old.install()
+    assert.deepEqual(await startOffsets(old), [1, 5])
+    await old.client.sleep(SETTLE_MS)
+    const drill = await loseEverything(old)
+    for (let round = 0; round < 3; round++) await drill.append('orders')
+    assert.deepEqual(await startOffsets(drill), [1, 3])
+  },
+
   async crashes(old) {
     await fill(old)
     const groups = Array.from({ length: 20 }, (_, index) => `group-${index}`)

@@ -2,6 +2,7 @@ import { runBucketDrill, type BucketDrill } from './bucket-drills.ts'
 
 const CASES: Record<Exclude<BucketDrill, 'crashes'>, string> = {
   lossOfEverything: 'brings back records and configs, and group offsets once, lowered to the restored records',
+  shareGroups: "brings back share groups' start offsets, from the volumes and lowered from the bucket",
   laterDisasters: 'leaves a later recovery to the volumes, stays the owner, and can be restored again',
   lostObjects: 'serves the records on the volumes after a recovery, although the bucket has lost its objects',
   turnedOff: 'remembers through a recovery that a topic has objects, although its tiering is off',

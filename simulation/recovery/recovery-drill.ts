@@ -19,6 +19,7 @@ import { Ledger } from '../invariants.ts'
 import { SimNetwork } from '../network.ts'
 import { OperatorNode } from '../operator-node.ts'
 import { Scheduler } from '../scheduler.ts'
+import * as shareApis from '../share/apis.ts'
 import { SimProcess } from '../sim-process.ts'
 import { StoreServer } from '../store-server.ts'
 import { SimBucket } from '../tiering/bucket.ts'
@@ -233,6 +234,32 @@ export class RecoveryDrill {
     return this.until('the group offset', async () =>
       this.client.call(await this.#coordinator(groupId), OFFSET_FETCH, body, ({ errorCode, topics }) =>
         errorCode === 0 ? topics[0]?.partitions[0]?.committedOffset : undefined,
+      ),
+    )
+  }
+
+  /** Sets where a share group starts in partition 0. */
+  async resetShareGroup(topicName: string, groupId: string, startOffset: number): Promise<void> {
+    const body = { groupId, topics: [{ topicName, partitions: [{ partitionIndex: 0, startOffset }] }] }
+    await this.until('a reset', async () =>
+      this.client.call(
+        await this.#coordinator(groupId),
+        shareApis.alterOffsets,
+        body,
+        ({ responses }) => responses[0]?.partitions[0]?.errorCode === 0,
+      ),
+    )
+  }
+
+  /** The first answer about partition 0. */
+  shareStartOffset(topicName: string, groupId: string): Promise<number> {
+    const body = { groups: [{ groupId, topics: [{ topicName, partitions: [0] }] }] }
+    return this.until('the start offset', async () =>
+      this.client.call(
+        await this.#coordinator(groupId),
+        shareApis.describeOffsets,
+        body,
+        ({ groups }) => groups[0]?.topics[0]?.partitions[0]?.startOffset,
       ),
     )
   }

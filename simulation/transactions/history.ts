@@ -73,6 +73,14 @@ export class TransactionHistory {
     } else if (decision.outcome !== outcome) this.#ledger.fail(ATOMIC, `${name}: ${decision.evidence}, but ${evidence}`)
   }
 
+  /** Where the records of the transactions are that are known to have committed. */
+  committedOffsets(topic: string): Set<number> {
+    const records = this.#records
+      .values()
+      .filter((record) => record.topic === topic && record.transaction.decision?.outcome === 'committed')
+    return new Set(records.map(({ offset }) => offset))
+  }
+
   read({ topic, brokerId, startOffset, endOffset, values }: CommittedRead): void {
     for (const [offset, value] of values) {
       const record = this.#records.get(value)

@@ -22,6 +22,10 @@ export class TransactionRun {
     this.#checkPeriodically()
   }
 
+  get history(): TransactionHistory {
+    return this.#context.history
+  }
+
   get summary(): string {
     const { committed, aborted } = this.#context.history.counts
     return `${committed} transactions committed, ${aborted} aborted`

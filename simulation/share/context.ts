@@ -1,0 +1,39 @@
+/** What the share groups, drills and checks of one run have in common. */
+import type { BrokerNode, World } from '../broker-node.ts'
+import type { SimClient } from '../client.ts'
+import type { Ledger } from '../invariants.ts'
+import type { Probe } from '../probe.ts'
+import type { TransactionHistory } from '../transactions/history.ts'
+
+/** Of all groups. It has one partition. */
+export const DEAD_LETTERS = 'dlq.all'
+
+/** Locks and sessions run out several times within a run. */
+export const SHARE_BROKER_CONFIGS = {
+  'group.share.min.record.lock.duration.ms': '1000',
+  'group.share.min.heartbeat.interval.ms': '1000',
+  'group.share.heartbeat.interval.ms': '1000',
+  'group.share.min.session.timeout.ms': '5000',
+  'group.share.session.timeout.ms': '5000',
+  'group.share.partition.max.record.locks': '100',
+}
+
+export interface ShareContext {
+  readonly world: World
+  readonly brokers: readonly BrokerNode[]
+  readonly ledger: Ledger
+  readonly probe: Probe
+  readonly newClient: () => SimClient
+}
+
+/** A share group that reads one topic. */
+export interface GroupPlan {
+  readonly groupId: string
+  readonly topicName: string
+  readonly isCompacted: boolean
+  readonly autoOffsetReset: 'earliest' | 'latest'
+  readonly lockMs: number
+  readonly deliveryLimit: number
+  /** With it, the topic is transactional and the group reads with `read_committed`. */
+  readonly transactions?: TransactionHistory
+}

@@ -1,0 +1,177 @@
+/** Three brokers in known roles, one partition with one share group, and the steps that share drills are made of. */
+import assert from 'node:assert/strict'
+import { ErrorCode } from '../../broker/protocol/error-codes.ts'
+import { electLeadersRequest, electLeadersResponse } from '../../broker/protocol/messages/43-elect-leaders.ts'
+import {
+  alterPartitionReassignmentsRequest,
+  alterPartitionReassignmentsResponse,
+} from '../../broker/protocol/messages/45-alter-partition-reassignments.ts'
+import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
+import { Admin } from '../admin.ts'
+import type { BrokerNode } from '../broker-node.ts'
+import type { SimClient } from '../client.ts'
+import { valueOf, type TopicPartition } from '../invariants.ts'
+import type { InterceptedRequest } from '../network.ts'
+import { produce } from '../transactions/apis.ts'
+import type { GroupPlan, ShareContext } from './context.ts'
+import { deadLetterPlan } from './dead-letters.ts'
+import { SimShareGroup } from './group.ts'
+import type { FetchOptions, SimMember } from './member.ts'
+
+const QUEUE = 'queue'
+const ELECT = { apiVersion: 2, request: electLeadersRequest, response: electLeadersResponse }
+const REASSIGN = {
+  apiVersion: 1,
+  request: alterPartitionReassignmentsRequest,
+  response: alterPartitionReassignmentsResponse,
+}
+
+export interface DrillOptions {
+  readonly autoOffsetReset?: GroupPlan['autoOffsetReset']
+  /** The partition has two replicas, and may be elected uncleanly. */
+  readonly isUnclean?: boolean
+}
+
+export class DrillCluster {
+  readonly context: ShareContext
+  readonly client: SimClient
+  readonly group: SimShareGroup
+  #first = -1
+  #topicId = ''
+  #valueCount = 0
+
+  constructor(context: ShareContext, { autoOffsetReset = 'earliest' }: DrillOptions) {
+    this.context = context
+    this.client = context.newClient()
+    const plan = { groupId: 'drill', topicName: QUEUE, isCompacted: false, lockMs: 30_000, deliveryLimit: 5 }
+    this.group = new SimShareGroup(context, { ...plan, autoOffsetReset })
+  }
+
+  /** Coordinates the group, and leads the dead-letter topic. */
+  get coordinator(): BrokerNode {
+    return this.#node(0)
+  }
+
+  /** Leads the partition at first. */
+  get leader(): BrokerNode {
+    return this.#node(1)
+  }
+
+  /** Next in line to lead it. */
+  get follower(): BrokerNode {
+    return this.#node(2)
+  }
+
+  get at(): TopicPartition {
+    return { topicId: this.#topicId, partition: 0 }
+  }
+
+  /** As the store says. */
+  get leaderId(): number {
+    return this.context.probe.leader(QUEUE, 0)?.entry.leader ?? -1
+  }
+
+  async start({ isUnclean = false }: DrillOptions): Promise<void> {
+    const { client, group } = this
+    await group.configure()
+    while ((await client.coordinator(group.plan.groupId)) === undefined) await client.sleep(300)
+    await this.until(() => group.coordinatorId !== undefined)
+    this.#first = group.coordinatorId ?? -1
+    const ids = (...nodes: BrokerNode[]): number[] => nodes.map(({ brokerId }) => brokerId)
+    const letters = deadLetterPlan(3)
+    await new Admin().createTopic(client, { ...letters, assignment: ids(this.coordinator, this.follower, this.leader) })
+    await new Admin().createTopic(client, {
+      ...{ ...letters, name: QUEUE, minIsr: isUnclean ? 1 : 2 },
+      configs: { 'unclean.leader.election.enable': String(isUnclean) },
+      assignment: ids(this.leader, this.follower, ...(isUnclean ? [] : [this.coordinator])),
+    })
+    await this.until(() => this.leaderId >= 0)
+    this.#topicId = this.context.probe.leader(QUEUE, 0)?.topicId ?? ''
+  }
+
+  /** Appends one batch. */
+  async produce(count: number): Promise<void> {
+    const values = Array.from({ length: count }, () => valueOf('drill', this.#valueCount++))
+    const records = encodeBatch({
+      records: values.map((value) => ({ timestamp: this.client.process.wallMs(), key: null, value })),
+    })
+    const body = { acks: -1, timeoutMs: 4000, topicData: [{ name: QUEUE, partitionData: [{ index: 0, records }] }] }
+    const result = await this.client.call(
+      this.leaderId,
+      produce,
+      body,
+      ({ responses }) => responses[0]?.partitionResponses[0],
+    )
+    assert.equal(result?.errorCode, ErrorCode.NONE)
+    for (const [index, value] of values.entries())
+      this.context.ledger.acknowledged(this.at, result.baseOffset + index, value)
+  }
+
+  async join(): Promise<SimMember> {
+    const member = this.group.newMember()
+    while (!(await member.heartbeat())) await this.client.sleep(300)
+    return member
+  }
+
+  /** The offsets that one fetch from the leader acquires. */
+  async fetch(member: SimMember, options?: FetchOptions): Promise<number[]> {
+    return [...((await member.fetch(this.leaderId, [this.at], options))?.[0]?.values.keys() ?? [])]
+  }
+
+  acknowledge(
+    member: SimMember,
+    type: number,
+    offsets: readonly number[],
+    brokerId = this.leaderId,
+  ): Promise<number | undefined> {
+    return member.acknowledge(brokerId, { at: this.at, types: new Map(offsets.map((offset) => [offset, type])) })
+  }
+
+  /** Takes the leader's requests of this name off the network: the next one, or all until `failOver`. */
+  intercept(name: string, isLasting = false): Promise<InterceptedRequest> {
+    const { network } = this.context.world
+    return new Promise((resolve) => {
+      network.interceptor = (request) => {
+        if (request.name !== name || request.from !== this.leader.name) return false
+        if (!isLasting) network.interceptor = undefined
+        resolve(request)
+        return true
+      }
+    })
+  }
+
+  /** Kills the first leader, and returns once the follower leads. */
+  async failOver(): Promise<void> {
+    this.leader.crash(false)
+    this.context.world.network.interceptor = undefined
+    await this.until(() => this.leaderId === this.follower.brokerId)
+  }
+
+  /** Has the follower elected, while the first leader lives on. */
+  async electFollower(): Promise<void> {
+    const { client, follower, leader, coordinator } = this
+    const partitions = [
+      { partitionIndex: 0, replicas: [follower, leader, coordinator].map(({ brokerId }) => brokerId) },
+    ]
+    await client.call(coordinator.brokerId, REASSIGN, { topics: [{ name: QUEUE, partitions }] }, () => true)
+    while (this.leaderId !== follower.brokerId) {
+      await client.call(
+        coordinator.brokerId,
+        ELECT,
+        { topicPartitions: [{ topic: QUEUE, partitions: [0] }] },
+        () => true,
+      )
+      await client.sleep(100)
+    }
+  }
+
+  /** Also leaves time for all brokers to see the change. */
+  async until(holds: () => boolean): Promise<void> {
+    while (!holds()) await this.client.sleep(200)
+    await this.client.sleep(1000)
+  }
+
+  #node(role: number): BrokerNode {
+    return this.context.brokers[(this.#first + role) % 3] ?? assert.fail('the drill has not started')
+  }
+}

@@ -1,0 +1,199 @@
+/**
+ * The interleavings that the rules of docs/design/share-groups.md exist for, each arranged step by step. Afterwards a worker
+ * finishes what is left, and the invariants of an ordinary run judge the result.
+ */
+import assert from 'node:assert/strict'
+import { ErrorCode } from '../../broker/protocol/error-codes.ts'
+import { AcknowledgeType } from '../../broker/share/acknowledgements.ts'
+import type { ShareContext } from './context.ts'
+import { readDeadLetters } from './dead-letters.ts'
+import { DrillCluster, type DrillOptions } from './drill-cluster.ts'
+import type { SimShareGroup } from './group.ts'
+import type { SimMember } from './member.ts'
+
+const { Accept, Release, Reject } = AcknowledgeType
+const WRITE = 'WriteShareGroupStateRequest'
+
+/** A new member that holds the records of a new batch. */
+async function holder(cluster: DrillCluster, count: number): Promise<SimMember> {
+  await cluster.produce(count)
+  const member = await cluster.join()
+  assert.equal((await cluster.fetch(member)).length, count)
+  return member
+}
+
+async function succeeds(acknowledgement: Promise<number | undefined>): Promise<void> {
+  assert.equal(await acknowledgement, ErrorCode.NONE)
+}
+
+const DRILLS = {
+  /** Q1: a leader that has not heard of its successor takes an acceptance. */
+  async deposedLeader(cluster) {
+    const first = await holder(cluster, 1)
+    // The follower learns the high watermark.
+    await cluster.client.sleep(1000)
+    cluster.leader.storeLink.isCut = true
+    await cluster.electFollower()
+    const second = await cluster.join()
+    assert.deepEqual(await cluster.fetch(second), [0])
+    await cluster.acknowledge(first, Accept, [0], cluster.leader.brokerId)
+    await succeeds(cluster.acknowledge(second, Release, [0]))
+    cluster.leader.storeLink.isCut = false
+  },
+
+  /** Q2: the write of a release arrives after that of the acceptance. */
+  async lateWrite(cluster) {
+    const member = await holder(cluster, 2)
+    const intercepted = cluster.intercept(WRITE)
+    const released = cluster.acknowledge(member, Release, [1])
+    const late = await intercepted
+    late.fail()
+    await succeeds(released)
+    assert.deepEqual(await cluster.fetch(member), [1])
+    await succeeds(cluster.acknowledge(member, Accept, [1]))
+    await late.deliver()
+    await cluster.failOver()
+  },
+
+  /** Q3: an acceptance dies with its leader. */
+  async lostAcceptance(cluster) {
+    const member = await holder(cluster, 1)
+    void cluster.intercept(WRITE, true)
+    await cluster.acknowledge(member, Accept, [0])
+    await cluster.failOver()
+  },
+
+  /** Q4: with `latest`, the first start offset dies with its leader. */
+  async earlyFailover(cluster) {
+    const member = await cluster.join()
+    void cluster.intercept(WRITE, true)
+    await cluster.fetch(member)
+    await cluster.produce(2)
+    await cluster.fetch(member)
+    await cluster.failOver()
+  },
+
+  /** Q5: the leader still has the old state, for a session that outlives its member. */
+  async resetBehindSession(cluster) {
+    const member = await holder(cluster, 3)
+    await succeeds(cluster.acknowledge(member, Accept, [0, 1, 2]))
+    await member.heartbeat(true)
+    await cluster.group.reset(new Map([[0, 1]]))
+  },
+
+  /** Q6: one record of a batch is released, and the others are still held. */
+  async partlyHeldBatch(cluster) {
+    const first = await holder(cluster, 4)
+    await succeeds(cluster.acknowledge(first, Release, [0]))
+    const second = await cluster.join()
+    const offsets = await cluster.fetch(second)
+    await succeeds(cluster.acknowledge(first, Accept, [1, 2, 3]))
+    await succeeds(cluster.acknowledge(second, Accept, offsets))
+  },
+
+  /** Q7: a member acknowledges its own record together with another member's. */
+  async foreignRecord(cluster) {
+    const members = [await holder(cluster, 2), await holder(cluster, 1)] as const
+    assert.equal(await cluster.acknowledge(members[0], Accept, [0, 2]), ErrorCode.INVALID_RECORD_STATE)
+    await succeeds(cluster.acknowledge(members[0], Release, [0, 1]))
+    assert.deepEqual(await cluster.fetch(members[1]), [0, 1])
+    for (const { client } of members) client.process.kill()
+  },
+
+  /** Q8: the oldest record is released while the span is at its limit. */
+  async lockLimit(cluster) {
+    await cluster.produce(150)
+    const member = await cluster.join()
+    const offsets = await cluster.fetch(member, { isStrict: true })
+    await succeeds(cluster.acknowledge(member, Accept, offsets.slice(1)))
+    assert.deepEqual([offsets.length, await cluster.fetch(member, { isStrict: true })], [100, []])
+    await succeeds(cluster.acknowledge(member, Release, [0]))
+  },
+
+  /** Q9: one record kills every member that gets it. Its neighbours must not share its fate. */
+  async poisonRecord(cluster) {
+    await cluster.produce(8)
+    for (;;) {
+      const member = await cluster.join()
+      const offsets = await cluster.fetch(member)
+      if (offsets.length === 0) break
+      if (!offsets.includes(3)) await succeeds(cluster.acknowledge(member, Accept, offsets))
+      member.client.process.kill()
+    }
+    assert.deepEqual([...(await readDeadLetters(cluster.client)).keys()], ['drill 0 3'])
+  },
+
+  /** Q10: later records are accepted, and the stored state says nothing of the earlier ones. */
+  async holeInState(cluster) {
+    await succeeds(cluster.acknowledge(await holder(cluster, 4), Accept, [2, 3]))
+    await cluster.failOver()
+  },
+
+  /** Q11: the records of a member that vanishes come back long before their locks run out. */
+  async closedConnection(cluster) {
+    const member = await holder(cluster, 2)
+    member.client.process.kill()
+    assert.deepEqual(await cluster.fetch(await cluster.join()), [0, 1])
+  },
+
+  /** Q12: the first fetches find the coordinator down. */
+  async absentCoordinator(cluster) {
+    await cluster.produce(2)
+    const member = await cluster.join()
+    cluster.coordinator.crash(false)
+    while ((await cluster.fetch(member)).length === 0) await cluster.client.sleep(100)
+    member.client.process.kill()
+  },
+
+  /** Q13: a dead letter dies with the leader that writes it. */
+  async lostDeadLetter(cluster) {
+    const member = await holder(cluster, 1)
+    void cluster.intercept('ProduceRequest', true)
+    await succeeds(cluster.acknowledge(member, Reject, [0]))
+    await cluster.client.sleep(500)
+    await cluster.failOver()
+  },
+
+  /** An unclean election gives the offsets of accepted records to new ones. */
+  async uncleanElection(cluster) {
+    const { follower, context, at } = cluster
+    await succeeds(cluster.acknowledge(await holder(cluster, 2), Accept, [0, 1]))
+    follower.crash(false)
+    await cluster.until(() => cluster.leader.broker?.metadata.partition('queue', 0)?.isr.length === 1)
+    await succeeds(cluster.acknowledge(await holder(cluster, 2), Accept, [2, 3]))
+    const elected = cluster.failOver()
+    follower.start()
+    await elected
+    context.ledger.mayLose(at, 2)
+    cluster.group.isResetting = true
+    await cluster.produce(3)
+    const member = await cluster.join()
+    await cluster.client.sleep(100)
+    cluster.group.history.reset(at, 2)
+    assert.deepEqual(await cluster.fetch(member), [2, 3, 4])
+    cluster.group.isResetting = false
+    member.client.process.kill()
+  },
+} satisfies Record<string, (cluster: DrillCluster) => Promise<void>>
+
+export type ShareDrill = keyof typeof DRILLS
+export const SHARE_DRILLS = Object.keys(DRILLS) as ShareDrill[]
+
+const OPTIONS: Partial<Record<ShareDrill, DrillOptions>> = {
+  earlyFailover: { autoOffsetReset: 'latest' },
+  uncleanElection: { isUnclean: true },
+}
+
+/** Needs three brokers. */
+export async function runShareDrill(
+  drill: ShareDrill,
+  context: ShareContext,
+  onGroup: (group: SimShareGroup) => void,
+): Promise<void> {
+  const options = OPTIONS[drill] ?? {}
+  const cluster = new DrillCluster(context, options)
+  onGroup(cluster.group)
+  await cluster.start(options)
+  await DRILLS[drill](cluster)
+  for (const node of context.brokers) if (!node.isStarted) node.start()
+}

@@ -1,0 +1,185 @@
+/** What the members of one share group were given and told, and the invariants of docs/design/share-groups.md over it. */
+import { AcknowledgeType } from '../../broker/share/acknowledgements.ts'
+import { keyOf, keyOfValue, type Ledger, type TopicPartition } from '../invariants.ts'
+import type { GroupPlan } from './context.ts'
+
+/** A member's session with one broker. */
+export interface Session {
+  epoch: number
+  /** A record that it holds went to another member. That is right only if the broker has closed the session. */
+  conflict?: string
+}
+
+/** Who answered a request. */
+export interface Leader {
+  /** Names one process in one leader epoch; undefined if that changed during the request. */
+  readonly term: string | undefined
+  readonly leastEpoch: number
+  readonly greatestEpoch: number
+}
+
+export interface Delivery {
+  readonly session: Session
+  readonly leader: Leader
+  readonly deliveryCount: number
+  /** When the fetch was sent. */
+  readonly askedAtMs: number
+}
+
+/** The group in one partition, from its start or a reset until the next reset. */
+interface Progress {
+  readonly at: TopicPartition
+  /** The group has to finish every record from here on. */
+  firstOffset: number
+  /** False with `latest`, where the first delivery shows it. */
+  isStartKnown: boolean
+  /** The latest of each offset. */
+  readonly deliveries: Map<number, Delivery & { isHeld: boolean }>
+  /** A member that had the record asked to accept it. */
+  readonly maybeAccepted: Set<number>
+  readonly finished: Map<number, { readonly atMs: number; readonly leaderEpoch: number }>
+  startOffset: number
+  /** Offsets that the start offset passed without an acceptance, with the end of the dead letters at that time. */
+  readonly passed: Map<number, number>
+}
+
+/** Brokers' clocks drift. */
+const LOCK_MARGIN = 0.98
+
+export class ShareHistory {
+  readonly counts = { delivered: 0, finished: 0, stale: 0 }
+  readonly #plan: GroupPlan
+  readonly #ledger: Ledger
+  readonly #current = new Map<string, Progress>()
+  readonly #all: Progress[] = []
+
+  constructor(plan: GroupPlan, ledger: Ledger) {
+    this.#plan = plan
+    this.#ledger = ledger
+  }
+
+  /** `value` is undefined where the batch has no record. */
+  delivered(at: TopicPartition, offset: number, value: string | undefined, delivery: Delivery, nowMs: number): void {
+    const progress = this.#progressOf(at)
+    const { leader, deliveryCount, askedAtMs } = delivery
+    const name = this.#name(at, offset)
+    this.counts.delivered++
+    if (!progress.isStartKnown) progress.firstOffset = Math.min(progress.firstOffset, offset)
+    if (value !== undefined) this.#checkValue(at, offset, value)
+    const finished = progress.finished.get(offset)
+    if (finished !== undefined && finished.atMs < askedAtMs) {
+      // Acquisitions are not stored, so a deposed leader can deliver until it hears of its successor.
+      if (leader.leastEpoch < finished.leaderEpoch) this.counts.stale++
+      else this.#ledger.fail('a finished record is not delivered again', `${name} was finished at ${finished.atMs}`)
+    }
+    const before = progress.deliveries.get(offset)
+    if (before !== undefined && leader.term !== undefined && before.leader.term === leader.term) {
+      if (before.deliveryCount === deliveryCount)
+        this.#ledger.fail('a record has one holder', `${name} has two deliveries number ${deliveryCount}`)
+      // The responses overtook each other.
+      if (before.deliveryCount > deliveryCount) return
+      if (before.isHeld && nowMs < before.askedAtMs + LOCK_MARGIN * this.#plan.lockMs)
+        before.session.conflict = `${name} was delivered again at ${nowMs}, before its lock ran out`
+    }
+    progress.deliveries.set(offset, { ...delivery, isHeld: true })
+  }
+
+  /** A member that was given the record sends an acknowledgement. */
+  acknowledging(at: TopicPartition, offset: number, type: number): void {
+    const { deliveries, maybeAccepted } = this.#progressOf(at)
+    const delivery = deliveries.get(offset)
+    if (delivery !== undefined && type !== AcknowledgeType.Renew) delivery.isHeld = false
+    if (type === AcknowledgeType.Accept) maybeAccepted.add(offset)
+  }
+
+  acknowledged(at: TopicPartition, offset: number, type: number, leader: Leader, nowMs: number): void {
+    const { finished } = this.#progressOf(at)
+    if ((type !== AcknowledgeType.Accept && type !== AcknowledgeType.Reject) || finished.has(offset)) return
+    this.counts.finished++
+    finished.set(offset, { atMs: nowMs, leaderEpoch: leader.greatestEpoch })
+  }
+
+  /** The coordinator has this start offset, and no dead letter from `lettersEndOffset` on is committed. */
+  startOffsetSeen(at: TopicPartition, startOffset: number, lettersEndOffset: number): void {
+    const progress = this.#progressOf(at)
+    for (let offset = Math.max(progress.startOffset, this.#ledger.retainedFrom(at)); offset < startOffset; offset++)
+      if (!progress.maybeAccepted.has(offset)) progress.passed.set(offset, lettersEndOffset)
+    progress.startOffset = Math.max(progress.startOffset, startOffset)
+  }
+
+  /** What the group did before counts for nothing from here on. */
+  reset(at: TopicPartition, startOffset: number): void {
+    this.#current.delete(keyOf(at))
+    Object.assign(this.#progressOf(at), { firstOffset: startOffset, isStartKnown: true, startOffset })
+  }
+
+  /** At the end, when the ledger knows every record. `letterOf` gives the offset of a record's first dead letter. */
+  checkPassed(letterOf: (partition: number, offset: number) => number | undefined): void {
+    for (const { at, firstOffset, passed } of this.#all) {
+      const records = this.#deliverable(at)
+      for (const [offset, lettersEndOffset] of passed) {
+        if (offset < firstOffset || !records.has(offset)) continue
+        const letter = letterOf(at.partition, offset)
+        if (letter === undefined)
+          this.#ledger.fail(
+            'the start offset passes only finished records',
+            `${this.#name(at, offset)} was neither accepted nor dead-lettered`,
+          )
+        else if (letter >= lettersEndOffset)
+          this.#ledger.fail(
+            'a record is archived after its dead letter',
+            `${this.#name(at, offset)} was archived while the dead letters ended at ${lettersEndOffset}; its own is at ${letter}`,
+          )
+      }
+    }
+  }
+
+  #checkValue(at: TopicPartition, offset: number, value: string): void {
+    const { transactions, topicName: topic } = this.#plan
+    // The history fails the run unless the record's transaction commits.
+    if (transactions === undefined) this.#ledger.read(at, offset, value)
+    else
+      transactions.read({
+        topic,
+        brokerId: -1,
+        startOffset: offset,
+        endOffset: offset + 1,
+        values: new Map([[offset, value]]),
+      })
+  }
+
+  /** The offsets of the records that compaction cannot have removed, and that no transaction hides. */
+  #deliverable(at: TopicPartition): Set<number> {
+    const { transactions, topicName, isCompacted } = this.#plan
+    if (transactions !== undefined) return transactions.committedOffsets(topicName)
+    const { acknowledged, read } = this.#ledger.known(at)
+    const records = [...acknowledged, ...read].sort(([a], [b]) => a - b)
+    return new Set(
+      new Map(records.map(([offset, value]) => [isCompacted ? keyOfValue(value) : offset, offset])).values(),
+    )
+  }
+
+  #progressOf(at: TopicPartition): Progress {
+    let progress = this.#current.get(keyOf(at))
+    if (progress === undefined) {
+      const isStartKnown = this.#plan.autoOffsetReset === 'earliest'
+      progress = {
+        at,
+        isStartKnown,
+        firstOffset: isStartKnown ? 0 : Infinity,
+        startOffset: 0,
+        deliveries: new Map(),
+        maybeAccepted: new Set(),
+        finished: new Map(),
+        passed: new Map(),
+      }
+      this.#current.set(keyOf(at), progress)
+      this.#all.push(progress)
+    }
+    return progress
+  }
+
+  #name(at: TopicPartition, offset: number): string {
+    return `${keyOf(at)}@${offset} of ${this.#plan.groupId}`
+  }
+}
