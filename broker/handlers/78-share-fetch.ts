@@ -14,11 +14,12 @@ import {
 import type { Acquisition } from '../share/acquire-batches.ts'
 import type { ShareFetchResult } from '../share/share-fetch.ts'
 import type { ShareManager } from '../share/share-manager.ts'
-import { OPENING_EPOCH, type ShareSession } from '../share/share-session.ts'
+import { OPENING_EPOCH, type SessionPartition, type ShareSession } from '../share/share-session.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import {
   acknowledgeAll,
   checkedRequest,
+  hasAcknowledgements,
   responsesOf,
   topicAccess,
   type PartitionResult,
@@ -38,7 +39,7 @@ export function shareFetchHandler(broker: BrokerContext): ApiHandler {
     const { quotas, clock } = broker
     const { maxWaitMs, minBytes, maxRecords } = request
     const { groupId, memberId } = checkedRequest(broker, request)
-    const hasAcknowledgements = checkFields(request)
+    checkFields(request)
     const deadlineMs = clock.monotonicMs() + maxWaitMs
     const shares = await broker.loadShares()
     const session =
@@ -51,7 +52,7 @@ export function shareFetchHandler(broker: BrokerContext): ApiHandler {
     const acknowledged = await acknowledgeAll(
       shares,
       session,
-      hasAcknowledgements ? request : { ...request, topics: [] },
+      hasAcknowledgements(request) ? request : { ...request, topics: [] },
       access,
     )
     // Acquired records are always sent. It is the next fetch that gets none and is throttled, after its acknowledgements.
@@ -70,10 +71,12 @@ export function shareFetchHandler(broker: BrokerContext): ApiHandler {
       context.releaseWhenSent(fetched.held)
       if (quotas.isActive) quotas.recordFetch(context, fetched.sizeBytes)
     }
+    // The first response of a session lists all its partitions.
+    const listed = fetched !== undefined && request.shareSessionEpoch === OPENING_EPOCH ? session.partitions() : []
     return {
       throttleTimeMs,
       acquisitionLockTimeoutMs: shares.configOf(groupId)?.recordLockDurationMs,
-      ...responsesOf(broker, context, merged(acknowledged, fetched)),
+      ...responsesOf(broker, context, merged(listed, acknowledged, fetched)),
     }
   }
 
@@ -88,20 +91,16 @@ export function shareFetchHandler(broker: BrokerContext): ApiHandler {
   })
 }
 
-/** Returns whether the request has acknowledgements. Throws {@link KafkaError} (Q11). */
-function checkFields(request: ShareFetchRequest): boolean {
-  const { isRenewAck, maxBytes, minBytes, maxRecords, maxWaitMs, topics } = request
+/** Throws {@link KafkaError} (Q11). */
+function checkFields(request: ShareFetchRequest): void {
+  const { isRenewAck, maxBytes, minBytes, maxRecords, maxWaitMs } = request
   if (isRenewAck && (maxBytes !== 0 || minBytes !== 0 || maxRecords !== 0 || maxWaitMs !== 0))
     throw new KafkaError(
       ErrorCode.INVALID_REQUEST,
       'A renewal needs maxBytes, minBytes, maxRecords and maxWaitMs of 0.',
     )
-  const hasAcknowledgements = topics.some(({ partitions }) =>
-    partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0),
-  )
-  if (hasAcknowledgements && request.shareSessionEpoch === OPENING_EPOCH)
+  if (request.shareSessionEpoch === OPENING_EPOCH && hasAcknowledgements(request))
     throw new KafkaError(ErrorCode.INVALID_REQUEST, 'A request that opens a session must not have acknowledgements.')
-  return hasAcknowledgements
 }
 
 function updateSession(shares: ShareManager, session: ShareSession, request: ShareFetchRequest): void {
@@ -121,6 +120,7 @@ async function refuseLater({ timers }: BrokerContext, maxWaitMs: number): Promis
 
 /** One entry per partition. */
 function merged(
+  listed: readonly SessionPartition[],
   acknowledged: readonly PartitionResult[],
   fetched: ShareFetchResult | undefined,
 ): Iterable<FetchedPartition> {
@@ -131,6 +131,7 @@ function merged(
     entries.set(key, entry)
     return entry
   }
+  for (const { topicId, partition } of listed) entryOf(topicId, partition)
   for (const [{ topicId, partition }, result] of fetched?.partitions ?? []) {
     const entry = entryOf(topicId, partition)
     if (typeof result === 'number') entry.errorCode = result
@@ -138,8 +139,8 @@ function merged(
   }
   for (const { topicId, partitionIndex, errorCode, errorMessage } of acknowledged) {
     const entry = entryOf(topicId, partitionIndex)
-    entry.acknowledgeErrorCode ||= errorCode
-    entry.acknowledgeErrorMessage ??= errorMessage
+    entry.acknowledgeErrorCode = errorCode
+    entry.acknowledgeErrorMessage = errorMessage
   }
   return entries.values()
 }

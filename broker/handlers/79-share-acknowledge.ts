@@ -4,7 +4,13 @@ import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import { shareAcknowledgeRequest, shareAcknowledgeResponse } from '../protocol/messages/79-share-acknowledge.ts'
 import type { BrokerContext } from './support/broker-context.ts'
-import { acknowledgeAll, checkedRequest, responsesOf, topicAccess } from './support/share-requests.ts'
+import {
+  acknowledgeAll,
+  checkedRequest,
+  hasAcknowledgements,
+  responsesOf,
+  topicAccess,
+} from './support/share-requests.ts'
 import { OPENING_EPOCH } from '../share/share-session.ts'
 
 export function shareAcknowledgeHandler(broker: BrokerContext): ApiHandler {
@@ -20,9 +26,12 @@ export function shareAcknowledgeHandler(broker: BrokerContext): ApiHandler {
       const shares = await broker.loadShares()
       const session = shares.continueSession(groupId, memberId, request.shareSessionEpoch)
       const results = await acknowledgeAll(shares, session, request, topicAccess(broker, context, 'ShareAcknowledge'))
+      const listed = hasAcknowledgements(request)
+        ? results
+        : results.filter(({ errorCode }) => errorCode !== ErrorCode.NONE)
       return {
         acquisitionLockTimeoutMs: shares.configOf(groupId)?.recordLockDurationMs,
-        ...responsesOf(broker, context, results),
+        ...responsesOf(broker, context, listed),
       }
     },
     errorResponse: (_request, errorCode, errorMessage) => ({ errorCode, errorMessage }),

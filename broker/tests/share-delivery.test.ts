@@ -177,6 +177,16 @@ describe('delivery to share groups', () => {
     assert.equal(cluster.broker.shares?.sessionCount, 0)
   })
 
+  it('lists an idle partition in the first response only, and a repeated one once', async () => {
+    cluster = await TestCluster.start({ config: CONFIG })
+    await createTopic('t')
+    await startGroup('t')
+    const a = member('a')
+    const countOf = async (changes = {}) => (await a.call({ maxWaitMs: 0, ...changes })).responses[0]?.partitions.length
+    assert.deepEqual([await countOf(), await countOf(), await a.acknowledge(0, [])], [1, undefined, undefined])
+    assert.equal(await countOf({ topics: [...a.topicsOf(0, [Accept]), ...a.topicsOf(0, [Accept])] }), 1)
+  })
+
   it('gives a read_committed group nothing aborted or open', async () => {
     cluster = await TestCluster.start({ config: CONFIG })
     await createTopic('t')

@@ -41,8 +41,11 @@ export function topicAccess(broker: BrokerContext, context: RequestContext, api:
   }
 }
 
-/** Applies a request's acknowledgements, then closes its session if it says so. Resolves once they are committed. */
-export function acknowledgeAll(
+/**
+ * Applies a request's acknowledgements, then closes its session if it says so. Resolves once they are committed, with one
+ * result per partition.
+ */
+export async function acknowledgeAll(
   shares: ShareManager,
   session: ShareSession,
   { topics, isRenewAck, shareSessionEpoch }: ShareAcknowledgeRequest,
@@ -56,7 +59,18 @@ export function acknowledgeAll(
     }),
   )
   if (shareSessionEpoch === CLOSING_EPOCH) shares.closeSession(session)
-  return Promise.all(results)
+  const byPartition = new Map<string, PartitionResult>()
+  for (const result of await Promise.all(results)) {
+    const key = result.topicId + String(result.partitionIndex)
+    if (!byPartition.get(key)?.errorCode) byPartition.set(key, result)
+  }
+  return [...byPartition.values()]
+}
+
+export function hasAcknowledgements({ topics }: ShareAcknowledgeRequest): boolean {
+  return topics.some(({ partitions }) =>
+    partitions.some(({ acknowledgementBatches }) => acknowledgementBatches.length > 0),
+  )
 }
 
 /** The results by topic, with leader hints. */
