@@ -49,8 +49,8 @@ export const SHARE_MUTATIONS = [
     'Q4: records are delivered before the first start offset is committed',
     'earlyFailover',
     PARTITION,
-    'if (isNew) this.#readyVersion =',
-    'if (isNew)',
+    'if (isNew || ',
+    'if (isNew) this.#state.version++; if (',
   ),
   mutation(
     'Q5: the coordinator takes writes from before a reset',
