@@ -1,0 +1,189 @@
+import assert from 'node:assert/strict'
+import { ErrorCode } from '../protocol/error-codes.ts'
+import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
+import { offsetCommitRequest, offsetCommitResponse } from '../protocol/messages/08-offset-commit.ts'
+import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts'
+import { joinGroupRequest, joinGroupResponse } from '../protocol/messages/11-join-group.ts'
+import { listGroupsRequest, listGroupsResponse } from '../protocol/messages/16-list-groups.ts'
+import { deleteGroupsRequest, deleteGroupsResponse } from '../protocol/messages/42-delete-groups.ts'
+import { offsetDeleteRequest, offsetDeleteResponse } from '../protocol/messages/47-offset-delete.ts'
+import {
+  consumerGroupHeartbeatRequest,
+  consumerGroupHeartbeatResponse,
+} from '../protocol/messages/68-consumer-group-heartbeat.ts'
+import {
+  shareGroupHeartbeatRequest,
+  shareGroupHeartbeatResponse,
+} from '../protocol/messages/76-share-group-heartbeat.ts'
+import { shareGroupDescribeRequest, shareGroupDescribeResponse } from '../protocol/messages/77-share-group-describe.ts'
+import {
+  readShareGroupStateRequest,
+  readShareGroupStateResponse,
+} from '../protocol/messages/84-read-share-group-state.ts'
+import {
+  describeShareGroupOffsetsRequest,
+  describeShareGroupOffsetsResponse,
+} from '../protocol/messages/90-describe-share-group-offsets.ts'
+import {
+  alterShareGroupOffsetsRequest,
+  alterShareGroupOffsetsResponse,
+} from '../protocol/messages/91-alter-share-group-offsets.ts'
+import {
+  deleteShareGroupOffsetsRequest,
+  deleteShareGroupOffsetsResponse,
+} from '../protocol/messages/92-delete-share-group-offsets.ts'
+import { encodeBatch } from '../protocol/records/encode-batch.ts'
+import { connectionOf, startSecuredCluster } from '../testing/secured-cluster.ts'
+import { TestCluster, type TestConnection } from '../testing/test-cluster.ts'
+
+const { NONE, GROUP_ID_NOT_FOUND, GROUP_AUTHORIZATION_FAILED, TOPIC_AUTHORIZATION_FAILED } = ErrorCode
+const CONFIG = { 'offsets.topic.num.partitions': '1' }
+
+describe("a share group's coordinator", () => {
+  let cluster: TestCluster
+  let topicId: string
+  afterEach(() => cluster.close())
+
+  async function use(started: TestCluster): Promise<void> {
+    cluster = started
+    topicId = await cluster.createTopic('t')
+    await cluster.call([findCoordinatorRequest, findCoordinatorResponse], 6, { coordinatorKeys: ['g'] })
+    while (cluster.broker.groups.shardCounts.active === 0) await new Promise(setImmediate)
+  }
+
+  const heartbeat = async (memberEpoch = 0, caller?: TestConnection, groupId = 'g') => {
+    const body = { groupId, memberId: 'm', memberEpoch, subscribedTopicNames: ['t'] }
+    return (await cluster.call([shareGroupHeartbeatRequest, shareGroupHeartbeatResponse], 1, body, caller)).errorCode
+  }
+  const reset = async (topicNames: string[], caller?: TestConnection) => {
+    const topics = topicNames.map((topicName) => ({ topicName, partitions: [{ partitionIndex: 0, startOffset: 2 }] }))
+    const { errorCode, responses } = await cluster.call(
+      [alterShareGroupOffsetsRequest, alterShareGroupOffsetsResponse],
+      0,
+      { groupId: 'g', topics },
+      caller,
+    )
+    return errorCode || responses.map(({ partitions }) => partitions[0]?.errorCode)
+  }
+  const offsets = async (topicNames: string[] | null, caller?: TestConnection) => {
+    const groups = [{ groupId: 'g', topics: topicNames?.map((topicName) => ({ topicName, partitions: [0] })) ?? null }]
+    const [group] = (
+      await cluster.call([describeShareGroupOffsetsRequest, describeShareGroupOffsetsResponse], 1, { groups }, caller)
+    ).groups
+    return group?.topics.map(({ topicName, partitions: [first] }) => [
+      topicName,
+      first?.errorCode,
+      first?.startOffset,
+      first?.lag,
+    ])
+  }
+  const commit = async (groupId: string) => {
+    const body = { groupId, topics: [{ name: 't', partitions: [{ partitionIndex: 0 }] }] }
+    return (await cluster.call([offsetCommitRequest, offsetCommitResponse], 9, body)).topics[0]?.partitions[0]
+      ?.errorCode
+  }
+
+  it('writes no record before share.version is finalized', async () => {
+    await use(await TestCluster.start({ config: { ...CONFIG, 'ottla.features.finalize': 'false' } }))
+    assert.deepEqual([await heartbeat(), await reset(['t'])], Array(2).fill(ErrorCode.COORDINATOR_NOT_AVAILABLE))
+    assert.equal(cluster.broker.groups.groupCount, 0)
+  })
+
+  it('keeps the group apart from other types until it is deleted', async () => {
+    await use(await TestCluster.start({ config: CONFIG }))
+    assert.deepEqual([await commit('other'), await heartbeat(0, undefined, 'other')], [NONE, GROUP_ID_NOT_FOUND])
+    assert.deepEqual([await heartbeat(), await heartbeat(-1), await commit('g')], [NONE, NONE, GROUP_ID_NOT_FOUND])
+    const member = { groupId: 'g', rebalanceTimeoutMs: 1000 }
+    const refusals = [
+      await cluster.call([joinGroupRequest, joinGroupResponse], 9, {
+        ...member,
+        sessionTimeoutMs: 10_000,
+        protocolType: 'consumer',
+        protocols: [{ name: 'range' }],
+      }),
+      await cluster.call([consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse], 1, {
+        ...member,
+        memberId: 'm',
+        subscribedTopicNames: ['t'],
+        topicPartitions: [],
+      }),
+      await cluster.call([offsetDeleteRequest, offsetDeleteResponse], 0, { groupId: 'g' }),
+    ]
+    assert.deepEqual(
+      refusals.map(({ errorCode }) => errorCode),
+      [ErrorCode.INCONSISTENT_GROUP_PROTOCOL, GROUP_ID_NOT_FOUND, GROUP_ID_NOT_FOUND],
+    )
+    const { groups } = await cluster.call([listGroupsRequest, listGroupsResponse], 5, { typesFilter: ['Share'] })
+    assert.deepEqual(
+      groups.map((group) => ({ ...group })),
+      [{ groupId: 'g', protocolType: 'share', groupState: 'Empty', groupType: 'share' }],
+    )
+    await cluster.call([deleteGroupsRequest, deleteGroupsResponse], 2, { groupsNames: ['g'] })
+    assert.deepEqual([await offsets(null), await commit('g')], [[], NONE])
+  })
+
+  it('leaves finished records out of the lag', async () => {
+    await use(await TestCluster.start({ config: CONFIG }))
+    const records = encodeBatch({
+      records: Array.from({ length: 10 }, () => ({ timestamp: 1, key: null, value: 'v' })),
+    })
+    await cluster.call([produceRequest, produceResponse], 9, {
+      acks: -1,
+      timeoutMs: 5000,
+      topicData: [{ name: 't', partitionData: [{ records }] }],
+    })
+    assert.deepEqual(await offsets(['t']), [['t', NONE, -1, -1]])
+    await reset(['t'])
+    const { groups } = cluster.broker
+    const read = { partition: 0, leaderEpoch: 0, leaderEpochs: [] }
+    const { results } = await groups.readShareState({ groupId: 'g', topics: [{ topicId, partitions: [read] }] })
+    const stateBatches = [{ firstOffset: 4, lastOffset: 6, deliveryState: 2, deliveryCount: 1 }]
+    const write = {
+      ...read,
+      stateEpoch: results?.[0]?.partitions?.[0]?.stateEpoch ?? -1,
+      startOffset: -1,
+      deliveryCompleteCount: -1,
+      stateBatches,
+    }
+    await groups.writeShareState({ groupId: 'g', topics: [{ topicId, partitions: [write] }] })
+    assert.deepEqual(await offsets(null), [['t', NONE, 2, 5]])
+  })
+
+  it('shows and changes only what a client may see and read, and gives stored state to no client', async () => {
+    const world = await startSecuredCluster()
+    await use(world.cluster)
+    const app = connectionOf('app')
+    await cluster.createTopic('secret')
+    await reset(['secret'])
+    assert.deepEqual([await heartbeat(0, app), await reset(['t'], app)], Array(2).fill(GROUP_AUTHORIZATION_FAILED))
+    await world.grant(
+      (['Read', 'Delete'] as const).map((operation) => ({ resourceType: 'Group', name: 'g', operation })),
+    )
+    assert.equal(await heartbeat(0, app), TOPIC_AUTHORIZATION_FAILED)
+    await heartbeat()
+    const { groups } = await cluster.call(
+      [shareGroupDescribeRequest, shareGroupDescribeResponse],
+      1,
+      { groupIds: ['g'] },
+      app,
+    )
+    assert.deepEqual([groups[0]?.errorCode, groups[0]?.members], [TOPIC_AUTHORIZATION_FAILED, []])
+    await heartbeat(-1)
+    await world.grant([{}])
+    assert.deepEqual(await reset(['t', 'secret'], app), [NONE, TOPIC_AUTHORIZATION_FAILED])
+    assert.deepEqual(await offsets(null, app), [['t', NONE, 2, 0]])
+    assert.deepEqual(await offsets(['secret'], app), [['secret', TOPIC_AUTHORIZATION_FAILED, -1, -1]])
+    await cluster.call(
+      [deleteShareGroupOffsetsRequest, deleteShareGroupOffsetsResponse],
+      0,
+      { groupId: 'g', topics: [{ topicName: 't' }, { topicName: 'secret' }] },
+      app,
+    )
+    assert.deepEqual(await offsets(null), [['secret', NONE, 2, 0]])
+    const { results } = await cluster.call([readShareGroupStateRequest, readShareGroupStateResponse], 0, {
+      groupId: 'g',
+      topics: [{ topicId, partitions: [{}] }],
+    })
+    assert.equal(results[0]?.partitions[0]?.errorCode, ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
+  })
+})
