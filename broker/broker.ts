@@ -244,7 +244,7 @@ export class Broker {
       isLeaseExpired: () => this.storeContactAgeMs > configs.current.get('broker.session.timeout.ms'),
     })
     this.groups = new GroupCoordinator({
-      isShareEnabled: () => SHARE_VERSION in this.features.levels,
+      enableShares: () => SHARE_VERSION in this.features.levels || this.features.request(SHARE_VERSION),
       metadata,
       isSuperseded,
       replicas: this.replicas,
@@ -259,7 +259,7 @@ export class Broker {
     this.fetchSessions = new FetchSessionCache(config.get('max.incremental.fetch.session.cache.slots'), clock, random)
     const cluster = clusterStateRef(store.namespace)
     this.#producerIds = new ProducerIdAllocator(store, cluster, () => this.#highestProducerId(), logger)
-    this.features = new FinalizedFeatures({ metadata, disk, folder: options.folder, timers, logger })
+    this.features = new FinalizedFeatures({ metadata, store, disk, folder: options.folder, timers, logger })
     this.transactions = new Transactions({
       ...{ brokerId, listenerName, peers, store, metadata, clock, timers },
       replicas: this.replicas,

@@ -38,7 +38,7 @@ export function shareFetchHandler(broker: BrokerContext): ApiHandler {
   const handle = async (request: ShareFetchRequest, context: RequestContext): Promise<ShareFetchResponseInput> => {
     const { quotas, clock } = broker
     const { maxWaitMs, minBytes, maxRecords } = request
-    const { groupId, memberId } = checkedRequest(broker, request)
+    const { groupId, memberId } = checkedRequest(request)
     checkFields(request)
     const deadlineMs = clock.monotonicMs() + maxWaitMs
     const shares = await broker.loadShares()

@@ -21,7 +21,7 @@ export function shareAcknowledgeHandler(broker: BrokerContext): ApiHandler {
     request: shareAcknowledgeRequest,
     response: shareAcknowledgeResponse,
     handle: async (request, context) => {
-      const { groupId, memberId } = checkedRequest(broker, request)
+      const { groupId, memberId } = checkedRequest(request)
       if (request.shareSessionEpoch === OPENING_EPOCH) throw new KafkaError(ErrorCode.INVALID_SHARE_SESSION_EPOCH)
       const shares = await broker.loadShares()
       const session = shares.continueSession(groupId, memberId, request.shareSessionEpoch)

@@ -5,14 +5,24 @@
 import type { FeatureLevels } from '../../crds/types/cluster-state.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
-import { highestLevels, missingFeatures, SUPPORTED_FEATURES, withoutVolumeFeatures } from '../../crds/rules/features.ts'
+import {
+  highestLevels,
+  isRequested,
+  missingFeatures,
+  requestAnnotation,
+  SUPPORTED_FEATURES,
+  withoutVolumeFeatures,
+} from '../../crds/rules/features.ts'
 import type { Disk } from '../../common/disk.ts'
+import { refOf } from '../../crds/types/resource.ts'
+import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { Coalesced } from '../storage/coalesced.ts'
 import { readFeatures, writeFeatures } from '../storage/log-dir.ts'
 
 export interface FinalizedFeaturesOptions {
   readonly metadata: MetadataCache
+  readonly store: ResourceStore
   readonly disk: Disk
   readonly folder: string
   readonly timers: Timers
@@ -20,10 +30,12 @@ export interface FinalizedFeaturesOptions {
 }
 
 const RETRY_MS = 5000
+const REQUEST_TIMEOUT_MS = 2000
 
 export class FinalizedFeatures {
   readonly #options: FinalizedFeaturesOptions
   readonly #update = new Coalesced(() => this.#record())
+  readonly #requests = new Map<string, Promise<void>>()
   #levels: FeatureLevels = {}
   #retry: TimerHandle | undefined
   #lastWrite: Promise<unknown> = Promise.resolve()
@@ -57,6 +69,14 @@ export class FinalizedFeatures {
     return this.#update.run()
   }
 
+  /** Asks the operator to finalize a feature at its first use, and waits briefly. Resolves with whether it is in force. */
+  async request(feature: string): Promise<boolean> {
+    const request = this.#requests.get(feature) ?? this.#request(feature).finally(() => this.#requests.delete(feature))
+    this.#requests.set(feature, request)
+    await request
+    return feature in this.#levels
+  }
+
   /** Records levels in the data directory, after any write that is under way. */
   markVolume(levels: FeatureLevels): Promise<void> {
     const write = this.#lastWrite.then(() => writeFeatures(this.#options.disk, this.#options.folder, levels))
@@ -68,6 +88,29 @@ export class FinalizedFeatures {
     this.#isClosed = true
     await this.#update.run()
     await this.#lastWrite
+  }
+
+  async #request(feature: string): Promise<void> {
+    const { metadata, store, timers, logger } = this.#options
+    const state = metadata.cluster
+    if (state !== undefined && !isRequested(state, feature)) {
+      const { resourceVersion, annotations } = state.metadata
+      try {
+        await store.patch('ClusterState', refOf(state), [
+          { op: 'test', path: '/metadata/resourceVersion', value: resourceVersion },
+          { op: 'add', path: '/metadata/annotations', value: { ...annotations, [requestAnnotation(feature)]: 'true' } },
+        ])
+      } catch (error) {
+        if (!(error instanceof StoreError)) throw error
+        logger.warn({ feature, err: error }, "could not request a feature; the client's retry requests it again")
+        return
+      }
+    }
+    await metadata.waitFor(() => metadata.cluster?.spec.features?.[feature] !== undefined, {
+      timers,
+      timeoutMs: REQUEST_TIMEOUT_MS,
+    })
+    await this.refresh()
   }
 
   async #record(): Promise<void> {

@@ -46,7 +46,6 @@ describe('transaction.version', () => {
     assert.deepEqual(supportedFeatures, [
       ...FIXED_SUPPORTED,
       { name: 'transaction.version', minVersion: 0, maxVersion: 2 },
-      { name: 'share.version', minVersion: 0, maxVersion: 2 },
     ])
     assert.deepEqual([finalizedFeatures, finalizedFeaturesEpoch], [FIXED_FINALIZED, 0])
     assert.deepEqual((await apiVersions(3)).supportedFeatures, FIXED_SUPPORTED.slice(1))
@@ -59,7 +58,6 @@ describe('transaction.version', () => {
     assert.deepEqual(finalizedFeatures, [
       ...FIXED_FINALIZED,
       { name: 'transaction.version', minVersionLevel: 2, maxVersionLevel: 2 },
-      { name: 'share.version', minVersionLevel: 2, maxVersionLevel: 2 },
     ])
     assert.ok(finalizedFeaturesEpoch > 0)
     assert.match(await properties(), /^version=2\n/)

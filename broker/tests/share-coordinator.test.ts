@@ -44,11 +44,12 @@ describe("a share group's coordinator", () => {
   let topicId: string
   afterEach(() => cluster.close())
 
-  async function use(started: TestCluster): Promise<void> {
+  async function use(started: TestCluster, isEnabled = true): Promise<void> {
     cluster = started
     topicId = await cluster.createTopic('t')
     await cluster.call([findCoordinatorRequest, findCoordinatorResponse], 6, { coordinatorKeys: ['g'] })
     while (cluster.broker.groups.shardCounts.active === 0) await new Promise(setImmediate)
+    while (isEnabled && !(await cluster.broker.features.request('share.version'))) continue
   }
 
   const heartbeat = async (memberEpoch = 0, caller?: TestConnection, groupId = 'g') => {
@@ -83,10 +84,15 @@ describe("a share group's coordinator", () => {
       ?.errorCode
   }
 
-  it('writes no record before share.version is finalized', async () => {
-    await use(await TestCluster.start({ config: { ...CONFIG, 'ottla.features.finalize': 'false' } }))
-    assert.deepEqual([await heartbeat(), await reset(['t'])], Array(2).fill(ErrorCode.COORDINATOR_NOT_AVAILABLE))
-    assert.equal(cluster.broker.groups.groupCount, 0)
+  it('has share.version finalized by the first group, and not before', async () => {
+    await use(await TestCluster.start({ config: CONFIG }), false)
+    assert.deepEqual(
+      [await heartbeat(1), await heartbeat(0, undefined, ''), await offsets(null)],
+      [GROUP_ID_NOT_FOUND, ErrorCode.INVALID_REQUEST, []],
+    )
+    assert.equal(cluster.broker.metadata.cluster?.metadata.annotations, undefined)
+    while ((await reset(['t'])) === ErrorCode.COORDINATOR_NOT_AVAILABLE) continue
+    assert.equal(cluster.broker.features.levels['share.version'], 2)
   })
 
   it('keeps the group apart from other types until it is deleted', async () => {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { untilAsync } from '../../operator/controllers/testing/world.ts'
-import { SHARE_VERSION } from '../../crds/rules/features.ts'
 import { REPLICATION_LISTENER } from '../../crds/types/security-settings.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
@@ -55,7 +54,6 @@ describe('delivery to share groups', () => {
 
   /** Creates the group, or resets it. */
   async function startGroup(topicName: string, configs: Record<string, string> = {}, groupId = 'g'): Promise<void> {
-    await until(() => cluster.brokers.every(({ features }) => SHARE_VERSION in features.levels))
     const entries = Object.entries(configs).map(([name, value]) => ({ name, value }))
     const resources = [{ resourceType: 32, resourceName: groupId, configs: entries }]
     await cluster.call([incrementalAlterConfigsRequest, incrementalAlterConfigsResponse], 1, { resources })

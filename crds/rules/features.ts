@@ -2,7 +2,7 @@
  * What brokers of different releases must agree on before they use it (KIP-584). A new feature adds a row to the table, with one
  * of these gates:
  * - `finalized`: the operator finalizes a level once every broker supports it, and it never goes down. Clients see it.
- *   With `isConfigured`, every broker must also be configured for it, and clients see nothing of it before.
+ *   With `isConfigured`, the cluster must also be configured for it, or use it, and clients see nothing of it before.
  * - `volume`: a broker records the level on its own volume at first use, so that releases without it refuse the volume.
  * - `unanimous`: in effect while every broker supports it.
  * - `topicSpec`: like `unanimous`, but reported in `status.topicSpecVersion`.
@@ -18,24 +18,35 @@ export const JOURNAL_VERSION = 'journal.version'
 export const TIERED_STORAGE_VERSION = 'tiered.storage.version'
 export const MIRROR_VERSION = 'mirror.version'
 
+/** What shows that one broker and its cluster want a feature. */
+export interface FeatureFacts {
+  readonly status?: BrokerStatus | undefined
+  readonly state?: ClusterState
+  readonly hasMirror?: boolean
+}
+
 /** `level` is the highest that this release supports. */
 export const FEATURES = {
   /** Timestamps and committed offsets of the whole int64 range. */
   'int64.version': { gate: 'unanimous', level: 1 },
   [TRANSACTION_VERSION]: { gate: 'finalized', level: 2 },
   /** Share groups and their records in `__consumer_offsets`. As in Kafka, 2 includes dead-letter topics. */
-  [SHARE_VERSION]: { gate: 'finalized', level: 2 },
+  [SHARE_VERSION]: {
+    gate: 'finalized',
+    level: 2,
+    isConfigured: ({ state }: FeatureFacts) => isRequested(state, SHARE_VERSION),
+  },
   /** A log may start before its first local segment. */
   [TIERED_STORAGE_VERSION]: {
     gate: 'finalized',
     level: 1,
-    isConfigured: (status: BrokerStatus | undefined) => status?.tieredStorage !== undefined,
+    isConfigured: ({ status }: FeatureFacts) => status?.tieredStorage !== undefined,
   },
   /** A partition may be a copy, which refuses producers. */
   [MIRROR_VERSION]: {
     gate: 'finalized',
     level: 1,
-    isConfigured: (_status: BrokerStatus | undefined, hasMirror: boolean) => hasMirror,
+    isConfigured: ({ hasMirror }: FeatureFacts) => hasMirror === true,
   },
   /** 1: the broker has run with security settings. 2: only the replication listener accepts broker-to-broker requests. */
   [SECURITY_VERSION]: { gate: 'volume', level: 2 },
@@ -66,10 +77,10 @@ export function supports(status: BrokerStatus | undefined, feature: ReportedFeat
   return ((gate === 'topicSpec' ? status?.topicSpecVersion : status?.features?.supported[feature]) ?? 0) >= level
 }
 
-/** The levels that can be finalized as far as this broker goes. Without a status: those that need no configuration. */
-export function finalizableFeatures(status?: BrokerStatus, hasMirror = false): FeatureLevels {
+/** The levels that can be finalized as far as this broker goes. Without facts: those that need no configuration. */
+export function finalizableFeatures(facts: FeatureFacts = {}): FeatureLevels {
   const rows = Object.entries(FEATURES).filter(
-    ([, row]) => row.gate === 'finalized' && (!('isConfigured' in row) || row.isConfigured(status, hasMirror)),
+    ([, row]) => row.gate === 'finalized' && (!('isConfigured' in row) || row.isConfigured(facts)),
   )
   return Object.fromEntries(rows.map(([name, { level }]) => [name, level]))
 }
@@ -88,6 +99,15 @@ export function withoutVolumeFeatures(levels: FeatureLevels = {}): FeatureLevels
 
 /** With the value `true` on the ClusterState, no new level is finalized. Earlier releases ignore it. */
 export const HOLD_FEATURES_ANNOTATION = 'ottla.dev/hold-features'
+
+/** A broker sets it to `true` on the ClusterState when a client first needs the feature. Earlier releases ignore it. */
+export function requestAnnotation(feature: string): string {
+  return `requested.ottla.dev/${feature}`
+}
+
+export function isRequested(state: ClusterState | undefined, feature: string): boolean {
+  return state?.metadata.annotations?.[requestAnnotation(feature)] === 'true'
+}
 
 /** The features whose level in `levels` is below the one in `required`. */
 export function missingFeatures(levels: FeatureLevels | undefined, required: FeatureLevels): string[] {

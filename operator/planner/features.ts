@@ -27,7 +27,7 @@ export function featuresToFinalize(
     [name]: Math.min(
       ...brokers.flatMap(({ status }) => [
         status?.features?.supported[name] ?? 0,
-        finalizableFeatures(status, hasMirror)[name] ?? 0,
+        finalizableFeatures({ status, state, hasMirror })[name] ?? 0,
       ]),
     ),
   }))

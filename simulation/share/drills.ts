@@ -5,6 +5,9 @@
 import assert from 'node:assert/strict'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
 import { AcknowledgeType } from '../../broker/share/acknowledgements.ts'
+import { HOLD_FEATURES_ANNOTATION } from '../../crds/rules/features.ts'
+import { clusterStateRef } from '../../crds/types/cluster-state.ts'
+import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import type { ShareContext } from './context.ts'
 import { readDeadLetters } from './dead-letters.ts'
 import { DrillCluster, type DrillOptions } from './drill-cluster.ts'
@@ -152,6 +155,24 @@ const DRILLS = {
     await succeeds(cluster.acknowledge(member, Reject, [0]))
     await cluster.client.sleep(500)
     await cluster.failOver()
+  },
+
+  /** No share group is stored while features are held, so a rollback stays possible. */
+  async heldFeatures(cluster) {
+    const { world, brokers } = cluster.context
+    const hold = (value: object) =>
+      world.store.current?.patch('ClusterState', clusterStateRef(LOCAL_NAMESPACE), [
+        { op: 'add', path: '/metadata/annotations', value },
+      ])
+    await hold({ [HOLD_FEATURES_ANNOTATION]: 'true' })
+    await cluster.produce(1)
+    const member = cluster.group.newMember()
+    for (let attempt = 0; attempt < 3; attempt++) assert.equal(await member.heartbeat(), false)
+    assert.deepEqual(
+      brokers.map(({ broker }) => broker?.groups.groupCount),
+      [0, 0, 0],
+    )
+    await hold({})
   },
 
   /** An unclean election gives the offsets of accepted records to new ones. */

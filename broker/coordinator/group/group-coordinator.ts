@@ -53,13 +53,14 @@ import { groupCoordinatorConfigOf, type GroupCoordinatorConfig } from './group-c
 import type { GroupClient } from './group.ts'
 import type { GroupView, GroupViews } from './group-view.ts'
 import type { DescribedConsumerGroup } from './consumer/consumer-group-manager.ts'
+import { JOIN_EPOCH } from './consumer/consumer-group-member.ts'
 import type { TopicDirectory } from './group-shard-context.ts'
 import { newGroupStats } from './group-stats.ts'
 import { GroupShard, type DescribedClassicGroup, type ListedGroup } from './group-shard.ts'
 import type { OffsetFetchGroup, OffsetFetchGroupResponse } from './offsets/offset-manager.ts'
 import { groupRecordSerde } from './records/group-record-serde.ts'
 import type { GroupRecord } from './records/group-record.ts'
-import type { DescribedShareGroup } from './share/share-group-manager.ts'
+import { validateHeartbeat, type DescribedShareGroup } from './share/share-group-manager.ts'
 import * as shareOffsets from './share/share-offsets.ts'
 import { topicDirectory } from './topic-directory.ts'
 
@@ -68,8 +69,8 @@ export interface GroupCoordinatorDependencies {
   /** Whether the topic id was deleted and its name reused (docs/design/recovery.md, V15). */
   readonly isSuperseded: (topicName: string, topicId: string) => boolean
   readonly replicas: ReplicaManager
-  /** Whether `share.version` is finalized. Until then, a broker that skips the records of share groups could take over. */
-  readonly isShareEnabled: () => boolean
+  /** Has `share.version` finalized, if it can be. Until then, a broker that skips the records of share groups could take over. */
+  readonly enableShares: () => true | Promise<boolean>
   /** The broker's configs as of now. */
   readonly config: () => BrokerConfig
   readonly clock: Clock
@@ -183,8 +184,9 @@ export class GroupCoordinator implements GroupViews {
     request: ShareGroupHeartbeatRequest,
     client: GroupClient,
   ): Promise<ShareGroupHeartbeatResponseInput> {
-    this.#checkShareEnabled()
-    return this.#beat(request.groupId, (shard) => shard.share.heartbeat(request, client))
+    validateHeartbeat(request)
+    const beat = () => this.#beat(request.groupId, (shard) => shard.share.heartbeat(request, client))
+    return request.memberEpoch === JOIN_EPOCH ? this.#withShares(beat) : beat()
   }
 
   /** Errors are in the response. */
@@ -224,8 +226,8 @@ export class GroupCoordinator implements GroupViews {
   }
 
   async alterShareOffsets(request: AlterShareGroupOffsetsRequest) {
-    this.#checkShareEnabled()
-    return shareOffsets.alterOffsets(this.#shareStatesOf(request.groupId), this.#topics, request)
+    const write = this.#shareStatesOf(request.groupId)
+    return this.#withShares(() => shareOffsets.alterOffsets(write, this.#topics, request))
   }
 
   async deleteShareOffsets(request: DeleteShareGroupOffsetsRequest) {
@@ -346,8 +348,10 @@ export class GroupCoordinator implements GroupViews {
     return partition === undefined ? undefined : this.#runtime.shard(partition)?.view(groupId)
   }
 
-  #checkShareEnabled(): void {
-    if (this.#dependencies.isShareEnabled()) return
+  /** For operations that may create a share group. Once they are enabled, it runs `operation` before it returns. */
+  async #withShares<T>(operation: () => Promise<T>): Promise<T> {
+    const isEnabled = this.#dependencies.enableShares()
+    if (isEnabled === true || (await isEnabled)) return operation()
     const message = 'Share groups are off until all brokers are upgraded and share.version is finalized.'
     throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, message)
   }

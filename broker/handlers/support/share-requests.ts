@@ -1,5 +1,4 @@
 /** What ShareFetch and ShareAcknowledge have in common. */
-import { SHARE_VERSION } from '../../../crds/rules/features.ts'
 import type { RequestContext } from '../../network/api-handler.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { ShareAcknowledgeRequest } from '../../protocol/messages/79-share-acknowledge.ts'
@@ -19,11 +18,10 @@ export interface PartitionResult {
 }
 
 /** Throws {@link KafkaError}. */
-export function checkedRequest(
-  broker: BrokerContext,
-  { groupId, memberId, topics }: ShareAcknowledgeRequest,
-): { groupId: string; memberId: string } {
-  if (!(SHARE_VERSION in broker.features.levels)) throw new KafkaError(ErrorCode.UNSUPPORTED_VERSION)
+export function checkedRequest({ groupId, memberId, topics }: ShareAcknowledgeRequest): {
+  groupId: string
+  memberId: string
+} {
   if (groupId === null) throw new KafkaError(ErrorCode.INVALID_REQUEST, 'The group id must not be null.')
   if (memberId === null || memberId === '' || memberId.length > MAX_MEMBER_ID_LENGTH)
     throw new KafkaError(ErrorCode.INVALID_REQUEST, `The member id must have 1 to ${MAX_MEMBER_ID_LENGTH} characters.`)

@@ -26,7 +26,7 @@ describe('feature finalization', () => {
     await world.startBroker(0, UPGRADED)
     assert.equal(await finalized(), undefined)
     await world.startBroker(1, UPGRADED)
-    assert.deepEqual(await finalized(), finalizableFeatures(UPGRADED))
+    assert.deepEqual(await finalized(), finalizableFeatures({ status: UPGRADED }))
     await world.registerBroker(0)
     // Brokers are acknowledged in order, so broker 0 has had its turn.
     await world.startBroker(1, UPGRADED)
@@ -38,11 +38,11 @@ describe('feature finalization', () => {
     const untiered = { features: UPGRADED.features }
     await world.startBroker(0, UPGRADED)
     await world.startBroker(1, untiered)
-    assert.deepEqual(await finalized(), { 'transaction.version': 2, 'share.version': 2 })
+    assert.deepEqual(await finalized(), { 'transaction.version': 2 })
     await world.startBroker(1, UPGRADED)
-    assert.deepEqual(await finalized(), { 'transaction.version': 2, 'share.version': 2, 'tiered.storage.version': 1 })
+    assert.deepEqual(await finalized(), { 'transaction.version': 2, 'tiered.storage.version': 1 })
     await world.startBroker(1, untiered)
-    assert.deepEqual(await finalized(), finalizableFeatures(UPGRADED))
+    assert.deepEqual(await finalized(), finalizableFeatures({ status: UPGRADED }))
   })
 
   it('finalizes mirroring with the first Mirror', async () => {

@@ -4,6 +4,7 @@ import type { ShareGroupHeartbeatRequest } from '../../../protocol/messages/76-s
 import { GroupShard } from '../group-shard.ts'
 import type { GroupRecord } from '../records/group-record.ts'
 import { GroupHarness } from '../testing/group-harness.ts'
+import { validateHeartbeat } from './share-group-manager.ts'
 import { MAX_SHARE_GROUPS, MAX_SHARE_STATES } from './share-group.ts'
 import { alterOffsets, deleteOffsets, type WriteStates } from './share-offsets.ts'
 import { statesPerOperation } from './share-states.ts'
@@ -103,7 +104,18 @@ describe('share groups', () => {
       { memberEpoch: -2 },
       { subscribedTopicNames: [] },
     ])
-      assert.throws(() => beat('a', 0, fields), { code: ErrorCode.INVALID_REQUEST })
+      assert.throws(
+        () =>
+          validateHeartbeat({
+            groupId: 'g',
+            memberId: 'a',
+            memberEpoch: 0,
+            rackId: null,
+            subscribedTopicNames: ['t'],
+            ...fields,
+          }),
+        { code: ErrorCode.INVALID_REQUEST },
+      )
   })
 
   it('come back from a compacted log in any order, drop silent members, and never expire', () => {

@@ -55,9 +55,8 @@ export class ShareGroupManager {
     return this.#stateCount
   }
 
-  /** Throws the KafkaError that the heartbeat is answered with. */
+  /** For a request that has passed {@link validateHeartbeat}. Throws the KafkaError that it is answered with. */
   heartbeat(request: ShareGroupHeartbeatRequest, client: GroupClient): Result<ShareGroupHeartbeatResponseInput> {
-    validate(request)
     const { groupId, memberId, memberEpoch, subscribedTopicNames } = request
     const isJoining = memberEpoch === JOIN_EPOCH
     const group = isJoining ? shareGroupOrNew(this.#context, groupId) : requireShareGroup(this.#context, groupId)
@@ -261,7 +260,14 @@ function removal({ groupId, groupEpoch, metadataHash }: ShareGroup, memberId: st
   ]
 }
 
-function validate({ groupId, memberId, memberEpoch, rackId, subscribedTopicNames }: ShareGroupHeartbeatRequest): void {
+/** Throws INVALID_REQUEST. */
+export function validateHeartbeat({
+  groupId,
+  memberId,
+  memberEpoch,
+  rackId,
+  subscribedTopicNames,
+}: ShareGroupHeartbeatRequest): void {
   const require = (condition: boolean, message: string): void => {
     if (!condition) throw new KafkaError(ErrorCode.INVALID_REQUEST, message)
   }
