@@ -21,6 +21,7 @@ import { batchPositions } from '../protocol/records/record-batch.ts'
 import { decodeRecords } from '../protocol/records/record.ts'
 import type { Input } from '../protocol/schema.ts'
 import { AcknowledgeType } from '../share/acknowledgements.ts'
+import { MemoryObjectStore } from '../storage/remote/testing/memory-object-store.ts'
 import { write } from '../storage/testing/transaction-fixture.ts'
 import { connectionOf, startSecuredCluster } from '../testing/secured-cluster.ts'
 import { TestCluster, TestConnection } from '../testing/test-cluster.ts'
@@ -196,6 +197,26 @@ describe('delivery to share groups', () => {
     assert.equal(await a.fetch(), '2-2x1')
     write(log, 1, 'COMMIT')
     assert.equal(await a.fetch(), '6-6x1')
+  })
+
+  it('delivers tiered records, and copies them to dead letters', async () => {
+    const intervals = { 'remote.log.manager.task.interval.ms': '10', 'log.retention.check.interval.ms': '10' }
+    cluster = await TestCluster.start({ config: { ...CONFIG, ...intervals }, objectStore: new MemoryObjectStore() })
+    await until(() => 'tiered.storage.version' in cluster.broker.features.levels)
+    const configs = { 'remote.storage.enable': 'true', 'segment.bytes': '1048576', 'local.retention.bytes': '1' }
+    await createTopic('t', { configs })
+    await createTopic('dlq.a', DEAD_LETTER_TOPIC)
+    await startGroup('t', {
+      'errors.deadletterqueue.topic.name': 'dlq.a',
+      'errors.deadletterqueue.copy.record.enable': 'true',
+    })
+    for (const letter of 'ab') await produce('t', [letter, letter.repeat(600_000)])
+    await until(() => cluster.broker.logs.getLog('t', 0)?.localLogStartOffset === 2)
+    const a = member('a')
+    assert.deepEqual([await a.fetch(), await a.fetch()], ['0-1x1', '2-3x1'])
+    await a.acknowledge(0, [Reject])
+    await until(() => viewOf('t')?.counts.deadLettered === 1)
+    assert.equal((await lettersIn('dlq.a'))[0]?.['value'], 'a')
   })
 
   it('takes acknowledgements from a client over its quota, and locks nothing for it', async () => {
