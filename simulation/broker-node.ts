@@ -9,6 +9,7 @@ import { awaitMetadata } from '../broker/recovery/await-metadata.ts'
 import type { TeardownCheck } from '../operator/controllers/topics/topic-deletion.ts'
 import { endpointOf, LISTENER, type SimNetwork } from './network.ts'
 import { FaultyStore, type StoreFaults, type StoreLink } from './faulty-store.ts'
+import { sourceNetwork } from './mirroring/source-network.ts'
 import { SimProcess } from './sim-process.ts'
 import type { StoreServer } from './store-server.ts'
 import type { SimBucket } from './tiering/bucket.ts'
@@ -113,6 +114,7 @@ export class BrokerNode {
       {
         store: ownStore,
         peers: network.of(process),
+        sources: () => sourceNetwork(network.of(process)),
         disk: this.#disk,
         clock: process,
         timers: process,

@@ -1,5 +1,5 @@
 /**
- * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--shares] [--tiered] [--trace]`. Several runs are shared out to as many processes as there
+ * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--shares] [--tiered] [--mirrored] [--trace]`. Several runs are shared out to as many processes as there
  * are cores, one seed at a time.
  */
 import { fork } from 'node:child_process'
@@ -21,6 +21,7 @@ const { values } = parseArgs({
     shares: { type: 'boolean', default: false },
     restores: { type: 'boolean', default: false },
     tiered: { type: 'boolean', default: false },
+    mirrored: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
   },
 })
@@ -31,6 +32,7 @@ async function runSeed(seed: number): Promise<Outcome> {
     hasRestores: values.restores,
     ...(values.shares && { shares: true }),
     ...(values.tiered && { tiering: true }),
+    ...(values.mirrored && { mirroring: true }),
     ...(values.trace ? { traceLines: 1_000_000 } : {}),
     ...(values.brokers === undefined ? {} : { brokers: Number(values.brokers) }),
   })
@@ -42,7 +44,9 @@ async function runSeed(seed: number): Promise<Outcome> {
 function report({ seed, violation, summary }: SimulationResult): string {
   const what =
     violation instanceof InvariantViolation ? `${violation.invariant}: ${violation.message}` : violation?.stack
-  const flags = `${values.tiered ? ' --tiered' : ''}${values.shares ? ' --shares' : ''}${values.restores ? ' --restores' : ''}`
+  const flags = (['tiered', 'shares', 'mirrored', 'restores'] as const)
+    .map((name) => (values[name] ? ` --${name}` : ''))
+    .join('')
   return `seed ${seed}: FAILED: ${what ?? ''} (${summary})\nto repeat: npm run simulate -- --seed ${seed}${flags} --trace`
 }
 

@@ -14,7 +14,7 @@ import { ServerConnection } from './server-connection.ts'
 
 interface Server {
   readonly process: SimProcess
-  readonly processor: RequestProcessor
+  readonly processor: Pick<RequestProcessor, 'process'>
 }
 
 export interface NetworkFaults {
@@ -53,7 +53,7 @@ export class SimNetwork {
     this.#random = random
   }
 
-  attach(host: string, process: SimProcess, processor: RequestProcessor): void {
+  attach(host: string, process: SimProcess, processor: Server['processor']): void {
     this.#servers.set(host, { process, processor })
   }
 

@@ -17,7 +17,7 @@ interface Slot {
 
 export class ServerConnection implements ConnectionInfo {
   readonly remoteAddress = '127.0.0.1'
-  readonly #processor: RequestProcessor
+  readonly #processor: Pick<RequestProcessor, 'process'>
   readonly #listener: string
   readonly #peer: ServerConnectionPeer
   readonly #listeners = new Set<() => void>()
@@ -27,7 +27,7 @@ export class ServerConnection implements ConnectionInfo {
   #busy: Slot | undefined
   isClosed = false
 
-  constructor(processor: RequestProcessor, listener: string, peer: ServerConnectionPeer) {
+  constructor(processor: Pick<RequestProcessor, 'process'>, listener: string, peer: ServerConnectionPeer) {
     this.#processor = processor
     this.#listener = listener
     this.#peer = peer

@@ -17,6 +17,8 @@ import { CUTS, runCutDrill, type Cut } from './cut-drill.ts'
 import { FaultPlan } from './faults.ts'
 import { NO_STORE_FAULTS } from './faulty-store.ts'
 import { InvariantViolation, Ledger, type KnownRecords } from './invariants.ts'
+import type { MirroringDrill } from './mirroring/drills.ts'
+import { MirroringRun } from './mirroring/mirroring-run.ts'
 import { SimNetwork } from './network.ts'
 import { OperatorNode } from './operator-node.ts'
 import { Probe } from './probe.ts'
@@ -53,6 +55,8 @@ export interface SimulationOptions {
   readonly shares?: boolean | ShareDrill
   /** Whether topics are tiered; default: with every fourth seed. Or a drill to run alone, on three brokers. */
   readonly tiering?: boolean | TieringDrill
+  /** Whether a Mirror copies topics; default: with seeds 8 to 11 of every 16. Or a drill to run alone, on three brokers. */
+  readonly mirroring?: boolean | MirroringDrill
 }
 
 export interface SimulationResult {
@@ -104,6 +108,7 @@ class Run {
   readonly #shares: boolean | ShareDrill
   readonly #transactions: boolean | TransactionDrill
   readonly #tiering: boolean | TieringDrill
+  readonly #mirroring: boolean | MirroringDrill
   readonly #isDrill: boolean
   readonly #clients: SimClient[] = []
   #tieringRun: TieringRun | undefined
@@ -113,7 +118,9 @@ class Run {
     this.#options = options
     const random = new SeededRandom(options.seed)
     this.#random = random
-    const isDrill = [options.transactions, options.tiering, options.shares].some((part) => typeof part === 'string')
+    const isDrill = [options.transactions, options.tiering, options.shares, options.mirroring].some(
+      (part) => typeof part === 'string',
+    )
     this.#isDrill = isDrill
     // Atomicity is not promised after a restore.
     const mayTransact = options.hasRestores !== true && !isDrill
@@ -122,6 +129,7 @@ class Run {
     // Only a tiered run draws anything for tiering.
     this.#tiering = options.tiering ?? (options.seed % 4 === 3 && mayTier)
     this.#shares = options.shares ?? (options.seed % 16 >= 13 && mayTransact && mayTier)
+    this.#mirroring = options.mirroring ?? (Math.floor(options.seed / 4) % 4 === 2 && mayTransact && mayTier)
     const trace = new Trace(this.#scheduler, options.traceLines ?? 200)
     this.#trace = trace
     this.#ledger = new Ledger((violation) => this.fail(violation))
@@ -134,7 +142,7 @@ class Run {
       },
     }
     // Where few records come, logs often part at the offsets at which others begin or end.
-    const isQuiet = random.next() < 0.4 || this.#transactions === true
+    const isQuiet = random.next() < 0.4 || this.#transactions === true || this.#mirroring === true
     this.#workload = new Workload(this.#ledger, outside, isQuiet ? 4000 : 250)
     const network = new SimNetwork(this.#scheduler, random)
     const brokerCount = options.brokers ?? [1, 3, 3, 3, 4][randomInt(random, 0, 4)] ?? 3
@@ -177,8 +185,8 @@ class Run {
       { length: random.next() < 0.3 ? 2 : 1 },
       (_, i) => new OperatorNode(`operator-${i}`, this.#world),
     )
-    // Transactions bring their own topics.
-    const topicCount = isDrill ? 0 : randomInt(random, 1, this.#transactions ? 1 : 2)
+    // Transactions and mirroring bring their own topics.
+    const topicCount = isDrill ? 0 : randomInt(random, 1, this.#transactions || this.#mirroring ? 1 : 2)
     const topics = Array.from({ length: topicCount }, (_, i) => ({
       name: `topic-${i}`,
       partitions: randomInt(random, 1, 2),
@@ -218,6 +226,7 @@ class Run {
     const tiering = this.#startTiering(probe, hasFailed)
     const transactions = this.#startTransactions(probe, hasFailed)
     const shares = this.#startShares(probe, hasFailed, transactions)
+    const mirroring = this.#startMirroring(probe, hasFailed)
     const look = (): void => {
       probe.look()
       tiering?.invariants.look()
@@ -227,6 +236,7 @@ class Run {
     if (typeof this.#transactions === 'string') await transactions?.runDrill(this.#transactions)
     if (typeof this.#tiering === 'string') await tiering?.runDrill(this.#tiering)
     if (typeof this.#shares === 'string') await shares?.runDrill(this.#shares)
+    if (typeof this.#mirroring === 'string') await mirroring?.runDrill(this.#mirroring)
     const cut = this.#options.cut ?? this.#drawCut()
     if (cut !== undefined) {
       const cluster = { world: this.#world, brokers: this.#brokers, topics: this.#topics }
@@ -251,6 +261,7 @@ class Run {
     await this.#scheduler.run(healMs, hasFailed)
     if (!hasFailed()) {
       faults.heal()
+      mirroring?.heal()
       this.#admin.isDone = true
       shares?.heal()
       if (tiering !== undefined) tiering.isDone = true
@@ -262,8 +273,11 @@ class Run {
     if (!hasFailed()) await this.#finish(probe)
     if (!hasFailed()) await transactions?.finish()
     if (!hasFailed()) await shares?.finish()
+    if (!hasFailed()) await mirroring?.finish()
     if (!hasFailed()) await tiering?.finish()
-    const extras = [transactions, tiering, shares].map((run) => (run === undefined ? '' : `, ${run.summary}`)).join('')
+    const extras = [transactions, tiering, shares, mirroring]
+      .map((run) => (run === undefined ? '' : `, ${run.summary}`))
+      .join('')
     const { acknowledgedCount, readCount, commitCount } = this.#ledger
     return {
       seed: this.#options.seed,
@@ -308,9 +322,23 @@ class Run {
     return run
   }
 
+  #startMirroring(probe: Probe, hasFailed: () => boolean): MirroringRun | undefined {
+    if (this.#mirroring === false) return undefined
+    const cluster = { world: this.#world, brokers: this.#brokers, operators: this.#operators, ledger: this.#ledger }
+    const run = new MirroringRun({ ...cluster, probe, newClient: () => this.#client() }, hasFailed)
+    if (this.#mirroring === true) {
+      run.startWorkload((plan) => {
+        if (this.#hasMoves) void this.#admin.administer(this.#client(), plan, this.#brokers.length)
+        if (!plan.isCompacted)
+          this.#tieringRun?.startWorkload({ ...plan, configs: { 'local.retention.ms': '1' } }, false)
+      })
+    }
+    return run
+  }
+
   /** Some runs begin with a cut drill, if no admin moves leaders or pauses producers in them. */
   #drawCut(): Cut | undefined {
-    if (this.#transactions !== false || this.#tiering !== false) return undefined
+    if (this.#transactions !== false || this.#tiering !== false || this.#mirroring !== false) return undefined
     if (this.#brokers.length < 3 || this.#hasMoves || this.#hasDeletions || this.#hasTrims) return undefined
     return this.#random.next() < 0.5 ? CUTS[randomInt(this.#random, 0, CUTS.length - 1)] : undefined
   }

@@ -96,7 +96,10 @@ async function findTimestamp(
   brokerId: number,
   replica: Partition,
 ): Promise<void> {
-  const batches = invariants.reference(replica).between(replica.log.logStartOffset, replica.log.lastStableOffset)
+  const batches = invariants
+    .reference(replica)
+    .between(replica.log.logStartOffset, replica.log.lastStableOffset)
+    .filter(({ bytes }) => recordBatch.recordsCount(bytes, 0) > 0)
   const sought = batches[randomInt(client.random, 0, batches.length)]
   if (sought === undefined) return
   const timestamp = recordBatch.maxTimestamp(sought.bytes, 0)
