@@ -44,6 +44,7 @@ for (let seed = 1; seed <= mutation.seeds && found === undefined; seed++) {
             shares: mutation.shares ?? false,
             transactions: mutation.transaction ?? false,
             tiering: mutation.tiering ?? false,
+            mirroring: mutation.mirroring ?? false,
           })
   if (violation !== undefined) found = { seed, violation: violation.message.slice(0, 200) }
 }

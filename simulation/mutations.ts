@@ -5,6 +5,8 @@
 import type { Cut } from './cut-drill.ts'
 import type { DeletionDrill } from './deletion-drills.ts'
 import { JOURNAL_MUTATIONS } from './journal-mutations.ts'
+import type { MirroringDrill } from './mirroring/drills.ts'
+import { MIRRORING_MUTATIONS } from './mirroring/mutations.ts'
 import type { BucketDrill } from './recovery/bucket-drills.ts'
 import { BUCKET_MUTATIONS } from './recovery/bucket-mutations.ts'
 import type { ShareDrill } from './share/drills.ts'
@@ -41,6 +43,8 @@ export interface Mutation extends SourceEdit {
   readonly transaction?: true | TransactionDrill
   /** Whether the runs are tiered, or the tiering drill that has to find it. */
   readonly tiering?: true | TieringDrill
+  /** The mirroring drill that has to find it, in place of random faults. */
+  readonly mirroring?: MirroringDrill
 }
 
 export const MUTATIONS: readonly Mutation[] = [
@@ -268,4 +272,5 @@ export const MUTATIONS: readonly Mutation[] = [
   ...SHARE_MUTATIONS,
   ...TRANSACTION_MUTATIONS,
   ...TIERING_MUTATIONS,
+  ...MIRRORING_MUTATIONS,
 ]

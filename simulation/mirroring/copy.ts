@@ -129,13 +129,15 @@ export class Copy implements TopicPartition {
       if (epoch > this.#leaderEpoch)
         this.#fail('a copy has local leader epochs', `has the epoch ${epoch} at ${baseOffset}`)
       if (!recordBatch.isValid(buffer, position)) this.#fail(SAME_RECORDS, `has a wrong CRC at ${baseOffset}`)
-      if (baseOffset >= (this.mirror.endOffset ?? Infinity) || recordBatch.recordsCount(buffer, position) === 0)
-        continue
+      if (recordBatch.recordsCount(buffer, position) === 0) continue
       const batch = this.source.committedBatch(recordBatch.maxTimestamp(buffer, position))
+      const isPastEnd = baseOffset >= (this.mirror.endOffset ?? Infinity)
       if (batch === undefined || !isCopyOf(batch, buffer, position)) {
-        if (!this.#isLocalAbort(buffer, position)) this.#fail(SAME_RECORDS, `has a foreign batch at ${baseOffset}`)
+        if (isPastEnd || this.#isLocalAbort(buffer, position)) continue
+        this.#fail(SAME_RECORDS, `has a foreign batch at ${baseOffset}`)
         continue
       }
+      if (isPastEnd && !batch.isMarker) this.#fail(LOCAL_RECORDS, `has a copied batch at ${baseOffset}, past its end`)
       const isRead = batch.records.some(({ offset }) => readCommitted?.has(offset))
       if (isRead && batch.transaction && batch.transaction.outcome !== 'COMMIT' && !this.mayMissExpiry) {
         this.#fail(NO_ABORTED_RECORDS, `returned the batch at ${baseOffset}`)

@@ -91,11 +91,11 @@ export class DrillCluster {
     )
   }
 
-  async until(what: string, isDone: () => Promise<boolean> | boolean): Promise<void> {
+  async until(what: string, isDone: () => Promise<boolean> | boolean, intervalMs = 100): Promise<void> {
     const endMs = this.client.process.monotonicMs() + PATIENCE_MS
     while (!(await isDone())) {
       assert.ok(this.client.process.monotonicMs() < endMs, `timed out waiting until ${what}`)
-      await this.client.sleep(100)
+      await this.client.sleep(intervalMs)
     }
   }
 }

@@ -88,21 +88,28 @@ const DRILLS = {
     await drill.client.sleep(3000)
   },
 
-  /** M12: each leader dies in the middle of sealing. */
+  /** M12: the leader dies in the middle of sealing. */
   async interruptedSealing(drill) {
     const partition = drill.createTopic()
     for (const producer of [FIRST, SECOND]) partition.write({ producer, isTransactional: true, keys: ['a'] })
     await drill.catchUp(partition)
     await drill.destination.promote({ topic: TOPIC, mode: 'Forced', offsetGap: 100 })
-    const { scheduler } = drill.cluster.world.network
-    const hasAppended = (): boolean => (drill.leader?.log.logEndOffset ?? 0) > 2
-    await new Promise<void>((resolve) => {
-      const look = (): void => (hasAppended() ? resolve() : void scheduler.schedule(0.2, look))
-      look()
-    })
-    await drill.client.sleep(3 * drill.client.random.next())
-    drill.write(partition, 'late')
+    await drill.until('the leader appends markers', () => (drill.leader?.log.logEndOffset ?? 0) > 2, 2)
     await drill.failOver()
+  },
+
+  /** M12: the source takes records all through a forced promotion. */
+  async busySource(drill) {
+    const partition = drill.createTopic()
+    drill.write(partition, 'a')
+    await drill.catchUp(partition)
+    await drill.destination.promote({ topic: TOPIC, mode: 'Forced' })
+    await drill.until('the topic is sealing', () => drill.copy.mirror.state !== 'following', 2)
+    await drill.until('the copy has an end', () => drill.copy.mirror.endOffset !== undefined, 1)
+    while (drill.copy.mirror.state !== 'promoted') {
+      drill.write(partition, 'b')
+      await drill.client.sleep(2)
+    }
   },
 
   /** M12: a leader whose followers lack its last batches is asked to seal, and dies. */
