@@ -113,7 +113,8 @@ describe('a Mirror', function () {
     await tab.waitForText('stop its producers')
     assert.match(await tab.text('main tbody'), /orders\s+Following\s+2\s+0\s.*typo\s+NotCopied.*TopicNotFound/s)
     await world().keepScreenshot(tab, 'mirrors')
-    const metrics = await (await fetch(`${copy.webUrl}/metrics`)).text()
+    const scrapes = [3, 4, 5].map(async (i) => (await fetch(`http://${copy.host}:${copy.port + i}/metrics`)).text())
+    const metrics = (await Promise.all(scrapes)).join('')
     assert.match(metrics, /^ottla_mirror_lag_offsets\{mirror="old",topic="\w+"\} 0$/m)
     assert.match(metrics, /^ottla_mirror_group_offsets_age_seconds\{mirror="old"\} \d/m)
     assert.match(await mirror('status'), /^orders +Following +2 +0 /m)
@@ -128,8 +129,10 @@ describe('a Mirror', function () {
     )
     await untilOffset('shipping', 10)
     await tab.waitForText('2 of 3')
-    await tab.page.setViewportSize({ width: 400, height: 800 })
-    await world().keepScreenshot(tab, 'mirrors-narrow')
-    assert.equal(await tab.page.evaluate('document.documentElement.scrollWidth'), 400)
+    for (const width of [800, 400]) {
+      await tab.page.setViewportSize({ width, height: 800 })
+      await world().keepScreenshot(tab, `mirrors-${width}`)
+      assert.equal(await tab.page.evaluate('document.documentElement.scrollWidth'), width)
+    }
   })
 })

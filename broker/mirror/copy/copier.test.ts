@@ -156,6 +156,18 @@ describe('the copy of a partition', () => {
     assert.deepEqual([partition.entry.mirror?.stopped, log.nextOffset], ['Diverged', 4])
   })
 
+  it('confirms a leader epoch of the source only if that leader has the copied records (M10)', async () => {
+    const { source, partition, run } = await start([at(0, 2), at(2, 2)])
+    await run()
+    source.leaderEpoch++
+    await run()
+    assert.equal(partition.leadership?.confirmedSourceEpoch, 8)
+    source.leaderEpoch++
+    source.highWatermark = 2
+    await run()
+    assert.equal(partition.leadership.confirmedSourceEpoch, 8)
+  })
+
   it('outlasts a deposed leader’s shorter log, but not for ever (M5)', async () => {
     const { source, partition, log, run, failOver, report } = await start([at(0, 2), at(2, 2)])
     await run()

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict'
+import { GroupShard } from '../../coordinator/group/group-shard.ts'
+import { GroupHarness } from '../../coordinator/group/testing/group-harness.ts'
+import { MemoryObjectStore } from '../../storage/remote/testing/memory-object-store.ts'
+import { restoredOffsets, saveOffsets } from './offsets-backup.ts'
+
+describe('the backup of group offsets', () => {
+  it("restores a Mirror's commits as its own, and no others", async () => {
+    const harness = new GroupHarness(() => undefined)
+    const shard = new GroupShard(harness.context)
+    const topicId = harness.topics.put('t', 1)
+    for (const group of ['copied', 'local']) {
+      const fields = { offset: 5, leaderEpoch: -1, metadata: '', commitTimestamp: 0, expireTimestamp: -1, topicId }
+      const value = { ...fields, isMirrored: group === 'copied' }
+      shard.replay({ type: 'OffsetCommit', key: { group, topic: 't', partition: 0 }, value }, 0)
+    }
+    const bucket = new MemoryObjectStore()
+    const contextOf = (uid: string) =>
+      ({
+        ...{ bucket, clusterId: 'c', clock: harness.context.clock, state: { metadata: { uid }, spec: {} } },
+        metadata: { partition: () => ({ topicId, leaderEpoch: 1 }) },
+        checkWritable: () => Promise.resolve(),
+      }) as never
+    const replica = { topicId, partition: 0, leaderEpoch: 0, log: { nextOffset: 2 } } as never
+    const groups = { readShard: (_partition: number, read: (of: GroupShard) => unknown) => read(shard) }
+    const peers = { send: () => ({ topics: [{ partitions: [{ errorCode: 0, endOffset: 9 }] }] }) }
+    await saveOffsets(contextOf('lost'), groups as never, replica)
+    const records = await restoredOffsets(contextOf('restored'), peers as never, replica, () => true)
+    const tags = records.flatMap(({ type, key, value }) =>
+      type === 'OffsetCommit' ? [[key.group, value?.isMirrored]] : [],
+    )
+    assert.deepEqual(Object.fromEntries(tags), { copied: true, local: false })
+  })
+})
