@@ -177,6 +177,7 @@ const DRILLS = {
     const startOffsets = (drill: RecoveryDrill) =>
       Promise.all(['behind', 'ahead'].map((group) => drill.shareStartOffset('orders', group)))
     await fill(old)
+    refuse(old, (call, key) => call === 'swap' && key.endsWith('/metadata'))
     await old.resetShareGroup('orders', 'behind', 1)
     await old.resetShareGroup('orders', 'ahead', 5)
     await old.loseKubernetes()
@@ -186,6 +187,8 @@ const DRILLS = {
     const drill = await loseEverything(old)
     for (let round = 0; round < 3; round++) await drill.append('orders')
     assert.deepEqual(await startOffsets(drill), [1, 3])
+    // The saved metadata is from before the first share group.
+    assert.equal((await drill.state()).features?.['share.version'], 2)
   },
 
   async crashes(old) {

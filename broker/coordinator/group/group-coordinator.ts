@@ -61,6 +61,7 @@ import type { OffsetFetchGroup, OffsetFetchGroupResponse } from './offsets/offse
 import { groupRecordSerde } from './records/group-record-serde.ts'
 import type { GroupRecord } from './records/group-record.ts'
 import { validateHeartbeat, type DescribedShareGroup } from './share/share-group-manager.ts'
+import { isShareRecord } from './share/share-group.ts'
 import * as shareOffsets from './share/share-offsets.ts'
 import { topicDirectory } from './topic-directory.ts'
 
@@ -124,7 +125,15 @@ export class GroupCoordinator implements GroupViews {
 
   /** Coordinates from now on what this broker leads. */
   start(initialRecords?: InitialRecords<GroupShard, GroupRecord>): void {
-    this.#runtime.start(initialRecords)
+    this.#runtime.start(
+      initialRecords &&
+        (async (...load) => {
+          const records = await initialRecords(...load)
+          // The restored metadata may be older than the first share group.
+          if (records.some(isShareRecord)) await this.#dependencies.enableShares()
+          return records
+        }),
+    )
     this.#unsubscribe = this.#dependencies.metadata.subscribe((delta) => this.#onMetadata(delta))
   }
 
