@@ -143,7 +143,7 @@ class Run {
     }
     // Where few records come, logs often part at the offsets at which others begin or end.
     const isQuiet = random.next() < 0.4 || this.#transactions === true || this.#mirroring === true
-    this.#workload = new Workload(this.#ledger, outside, isQuiet ? 4000 : 250)
+    this.#workload = new Workload(this.#ledger, outside, isQuiet ? (this.#shares ? 800 : 4000) : 250)
     const network = new SimNetwork(this.#scheduler, random)
     const brokerCount = options.brokers ?? [1, 3, 3, 3, 4][randomInt(random, 0, 4)] ?? 3
     this.#ledger.hasCopies = brokerCount > 1

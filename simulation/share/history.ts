@@ -113,9 +113,14 @@ export class ShareHistory {
     Object.assign(this.#progressOf(at), { firstOffset: startOffset, isStartKnown: true, startOffset })
   }
 
-  /** At the end, when the ledger knows every record. `letterOf` gives the offset of a record's first dead letter. */
-  checkPassed(letterOf: (partition: number, offset: number) => number | undefined): void {
+  /** At the end, when the ledger knows every record of the topics that exist. `letterOf` gives the offset of a record's first dead letter. */
+  checkPassed(
+    letterOf: (partition: number, offset: number) => number | undefined,
+    exists: (topicId: string) => boolean,
+  ): void {
     for (const { at, firstOffset, passed } of this.#all) {
+      // Compaction may have kept a record that nobody has seen.
+      if (this.#plan.isCompacted && !exists(at.topicId)) continue
       const records = this.#deliverable(at)
       for (const [offset, lettersEndOffset] of passed) {
         if (offset < firstOffset || !records.has(offset)) continue

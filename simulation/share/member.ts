@@ -100,7 +100,10 @@ export class SimMember {
     const body = {
       ...{ ...this.#identity, shareSessionEpoch: session.epoch, maxWaitMs: 500, minBytes: 1, maxBytes: 10_000 },
       ...{ maxRecords: options.maxRecords ?? 500, batchSize: 500, shareAcquireMode: Number(options.isStrict ?? false) },
-      topics: this.#sending([...acknowledgements, ...unacknowledged.map((at) => ({ at, types: new Map() }))]),
+      topics: this.#sending([
+        ...acknowledgements,
+        ...unacknowledged.map((at) => ({ at, types: new Map<number, number>() })),
+      ]),
       forgottenTopicsData: forgotten.map(({ topicId, partition }) => ({ topicId, partitions: [partition] })),
     }
     const { isAnswered, leaderOf } = this.#begin(brokerId, session)

@@ -79,7 +79,10 @@ export class ShareRun {
     const checked = readDeadLetters(this.#context.newClient()).then((letters) => {
       this.#letterCount = letters.size
       for (const { plan, history } of this.#groups)
-        history.checkPassed((partition, offset) => letters.get(`${plan.groupId} ${partition} ${offset}`))
+        history.checkPassed(
+          (partition, offset) => letters.get(`${plan.groupId} ${partition} ${offset}`),
+          (topicId) => this.#context.probe.hasTopicId(topicId),
+        )
     })
     await this.#steps.complete('the dead letters can be read', checked)
   }
