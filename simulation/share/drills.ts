@@ -41,6 +41,7 @@ const DRILLS = {
     assert.deepEqual(await cluster.fetch(second), [0])
     await cluster.acknowledge(first, Accept, [0], cluster.leader.brokerId)
     await succeeds(cluster.acknowledge(second, Release, [0]))
+    await succeeds(cluster.acknowledge(second, Accept, await cluster.fetch(second)))
     cluster.leader.storeLink.isCut = false
   },
 
