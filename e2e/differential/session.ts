@@ -95,14 +95,14 @@ export class Session {
     return waitFor(`${api} to succeed`, 3 * TIMEOUT_MS, attempt, 5)
   }
 
-  /** Creates the topic on first use, with one partition and one batch of three records. */
-  async topic(name: string, config: Struct = {}): Promise<TestTopic> {
+  /** Creates the topic on first use, with one partition and batches of three records. */
+  async topic(name: string, config: Struct = {}, batchCount = 1): Promise<TestTopic> {
     const known = this.#topics.get(name)
     if (known !== undefined) return known
     const configs = Object.entries({ 'retention.ms': '-1', ...config }).map(([key, value]) => ({ name: key, value }))
     const topics = [{ name, numPartitions: 1, replicationFactor: 1, configs }]
     const [topicId] = valuesOf(await this.require('CreateTopics', 7, { topics, timeoutMs: TIMEOUT_MS }), /^topicId$/)
-    await this.require('Produce', 9, produceBody(name, batch()))
+    for (let i = 0; i < batchCount; i++) await this.require('Produce', 9, produceBody(name, batch()))
     const topic = { name, topic: name, topicId }
     this.#topics.set(name, topic)
     return topic
