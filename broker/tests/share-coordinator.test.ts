@@ -128,6 +128,12 @@ describe("a share group's coordinator", () => {
     assert.deepEqual([await offsets(null), await commit('g')], [[], NONE])
   })
 
+  it('answers once for a topic that a request repeats', async () => {
+    await use(await TestCluster.start({ config: CONFIG }))
+    assert.deepEqual(await reset(['t', 't']), [NONE])
+    assert.deepEqual(await offsets(['t', 't']), [['t', NONE, 2, 0]])
+  })
+
   it('leaves finished records out of the lag', async () => {
     await use(await TestCluster.start({ config: CONFIG }))
     const records = encodeBatch({

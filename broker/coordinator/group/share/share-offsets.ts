@@ -1,4 +1,5 @@
 /** DescribeShareGroupOffsets, AlterShareGroupOffsets and DeleteShareGroupOffsets, as operations on a group's stored state. */
+import { distinctBy, mergeBy } from '../../../admin/duplicates.ts'
 import { ErrorCode, errorInfo } from '../../../protocol/error-codes.ts'
 import type { DescribeShareGroupOffsetsRequest } from '../../../protocol/messages/90-describe-share-group-offsets.ts'
 import type {
@@ -35,12 +36,12 @@ export function describeOffsets(
       const topicName = topics.topicNameById(topicId)
       return topicName === undefined ? [] : [{ topicName, partitions: [...partitions.keys()].sort((a, b) => a - b) }]
     })
-  return wanted.map(({ topicName, partitions }) => {
+  return [...mergeBy(wanted, ({ topicName, partitions }) => [topicName, partitions])].map(([topicName, partitions]) => {
     const topicId = topics.topic(topicName)?.topicId ?? ZERO_UUID
     return {
       topicName,
       topicId,
-      partitions: partitions.map((partitionIndex) => {
+      partitions: Array.from(partitions, (partitionIndex) => {
         const state = byTopic?.get(topicId)?.get(partitionIndex)
         return {
           partitionIndex,
@@ -59,7 +60,9 @@ export async function alterOffsets(
   { groupId, topics: wanted }: AlterShareGroupOffsetsRequest,
 ): Promise<AlterShareGroupOffsetsResponseInput> {
   const resets: OffsetReset[] = []
-  const responses = wanted.map(({ topicName, partitions }) => {
+  const byTopic = mergeBy(wanted, ({ topicName, partitions }) => [topicName, partitions])
+  const responses = Array.from(byTopic, ([topicName, all]) => {
+    const partitions = distinctBy([...all], ({ partitionIndex }) => partitionIndex)
     const topic = topics.topic(topicName)
     return {
       topicName,
@@ -89,7 +92,10 @@ export async function deleteOffsets(
   topics: TopicDirectory,
   { groupId, topics: wanted }: DeleteShareGroupOffsetsRequest,
 ): Promise<DeleteShareGroupOffsetsResponseInput> {
-  const named = wanted.map(({ topicName }) => ({ topicName, topicId: topics.topic(topicName)?.topicId }))
+  const named = distinctBy(wanted, ({ topicName }) => topicName).map(({ topicName }) => ({
+    topicName,
+    topicId: topics.topic(topicName)?.topicId,
+  }))
   const topicIds = new Set(named.flatMap(({ topicId }) => topicId ?? []))
   const deleted = new Set<string>()
   for (;;) {
