@@ -13,6 +13,10 @@ export function brokerConfig(kind: BrokerKind): Record<string, string> {
       'group.coordinator.append.linger.ms': '0',
       'group.consumer.assignment.interval.ms': '0',
       'group.consumer.assignor.offload.enable': 'false',
+      'group.share.assignment.interval.ms': '0',
+      'group.share.assignor.offload.enable': 'false',
+      'share.coordinator.append.linger.ms': '0',
+      'share.coordinator.state.topic.num.partitions': '1',
     }),
   }
 }

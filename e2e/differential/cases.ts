@@ -5,7 +5,8 @@ import { allApiMessages } from '../../broker/protocol/registry.ts'
 import { randomInt, SeededRandom } from '../../common/random.ts'
 import { normalize } from './compare.ts'
 import { mutationsOf, type Mutation, type Struct } from './edge-values.ts'
-import { scenarios, type Scenario } from './scenarios.ts'
+import type { Scenario } from './scenario.ts'
+import { scenarios } from './scenarios.ts'
 import type { Session } from './session.ts'
 
 export interface Case {
@@ -69,7 +70,7 @@ export async function runCase(
 
 /** Whether Kafka never responds to the request, so that waiting long for it is pointless. */
 export function hangsKafka({ name }: Case): boolean {
-  return /records=null|transactions=empty|^WriteTxnMarkers.*topics.*=repeated|^AlterConfigs.*resources=repeated/.test(
+  return /records=null|transactions=empty|^WriteTxnMarkers.*topics.*=repeated|^AlterConfigs.*resources=repeated|^DescribeShareGroupOffsets.*partitions\[0\]=(1|large|max)/.test(
     name,
   )
 }

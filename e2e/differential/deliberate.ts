@@ -12,6 +12,7 @@ export const DELIBERATE: Readonly<Record<string, readonly RegExp[]>> = {
   'Config sets': [
     /^DescribeConfigs\/(broker|default|group) .*configurationKeys=(null|empty) results\.configs\./,
     /\.configs\.(flush\.messages\.value|min\.insync\.replicas\.configSource): /,
+    /\.configs\.errors\.deadletterqueue\.group\.enable: .* != absent$/,
     /^DescribeConfigs.* includeSynonyms=true .*\.synonyms\.length: 2 != 1$/,
     /^AlterConfigs\/(broker .*resourceName|default .*configs)=empty error: NONE != INVALID_CONFIG$/,
   ],
@@ -34,6 +35,15 @@ export const DELIBERATE: Readonly<Record<string, readonly RegExp[]>> = {
     /^Fetch .* clusterId=\w+ error: INCONSISTENT_CLUSTER_ID != NONE$/,
     /^AddPartitionsToTxn v[45] .*\.coordinatorEpoch: /,
     /^WriteTxnMarkers .*=(empty|repeated) markers\.length: /,
+    /^(Read|Write)ShareGroupState /,
+  ],
+  'Share groups': [
+    /^ShareFetch v\d maxWaitMs=(min|-2|-1|0|1) responses\.partitions\.(records|acquiredRecords\.length): /,
+    /^ShareFetch v\d batchSize=(min|-2|-1|0) responses\.partitions\.acquiredRecords\.length: 1 != 2$/,
+    /^ShareFetch v\d maxRecords=(min|-2|-1) responses\.length: 0 != 1$/,
+    /^ShareGroupHeartbeat.*=(unknown|proto) .*assignment\.topicPartitions\.length: 1 != 0$/,
+    /^AlterShareGroupOffsets .*\.lag: 0 != -4$/,
+    /^AlterShareGroupOffsets .*startOffset=(min|-2|large|max) error: INVALID_REQUEST != NONE$/,
   ],
   'Coordinator state': [
     /^ConsumerGroup.*(member|group|assignment)Epoch: (1 != 2|2 != 3)$/,

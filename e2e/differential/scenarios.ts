@@ -4,22 +4,12 @@
  */
 import { updateCrc } from '../../broker/protocol/records/record-batch.ts'
 import type { Struct } from './edge-values.ts'
+import { NO_MUTATIONS, type Scenario } from './scenario.ts'
 import { batch, joinBody, produceBody, TIMEOUT_MS, TIMESTAMP, valuesOf, type Session } from './session.ts'
-
-export interface Scenario {
-  readonly api: string
-  readonly variant?: string
-  /** `id` is unique to the test case, for groups, transactions and topics that the request changes. */
-  readonly request: (session: Session, id: string) => Struct | Promise<Struct>
-  /** Reads back what the request changed. */
-  readonly effect?: (session: Session, id: string) => Promise<unknown>
-  /** Limits the mutations to those whose name matches. */
-  readonly only?: RegExp
-}
+import { shareScenarios } from './share-scenarios.ts'
 
 const timeoutMs = TIMEOUT_MS
 const name = 'shared'
-const NO_MUTATIONS = /^$/
 const partitionZero = [{ name, topic: name, partitions: [0], partitionIndexes: [0] }]
 const offsets = [{ name, partitions: [{ partitionIndex: 0, committedOffset: 2, committedMetadata: 'm' }] }]
 const acl = {
@@ -318,5 +308,12 @@ const administration: Scenario[] = [
   { ...fixed('UnregisterBroker', { brokerId: 7 }), only: /=(?!0)/ },
 ]
 
-/** In execution order. Reads come first, while both brokers hold only the shared state. */
-export const scenarios: readonly Scenario[] = [...reads, ...writes, ...groups, ...transactions, ...administration]
+/** In execution order. Reads come first, while both brokers hold only the shared state. Share groups come last, because Kafka creates a topic for them. */
+export const scenarios: readonly Scenario[] = [
+  ...reads,
+  ...writes,
+  ...groups,
+  ...transactions,
+  ...administration,
+  ...shareScenarios,
+]

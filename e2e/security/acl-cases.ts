@@ -2,7 +2,8 @@
 import { aclOf, type Acl } from '../../broker/security/authorization/acl.ts'
 import type { AclOperation, AclResourceType } from '../../crds/types/user.ts'
 import type { Struct } from '../differential/edge-values.ts'
-import { scenarios, type Scenario } from '../differential/scenarios.ts'
+import type { Scenario } from '../differential/scenario.ts'
+import { scenarios } from '../differential/scenarios.ts'
 import { batch, TIMEOUT_MS as timeoutMs, type Session } from '../differential/session.ts'
 
 const OPERATIONS: readonly (readonly [AclResourceType, ...AclOperation[]])[] = [
