@@ -3,14 +3,16 @@ import assert from 'node:assert/strict'
 import { isDeepStrictEqual } from 'node:util'
 import { RECHECK_MS } from '../../broker/network/source/source-network.ts'
 import { sleep, waitFor } from '../../common/testing/wait.ts'
-import type { Mirror, MirrorSource, Promotion } from '../../crds/types/mirror.ts'
+import type { Mirror, MirrorSource } from '../../crds/types/mirror.ts'
 import { MIRROR_HOSTS_ANNOTATION, MIRROR_SECRET_LABEL } from '../../crds/types/mirror-access.ts'
 import type { Topic } from '../../crds/types/topic.ts'
 import type { AclRule, UserSpec } from '../../crds/types/user.ts'
 import type { ReadRecord, WorkerClient } from '../interop/client.ts'
+import { rootFolder } from '../lib/paths.ts'
 import { BROKER_PODS } from './lib/changes.ts'
 import { ClientPod } from './lib/clients.ts'
 import { stopAtFirstFailure } from './lib/diagnostics.ts'
+import { runCommands } from './lib/manual.ts'
 import { POLL_MS, type Pod } from './lib/objects.ts'
 import { createUser } from './lib/users.ts'
 import { CLUSTER_NAME, isTrue, openWorld, upgradeValues, type World } from './lib/world.ts'
@@ -96,9 +98,10 @@ function untilCaughtUp(site: Site): Promise<void> {
   return untilMirror(site, (mirror) => isTrue('Ready')(mirror) && mirror.status?.summary?.lag === 0)
 }
 
-async function promote(site: Site, promotion: Promotion): Promise<void> {
-  const patch = JSON.stringify({ spec: { promote: [promotion] } })
-  await site.objects.kubectl(['patch', MIRROR, 'other', '--type=merge', '-p', patch])
+async function promote(site: Site, options = ''): Promise<void> {
+  const mirror = `other -n ${site.objects.namespace}`
+  const script = `ottla mirror promote ${mirror} ${TOPIC} ${options}\nottla mirror status ${mirror}`
+  assert.match(await runCommands(site.kubernetes, rootFolder, script), /^orders: promoted$.*^orders +Promoted /ms)
   await untilMirror(site, isTrue('Promoted'))
 }
 
@@ -197,7 +200,7 @@ describe('mirroring between two secured Clusters', () => {
     // The problem shows only that one connection has noticed.
     await sleep(2 * RECHECK_MS)
     await write(east, 'lost')
-    await promote(west, { topic: TOPIC, mode: 'Forced', offsetGap: GAP })
+    await promote(west, `--force --offset-gap ${GAP}`)
     assert.deepEqual(await write(west, 'new'), [RECORDS + GAP, RECORDS + GAP, RECORDS + GAP])
     const ahead = await read(west, RECORDS, 2 * RECORDS)
     assert.deepEqual(new Set(ahead.map(({ value }) => value)), new Set([btoa('new')]))
@@ -214,7 +217,7 @@ describe('mirroring between two secured Clusters', () => {
     await createMirror(east, { bootstrapServers: [bootstrapOf(WEST, MTLS_PORT)], authentication: 'TLS' })
     await untilCaughtUp(east)
     east.java = east.admin.startWorker(bootstrapOf(EAST))
-    await promote(east, { topic: TOPIC })
+    await promote(east)
     assert.ok(await hasCommitted(east, RECORDS + GAP + 10))
     assert.deepEqual(await read(east, 2 * RECORDS), await read(west, 2 * RECORDS))
     const end = 2 * RECORDS + GAP
