@@ -18,7 +18,7 @@ const createTopicsApi = { apiVersion: 7, request: createTopicsRequest, response:
 const deleteTopicsApi = { apiVersion: 5, request: deleteTopicsRequest, response: deleteTopicsResponse }
 const deleteRecordsApi = { apiVersion: 2, request: deleteRecordsRequest, response: deleteRecordsResponse }
 const electLeadersApi = { apiVersion: 2, request: electLeadersRequest, response: electLeadersResponse }
-const reassignApi = {
+export const reassignApi = {
   apiVersion: 1,
   request: alterPartitionReassignmentsRequest,
   response: alterPartitionReassignmentsResponse,

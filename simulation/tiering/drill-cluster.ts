@@ -6,7 +6,7 @@ import type { Partition } from '../../broker/replication/partition.ts'
 import { randomInt } from '../../common/random.ts'
 import { clusterStateRef } from '../../crds/types/cluster-state.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
-import { Admin } from '../admin.ts'
+import { Admin, reassignApi } from '../admin.ts'
 import type { BrokerNode, World } from '../broker-node.ts'
 import type { SimClient } from '../client.ts'
 import * as apis from '../transactions/apis.ts'
@@ -150,6 +150,18 @@ export class DrillCluster {
   async fail(brokerId: number): Promise<void> {
     this.node(brokerId).crash(false)
     await this.until('a failover', async () => !(await this.leader()).entry.isr.includes(brokerId))
+  }
+
+  /** Returns once exactly these brokers have the partition. */
+  async reassign(replicas: number[]): Promise<void> {
+    const topics = [{ name: TOPIC, partitions: [{ partitionIndex: 0, replicas }] }]
+    await this.client.call(0, reassignApi, { timeoutMs: 5000, topics }, () => true)
+    await this.until('the replicas move', () =>
+      this.invariants.cluster.brokers.every(
+        ({ brokerId }) => replicas.includes(brokerId) === (this.replica(brokerId) !== undefined),
+      ),
+    )
+    await this.untilInSync()
   }
 
   /** Restarts a broker with an empty disk. */

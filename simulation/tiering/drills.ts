@@ -17,6 +17,7 @@ const DRILLS = {
   lateWrites,
   stoppedUploads,
   newReplica,
+  returningReplica,
   gap,
   overtakenUpload,
   fullDisk,
@@ -140,6 +141,18 @@ async function newReplica(cluster: DrillCluster): Promise<void> {
   assert.equal(cluster.replica(1)?.log.localLogStartOffset, await cluster.remoteEnd())
   await cluster.fail(0)
   await release()
+}
+
+/** A replica moves away and back while the broker's cache still has what it had downloaded. */
+async function returningReplica(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1], { 'segment.ms': '3000' })
+  await cluster.write()
+  await cluster.sleep(3000)
+  await cluster.write(1)
+  await cluster.until('broker 1 drops a segment', () => (cluster.replica(1)?.log.localLogStartOffset ?? 0) > 0)
+  await cluster.fetch(1, 0, 1)
+  await cluster.reassign([0, 2])
+  await cluster.reassign([0, 1])
 }
 
 /** B3: records are deleted before their upload, and with them the marker of a transaction that is open at the remote end. */

@@ -28,6 +28,7 @@ export class DownloadCache {
   readonly #entries = new Map<string, Entry>()
   readonly #waiting: { readonly sizeBytes: number; readonly admit: () => void }[] = []
   #sizeBytes = 0
+  #ownerCount = 0
   #timer: TimerHandle | undefined
 
   constructor(maxBytes: number, clock: Clock, timers: Timers) {
@@ -47,6 +48,11 @@ export class DownloadCache {
     for (const { sizeBytes, evictableAtMs } of this.#entries.values())
       if (evictableAtMs > nowMs) neededBytes += sizeBytes
     return neededBytes < this.maxBytes / 2
+  }
+
+  /** Begins the keys of entries that only one owner may use, because only its `download` and `onEvicted` run. */
+  newKeyPrefix(): string {
+    return `${this.#ownerCount++}:`
   }
 
   /** The value of `key`, downloaded once. A failure is not kept. */

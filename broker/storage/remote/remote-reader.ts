@@ -48,6 +48,8 @@ export class RemoteReader {
   readonly #log: UnifiedLog
   readonly #folder: RemoteFolder
   readonly #dependencies: RemoteReaderDependencies
+  /** The cache may still have the ranges of an earlier replica of the partition. */
+  readonly #keyPrefix: string
   /** Those in the cache, by key. */
   readonly #ranges = new Map<string, Range>()
   /** Both by the offset that was asked for. */
@@ -58,6 +60,7 @@ export class RemoteReader {
     this.#log = log
     this.#folder = folder
     this.#dependencies = dependencies
+    this.#keyPrefix = dependencies.cache.newKeyPrefix()
   }
 
   /** Why a recent download of retained records failed, unless it has succeeded since. */
@@ -242,7 +245,7 @@ export class RemoteReader {
       following.push(next.endOffset)
     }
     const objectKey = folder.prefix + object.name
-    const key = `${objectKey}@${position}-${endPosition}`
+    const key = `${this.#keyPrefix}${objectKey}@${position}-${endPosition}`
     const download = async (): Promise<void> => {
       await this.#dependencies.throttle(endPosition - position)
       const batches = await folder.store.read(objectKey, position, endPosition - position)
