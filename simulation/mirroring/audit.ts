@@ -18,9 +18,12 @@ export async function audit({ probe, ledger, newClient }: MirroredCluster, clien
   const { copy } = clients
   const client = newClient()
   const { acknowledged } = ledger.known(copy)
-  for (const brokerId of probe.leader(copy.sourceTopic.name, copy.partition)?.entry.replicas ?? []) {
-    const all = await readAll(client, clients, brokerId, false)
-    const committed = await readAll(client, clients, brokerId, true)
+  let leader
+  while ((leader = probe.leader(copy.sourceTopic.name, copy.partition)) === undefined) await client.sleep(200)
+  const endOffset = leader.log.nextOffset
+  for (const brokerId of leader.entry.replicas) {
+    const all = await readAll(client, clients, { brokerId, endOffset, isReadCommitted: false })
+    const committed = await readAll(client, clients, { brokerId, endOffset, isReadCommitted: true })
     const fail = (invariant: string, message: string): void =>
       ledger.fail(invariant, `${copy.key} on broker ${brokerId} ${message}`)
     for (const [offset, value] of acknowledged) {
@@ -86,8 +89,7 @@ function findWrongKey(
 async function readAll(
   client: SimClient,
   clients: LocalClients,
-  brokerId: number,
-  isReadCommitted: boolean,
+  { brokerId, endOffset, isReadCommitted }: { brokerId: number; endOffset: number; isReadCommitted: boolean },
 ): Promise<Map<number, string>> {
   const { sourceTopic, partition } = clients.copy
   const values = new Map<number, string>()
@@ -98,7 +100,7 @@ async function readAll(
     else {
       for (const [at, value] of read.values) values.set(at, value)
       offset = read.endOffset
-      if (offset >= read.highWatermark) return values
+      if (offset >= endOffset) return values
     }
   }
 }

@@ -24,7 +24,6 @@ export interface Fetched {
   /** By offset: what the consumer returns. A tombstone is "null". */
   readonly values: ReadonlyMap<number, string>
   readonly endOffset: number
-  readonly highWatermark: number
 }
 
 export class LocalClients {
@@ -72,7 +71,7 @@ export class LocalClients {
       const records = found.records ?? Buffer.alloc(0)
       const { values, endOffset } = dropAborted(records, found.abortedTransactions ?? [], offset)
       copy.sawBatches(records, isReadCommitted ? values : undefined)
-      return { values, endOffset, highWatermark: found.highWatermark }
+      return { values, endOffset }
     })
   }
 

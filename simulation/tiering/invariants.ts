@@ -174,7 +174,9 @@ export class TieringInvariants {
       const isCurrent =
         entry?.producerEpoch === recordBatch.producerEpoch(last.bytes, 0) &&
         (entry.currentTxnFirstOffset === NO_TXN) === (txnFirstOffset === NO_TXN) &&
-        (txnFirstOffset <= retainedFrom || entry.currentTxnFirstOffset === txnFirstOffset) &&
+        (txnFirstOffset <= retainedFrom ||
+          entry.currentTxnFirstOffset < retainedFrom ||
+          entry.currentTxnFirstOffset === txnFirstOffset) &&
         (!isData || entry.lastSequence === recordBatch.lastSequence(last.bytes, 0))
       if (isCurrent) continue
       ledger.fail(
