@@ -8,7 +8,7 @@ export PATH=$PWD/node_modules/.bin:$PATH
 
 # In the order of `all`.
 SUITES=(conformance chart simulation fresh-seeds fresh-codec mutations install release upgrade securing bad-input
-  security differential web replication interop queues tiering crash robustness ecosystem examples kubernetes)
+  security differential web replication interop queues tiering mirroring crash robustness ecosystem examples kubernetes)
 
 mocha_in() { mocha --config "e2e/$1/.mocharc.json" "${@:2}"; }
 
@@ -22,7 +22,7 @@ run() {
   fresh-seeds) node simulation/main.ts --seed "$(date +%s)" --runs 40 "$@" ;;
   fresh-codec) OTTLA_TEST_SEED=$RANDOM mocha broker/protocol/codec-property.test.ts "$@" ;;
   mutations) npm run -s simulate:mutations -- "$@" ;;
-  bad-input | differential | ecosystem | install | queues | release) mocha_in "$suite" "$@" ;;
+  bad-input | differential | ecosystem | install | mirroring | queues | release) mocha_in "$suite" "$@" ;;
   interop | replication | security | tiering) run setup && mocha_in "$suite" "$@" ;;
   chart | web) run setup "$suite" && mocha_in "$suite" "$@" ;;
   crash | robustness) run setup && node "e2e/$suite/main.ts" "$@" ;;

@@ -1,25 +1,18 @@
 import assert from 'node:assert/strict'
-import { existsSync, globSync, writeFileSync } from 'node:fs'
+import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { drill, freezeInTransaction } from './drill.ts'
 import { compiledProgram } from './java.ts'
+import { latestCheckpoint, SINK_TOPICS } from './jobs.ts'
 import { World } from './world.ts'
 
 const WORDS = 5
-/** Named after their sink's TransactionNamingStrategy. */
-const SINK_TOPICS = ['INCREMENTING', 'POOLING']
-
-function latestCheckpoint({ directory }: World): { id: number; path: string } | undefined {
-  return globSync('checkpoints/*/chk-*/_metadata', { cwd: directory })
-    .map((path) => ({ id: Number(/chk-(\d+)/.exec(path)?.[1]), path }))
-    .sort((a, b) => b.id - a.id)[0]
-}
 
 /** After this, the restored job must commit transactions that the killed one began. */
 async function holdBetweenCheckpointAndCommit(world: World): Promise<void> {
   writeFileSync(join(world.directory, 'hold'), '')
   await world.until('a checkpoint with uncommitted transactions', () =>
-    existsSync(join(world.directory, `held-${latestCheckpoint(world)?.id ?? 0}`)),
+    existsSync(join(world.directory, `held-${latestCheckpoint(world.directory)?.id ?? 0}`)),
   )
   for (const topic of SINK_TOPICS) assert.ok(await world.client.hasOpenTransaction(topic), `${topic} was committed`)
 }
@@ -31,7 +24,7 @@ describe('Flink', () => {
       const { client, cluster } = world
       for (const topic of ['words', ...SINK_TOPICS]) await client.createTopic(topic)
       const worker = world.startWorker(() => {
-        const checkpoint = latestCheckpoint(world)
+        const checkpoint = latestCheckpoint(world.directory)
         return [...program, cluster.bootstrap, ...(checkpoint === undefined ? [] : [checkpoint.path])]
       })
       const outputOf = async (topic: string): Promise<string[]> =>
