@@ -77,9 +77,17 @@ function groupConfig(
   return parseGroupConfig(name, config[name] ?? String(defaultFrom ? broker.get(defaultFrom) : defaultValue))
 }
 
+/** The broker's bounds may have changed since the value was stored. Never throws, so that a coordinator always loads. */
+export function boundedShareConfig(
+  name: `share.${BoundedShareConfig}`,
+  config: Readonly<Record<string, string>>,
+  broker: BrokerConfig,
+): number {
+  const { defaultFrom, min, max } = GROUP_CONFIGS[name]
+  return Math.min(Math.max(Number(config[name]) || broker.get(defaultFrom), broker.get(min)), broker.get(max))
+}
+
 export interface ShareGroupConfig {
-  readonly sessionTimeoutMs: number
-  readonly heartbeatIntervalMs: number
   readonly autoOffsetReset: ShareOffsetReset
   readonly isReadCommitted: boolean
   readonly recordLockDurationMs: number
@@ -91,17 +99,11 @@ export interface ShareGroupConfig {
   readonly copiesDeadLetters: boolean
 }
 
-/** The configs in force of a share group. Parses on each call, and throws {@link ConfigError}. */
+/** The configs in force for a share group's deliveries. Parses on each call, and throws {@link ConfigError}. */
 export function shareGroupConfig(config: Readonly<Record<string, string>>, broker: BrokerConfig): ShareGroupConfig {
   const text = (name: GroupConfigName): string => groupConfig(name, config, broker).text
-  // The broker's bounds may have changed since the value was stored.
-  const bounded = (name: `share.${BoundedShareConfig}`): number => {
-    const { min, max } = GROUP_CONFIGS[name]
-    return Math.min(Math.max(Number(text(name)), broker.get(min)), broker.get(max))
-  }
+  const bounded = (name: `share.${BoundedShareConfig}`): number => boundedShareConfig(name, { [name]: text(name) }, broker)
   return {
-    sessionTimeoutMs: bounded('share.session.timeout.ms'),
-    heartbeatIntervalMs: bounded('share.heartbeat.interval.ms'),
     autoOffsetReset: parseOffsetReset(text('share.auto.offset.reset')) ?? 'latest',
     isReadCommitted: text('share.isolation.level') === 'read_committed',
     recordLockDurationMs: bounded('share.record.lock.duration.ms'),

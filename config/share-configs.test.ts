@@ -10,8 +10,6 @@ describe('the configs of share groups', () => {
   it("take the broker's defaults, and stay within its bounds", () => {
     const own = { 'share.record.lock.duration.ms': '90000', 'errors.deadletterqueue.topic.name': 'dlq.a' }
     assert.deepEqual(shareGroupConfig(own, broker), {
-      sessionTimeoutMs: 45_000,
-      heartbeatIntervalMs: 5000,
       autoOffsetReset: 'latest',
       isReadCommitted: false,
       recordLockDurationMs: 60_000,

@@ -10,7 +10,7 @@ import type { Logger } from '../../../common/logger.ts'
 import { mapInTurns } from '../../../common/map-in-turns.ts'
 import type { Random } from '../../../common/random.ts'
 import type { Timers } from '../../../common/timers.ts'
-import { shareGroupConfig } from '../../../config/group-configs.ts'
+import { boundedShareConfig } from '../../../config/group-configs.ts'
 import type { BrokerConfig } from '../../../config/resolve.ts'
 import { parsePartitionKey } from '../../../crds/types/partition-slice.ts'
 import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../../../crds/types/topic.ts'
@@ -115,7 +115,7 @@ export class GroupCoordinator implements GroupViews {
           topics,
           config: () => this.#currentConfig(),
           groupConfig: (groupId) => metadata.groupConfig(groupId),
-          shareConfig: (groupId) => shareGroupConfig(metadata.groupConfig(groupId), dependencies.config()),
+          shareConfig: (groupId, name) => boundedShareConfig(name, metadata.groupConfig(groupId), dependencies.config()),
           shareTotals: () => this.#shareTotals(),
           groups: new Map(),
           stats: this.stats,

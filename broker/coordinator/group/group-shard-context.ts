@@ -2,7 +2,6 @@
 import type { Clock } from '../../../common/clock.ts'
 import type { Logger } from '../../../common/logger.ts'
 import type { Random } from '../../../common/random.ts'
-import type { ShareGroupConfig } from '../../../config/group-configs.ts'
 import type { CoordinatorTimer } from '../runtime/coordinator-shard.ts'
 import type { Group } from './group.ts'
 import type { GroupStats } from './group-stats.ts'
@@ -35,7 +34,7 @@ export interface GroupShardContext {
   readonly config: () => GroupCoordinatorConfig
   /** What was set for one group (KIP-848 group configs): dotted key to text. */
   readonly groupConfig: (groupId: string) => Readonly<Record<string, string>>
-  readonly shareConfig: (groupId: string) => ShareGroupConfig
+  readonly shareConfig: (groupId: string, name: 'share.heartbeat.interval.ms' | 'share.session.timeout.ms') => number
   /** The share groups and their partitions' states, in all shards of this broker. */
   readonly shareTotals: () => { readonly groupCount: number; readonly stateCount: number }
   /** All groups of the shard, of all types. An entry is replaced when a group migrates. */

@@ -91,6 +91,13 @@ describe('share groups', () => {
     assert.deepEqual(beat('a', 3), [4, [0, 1]])
   })
 
+  it('load and take heartbeats although a GroupConfig was edited to something invalid', () => {
+    beat('a', 0)
+    world.groupConfig = { 'share.auto.offset.reset': 'Earliest', 'share.heartbeat.interval.ms': '1.2.3' }
+    load(world.log)
+    assert.equal(world.run(heartbeat('a', 2)).heartbeatIntervalMs, 5000)
+  })
+
   it('refuse bad heartbeats', () => {
     assert.throws(() => beat('a', 1), { code: ErrorCode.GROUP_ID_NOT_FOUND })
     for (const memberId of ['a', 'b', 'c']) beat(memberId, 0)

@@ -101,7 +101,7 @@ export class ShareGroupManager {
       reply: {
         memberId,
         memberEpoch: epoch,
-        heartbeatIntervalMs: this.#context.shareConfig(groupId).heartbeatIntervalMs,
+        heartbeatIntervalMs: this.#context.shareConfig(groupId, 'share.heartbeat.interval.ms'),
         assignment: isTold ? { topicPartitions: listed(target) } : null,
       },
     }
@@ -211,7 +211,7 @@ export class ShareGroupManager {
   }
 
   #startSession(groupId: string, memberId: string): void {
-    this.#timers.start('session', groupId, memberId, this.#context.shareConfig(groupId).sessionTimeoutMs)
+    this.#timers.start('session', groupId, memberId, this.#context.shareConfig(groupId, 'share.session.timeout.ms'))
   }
 
   #expire(groupId: string, memberId: string): Result<undefined> {

@@ -4,7 +4,7 @@
  */
 import { silentLogger } from '../../../../common/logger.ts'
 import { SeededRandom } from '../../../../common/random.ts'
-import { shareGroupConfig } from '../../../../config/group-configs.ts'
+import { boundedShareConfig } from '../../../../config/group-configs.ts'
 import { BrokerConfig } from '../../../../config/resolve.ts'
 import { ErrorCode } from '../../../protocol/error-codes.ts'
 import type { CoordinatorResult, CoordinatorTimer } from '../../runtime/coordinator-shard.ts'
@@ -91,7 +91,7 @@ export class GroupHarness {
       topics: this.topics,
       config: () => this.config,
       groupConfig: () => this.groupConfig,
-      shareConfig: () => shareGroupConfig(this.groupConfig, new BrokerConfig({ staticBroker: configs })),
+      shareConfig: (_groupId, name) => boundedShareConfig(name, this.groupConfig, new BrokerConfig({ staticBroker: configs })),
       shareTotals: () => this.shareTotals,
       stats: newGroupStats(),
       groups: new Map(),
