@@ -160,6 +160,7 @@ describe('delivery to share groups', () => {
     for (const bad of [
       { memberId: 'x'.repeat(37) },
       { groupId: null },
+      { groupId: 'x'.repeat(1001) },
       { isRenewAck: true },
       { topics: b.topicsOf(1, [Accept]) },
     ])

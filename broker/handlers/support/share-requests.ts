@@ -1,4 +1,5 @@
 /** What ShareFetch and ShareAcknowledge have in common. */
+import { checkShareGroupId } from '../../coordinator/group/share/share-group.ts'
 import type { RequestContext } from '../../network/api-handler.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { ShareAcknowledgeRequest } from '../../protocol/messages/79-share-acknowledge.ts'
@@ -23,6 +24,7 @@ export function checkedRequest({ groupId, memberId, topics }: ShareAcknowledgeRe
   memberId: string
 } {
   if (groupId === null) throw new KafkaError(ErrorCode.INVALID_REQUEST, 'The group id must not be null.')
+  checkShareGroupId(groupId)
   if (memberId === null || memberId === '' || memberId.length > MAX_MEMBER_ID_LENGTH)
     throw new KafkaError(ErrorCode.INVALID_REQUEST, `The member id must have 1 to ${MAX_MEMBER_ID_LENGTH} characters.`)
   if (topics.reduce((sum, { partitions }) => sum + partitions.length, 0) > MAX_SESSION_PARTITIONS)

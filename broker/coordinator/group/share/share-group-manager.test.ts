@@ -100,6 +100,7 @@ describe('share groups', () => {
 
   it('refuse bad heartbeats', () => {
     assert.throws(() => beat('a', 1), { code: ErrorCode.GROUP_ID_NOT_FOUND })
+    assert.throws(() => beat('a', 0, { groupId: 'x'.repeat(1001) }), { code: ErrorCode.INVALID_REQUEST })
     for (const memberId of ['a', 'b', 'c']) beat(memberId, 0)
     assert.throws(() => beat('d', 0), { code: ErrorCode.GROUP_MAX_SIZE_REACHED })
     assert.throws(() => beat('d', -1), { code: ErrorCode.UNKNOWN_MEMBER_ID })

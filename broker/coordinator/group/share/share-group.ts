@@ -199,8 +199,18 @@ export function requireShareGroup({ groups }: GroupShardContext, groupId: string
 export const MAX_SHARE_GROUPS = 10_000
 export const MAX_SHARE_STATES = 200_000
 
-/** A new group joins the shard with its first record. Throws GROUP_ID_NOT_FOUND and GROUP_MAX_SIZE_REACHED. */
+/** As for a GroupConfig. A leader holds the id once per partition. */
+const MAX_GROUP_ID_LENGTH = 1000
+
+/** Throws INVALID_REQUEST. */
+export function checkShareGroupId(groupId: string): void {
+  if (groupId.length > MAX_GROUP_ID_LENGTH)
+    throw new KafkaError(ErrorCode.INVALID_REQUEST, `A share group's id has at most ${MAX_GROUP_ID_LENGTH} characters.`)
+}
+
+/** A new group joins the shard with its first record. Throws INVALID_REQUEST, GROUP_ID_NOT_FOUND and GROUP_MAX_SIZE_REACHED. */
 export function shareGroupOrNew(context: GroupShardContext, groupId: string): ShareGroup {
+  checkShareGroupId(groupId)
   if (context.groups.has(groupId)) return requireShareGroup(context, groupId)
   if (context.shareTotals().groupCount >= MAX_SHARE_GROUPS) throw limitReached(`${MAX_SHARE_GROUPS} share groups`)
   return new ShareGroup(groupId, context.topics)
