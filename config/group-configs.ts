@@ -102,7 +102,8 @@ export interface ShareGroupConfig {
 /** The configs in force for a share group's deliveries. Parses on each call, and throws {@link ConfigError}. */
 export function shareGroupConfig(config: Readonly<Record<string, string>>, broker: BrokerConfig): ShareGroupConfig {
   const text = (name: GroupConfigName): string => groupConfig(name, config, broker).text
-  const bounded = (name: `share.${BoundedShareConfig}`): number => boundedShareConfig(name, { [name]: text(name) }, broker)
+  const bounded = (name: `share.${BoundedShareConfig}`): number =>
+    boundedShareConfig(name, { [name]: text(name) }, broker)
   return {
     autoOffsetReset: parseOffsetReset(text('share.auto.offset.reset')) ?? 'latest',
     isReadCommitted: text('share.isolation.level') === 'read_committed',

@@ -115,7 +115,8 @@ export class GroupCoordinator implements GroupViews {
           topics,
           config: () => this.#currentConfig(),
           groupConfig: (groupId) => metadata.groupConfig(groupId),
-          shareConfig: (groupId, name) => boundedShareConfig(name, metadata.groupConfig(groupId), dependencies.config()),
+          shareConfig: (groupId, name) =>
+            boundedShareConfig(name, metadata.groupConfig(groupId), dependencies.config()),
           shareTotals: () => this.#shareTotals(),
           groups: new Map(),
           stats: this.stats,

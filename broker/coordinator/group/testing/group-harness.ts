@@ -91,7 +91,8 @@ export class GroupHarness {
       topics: this.topics,
       config: () => this.config,
       groupConfig: () => this.groupConfig,
-      shareConfig: (_groupId, name) => boundedShareConfig(name, this.groupConfig, new BrokerConfig({ staticBroker: configs })),
+      shareConfig: (_groupId, name) =>
+        boundedShareConfig(name, this.groupConfig, new BrokerConfig({ staticBroker: configs })),
       shareTotals: () => this.shareTotals,
       stats: newGroupStats(),
       groups: new Map(),
