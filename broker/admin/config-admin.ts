@@ -20,7 +20,7 @@ import { outcomeOf, VISIBLE_TIMEOUT_MS, type AdminOutcome } from './admin-outcom
 import type { Settings, SettingsChange } from './config-changes.ts'
 import { ConfigResourceType, parseBrokerId } from './config-resources.ts'
 import { CreationLimit } from './creation-limit.ts'
-import { duplicatesOf } from './duplicates.ts'
+import { duplicatesOf } from '../../common/duplicates.ts'
 import { againOnRaces } from './store-races.ts'
 import type { TopicAdmin } from './topic-admin.ts'
 

@@ -12,7 +12,7 @@ import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import { outcomeOf, VISIBLE_TIMEOUT_MS, type AdminOutcome } from './admin-outcome.ts'
 import { CreationLimit } from './creation-limit.ts'
-import { duplicatesOf } from './duplicates.ts'
+import { duplicatesOf } from '../../common/duplicates.ts'
 import { againOnRaces } from './store-races.ts'
 import { checkedEntity, checkQuota, invalidRequest, type EntityComponent } from '../quota/quota-keys.ts'
 

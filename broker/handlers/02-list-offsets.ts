@@ -17,7 +17,7 @@ import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import { BucketDeadline } from './support/bucket-deadline.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import type { Int64 } from '../protocol/wire/int64.ts'
-import { distinctBy } from '../admin/duplicates.ts'
+import { distinctBy } from '../../common/duplicates.ts'
 
 const FIRST_VERSION_WITH_EPOCHS = 4
 

@@ -10,7 +10,7 @@ import { CONFIG_SOURCE_CODES } from '../../config/resolve.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import type { TopicToCreate } from '../admin/topic-admin.ts'
-import { distinctBy } from '../admin/duplicates.ts'
+import { distinctBy } from '../../common/duplicates.ts'
 
 /** From it on a client understands that a topic was refused for its quota (KIP-599). */
 const FIRST_VERSION_WITH_QUOTA_ERROR = 6

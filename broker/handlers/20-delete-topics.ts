@@ -10,7 +10,7 @@ import {
 import { ZERO_UUID } from '../protocol/wire/uuid.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
-import { duplicatesOf, distinctBy } from '../admin/duplicates.ts'
+import { duplicatesOf, distinctBy } from '../../common/duplicates.ts'
 import type { MutationQuota } from '../quota/client-quotas.ts'
 
 type Outcome = NonNullable<DeleteTopicsResponseInput['responses']>[number]

@@ -14,7 +14,7 @@ import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { ConfigResourceType, parseBrokerId } from '../admin/config-resources.ts'
 import { describeIdentity } from './support/identity-configs.ts'
-import { distinctBy, mergeBy } from '../admin/duplicates.ts'
+import { distinctBy, mergeBy } from '../../common/duplicates.ts'
 
 type Wanted = DescribeConfigsRequest['resources'][number]
 type Result = NonNullable<DescribeConfigsResponseInput['results']>[number]

@@ -1,6 +1,6 @@
 /** AlterReplicaLogDirs, versions 1 and 2. A broker has one log directory, so a replica is either there already or cannot go there. */
 import { MAX_TOPIC_NAME_LENGTH } from '../../crds/types/topic.ts'
-import { distinctBy } from '../admin/duplicates.ts'
+import { distinctBy } from '../../common/duplicates.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'

@@ -8,7 +8,7 @@ import {
   type DescribeLogDirsResponseInput,
 } from '../protocol/messages/35-describe-log-dirs.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { mergeBy } from '../admin/duplicates.ts'
+import { mergeBy } from '../../common/duplicates.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 
 type Topics = NonNullable<NonNullable<DescribeLogDirsResponseInput['results']>[number]['topics']>

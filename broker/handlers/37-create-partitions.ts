@@ -4,7 +4,7 @@ import { ErrorCode } from '../protocol/error-codes.ts'
 import { createPartitionsRequest, createPartitionsResponse } from '../protocol/messages/37-create-partitions.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
-import { duplicatesOf, distinctBy } from '../admin/duplicates.ts'
+import { duplicatesOf, distinctBy } from '../../common/duplicates.ts'
 
 /** From it on a client understands that a topic was refused for its quota (KIP-599). */
 const FIRST_VERSION_WITH_QUOTA_ERROR = 3

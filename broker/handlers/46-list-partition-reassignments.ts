@@ -7,7 +7,7 @@ import {
   type ListPartitionReassignmentsResponseInput,
 } from '../protocol/messages/46-list-partition-reassignments.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { mergeBy } from '../admin/duplicates.ts'
+import { mergeBy } from '../../common/duplicates.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 
 type Topic = NonNullable<ListPartitionReassignmentsResponseInput['topics']>[number]

@@ -4,7 +4,7 @@ import { alterClientQuotasRequest, alterClientQuotasResponse } from '../protocol
 import { SUCCESS } from '../admin/admin-outcome.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
-import { distinctBy } from '../admin/duplicates.ts'
+import { distinctBy } from '../../common/duplicates.ts'
 
 export function alterClientQuotasHandler(broker: BrokerContext): ApiHandler {
   return defineApi({

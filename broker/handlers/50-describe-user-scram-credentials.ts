@@ -7,7 +7,7 @@ import {
   describeUserScramCredentialsResponse,
 } from '../protocol/messages/50-describe-user-scram-credentials.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { duplicatesOf } from '../admin/duplicates.ts'
+import { duplicatesOf } from '../../common/duplicates.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 
 export function describeUserScramCredentialsHandler({ access }: BrokerContext): ApiHandler {

@@ -4,7 +4,7 @@ import { ErrorCode } from '../protocol/error-codes.ts'
 import { describeProducersRequest, describeProducersResponse } from '../protocol/messages/61-describe-producers.ts'
 import type { UnifiedLog } from '../storage/log/unified-log.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { mergeBy } from '../admin/duplicates.ts'
+import { mergeBy } from '../../common/duplicates.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { topicNameProblem } from '../../crds/types/topic.ts'
 

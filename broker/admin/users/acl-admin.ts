@@ -8,7 +8,7 @@ import type { Access } from '../../security/authorization/access.ts'
 import { aclKey, aclOf, aclsOf, PRINCIPAL_TYPE, type Acl } from '../../security/authorization/acl.ts'
 import type { UserCache } from '../../security/user-cache.ts'
 import { failureOutcome, outcomeOf, SUCCESS, VISIBLE_TIMEOUT_MS, type AdminOutcome } from '../admin-outcome.ts'
-import { distinctBy } from '../duplicates.ts'
+import { distinctBy } from '../../../common/duplicates.ts'
 import { bindingOf, parseBinding, parseFilter, type AclBinding, type AclFilter } from './acl-bindings.ts'
 import { editUser, listUsers, userNameFor } from './user-edits.ts'
 

@@ -1,5 +1,5 @@
 /** Authorization of the group coordinator's APIs. */
-import { mergeBy } from '../../admin/duplicates.ts'
+import { mergeBy } from '../../../common/duplicates.ts'
 import type { Reply } from '../../network/api-handler.ts'
 import type { ErrorCode } from '../../protocol/error-codes.ts'
 import { offsetCommitRequest, offsetCommitResponse } from '../../protocol/messages/08-offset-commit.ts'

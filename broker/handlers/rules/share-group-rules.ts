@@ -1,5 +1,5 @@
 /** Authorization of the coordinator's APIs for share groups. */
-import { mergeBy } from '../../admin/duplicates.ts'
+import { mergeBy } from '../../../common/duplicates.ts'
 import { errorInfo } from '../../protocol/error-codes.ts'
 import {
   shareGroupHeartbeatRequest,

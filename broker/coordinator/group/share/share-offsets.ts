@@ -1,5 +1,5 @@
 /** DescribeShareGroupOffsets, AlterShareGroupOffsets and DeleteShareGroupOffsets, as operations on a group's stored state. */
-import { distinctBy, mergeBy } from '../../../admin/duplicates.ts'
+import { distinctBy, mergeBy } from '../../../../common/duplicates.ts'
 import { ErrorCode, errorInfo } from '../../../protocol/error-codes.ts'
 import type { DescribeShareGroupOffsetsRequest } from '../../../protocol/messages/90-describe-share-group-offsets.ts'
 import type {
