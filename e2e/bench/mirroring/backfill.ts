@@ -13,9 +13,11 @@ interface Sample {
   readonly rate: number
   /** CPU seconds per GB. */
   readonly cost: number
+  /** Likewise, of the JVMs' compilers. Not part of `cost`. */
+  readonly compilerCost: number
 }
 
-const MAX_WARM_UP_MS = 75_000
+const MAX_WARM_UP_MS = 60_000
 
 export async function backfill(scenario: Scenario): Promise<void> {
   const { kafka, gigabytes, cleanup, options } = scenario
@@ -39,7 +41,8 @@ export async function backfill(scenario: Scenario): Promise<void> {
       await untilAtLeast(copy, to)
       return { rate: (to - first) / (performance.now() - startMs) / 1000 }
     })
-    return { rate, cost: (cpuSeconds - compilerCpuSeconds) / ((to - from) / 1e9) }
+    const copied = (to - from) / 1e9
+    return { rate, cost: (cpuSeconds - compilerCpuSeconds) / copied, compilerCost: compilerCpuSeconds / copied }
   }
   const byMirror = async (): Promise<Sample> => {
     const result = await sample(brokerPids, 0, await bytesOf(forMirror), () => destination.startCopy(forMirror))
@@ -75,6 +78,7 @@ export async function backfill(scenario: Scenario): Promise<void> {
       lower('total CPU with a Mirror', 's/GB', mirror.cost),
       lower('total CPU with MirrorMaker 2', 's/GB', other.cost),
       lower('total CPU, relative', '%', (100 * mirror.cost) / other.cost),
+      lower('JIT compilation with MirrorMaker 2, not counted', 's/GB', other.compilerCost),
     ]
   })
 }

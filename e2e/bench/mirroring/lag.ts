@@ -1,6 +1,6 @@
 /** The time from a producer on Kafka to a consumer of the copy, at half of the rate at which the copy keeps up. */
 import { tail } from '../generator/consumer.ts'
-import { produce } from '../generator/producer.ts'
+import { produce, type ProduceOptions } from '../generator/producer.ts'
 import { createTopic } from '../generator/topic.ts'
 import { BULK, higher, lower, PARTITIONS } from '../tiering/scenario.ts'
 import { addressOf, Destination, record, type Scenario } from './scenario.ts'
@@ -9,11 +9,12 @@ export async function lag(scenario: Scenario): Promise<void> {
   const destination = scenario.cleanup.use(await Destination.start(scenario, 'destination'))
   const source = await createTopic(addressOf(scenario.kafka), 'lag', PARTITIONS, 1)
   const copy = await destination.startCopy(source)
-  const [burstSeconds, seconds] = scenario.options.quick ? [0.3, 1] : [1, 5]
-  const follow = (load: { seconds: number; bytesPerSecond?: number }): ReturnType<typeof tail> =>
+  const seconds = scenario.options.quick ? 1 : 5
+  const burst = { seconds: Infinity, maxBytes: scenario.gigabytes * 1e9 }
+  const follow = (load: Omit<ProduceOptions, 'batches'>): ReturnType<typeof tail> =>
     tail(copy, (onSend) => produce(source, { ...BULK, ...load, connections: 3, isOrdered: true, onSend }))
-  await follow({ seconds: burstSeconds })
-  const full = await follow({ seconds: burstSeconds })
+  await follow(burst)
+  const full = await follow(burst)
   const bytesPerSecond = full.bytes / full.seconds / 2
   await record(
     scenario,

@@ -20,7 +20,7 @@ export async function mirroring(context: BenchContext): Promise<void> {
   const kafka = await createBroker('kafka', tools, kafkaOptions)
   await kafka.start()
   cleanup.defer(() => kafka.kill())
-  const size = { rounds: options.isScheduled ? 3 : options.rounds, gigabytes: options.quick ? 0.1 : 1 }
+  const size = { rounds: options.isScheduled ? 3 : options.rounds, gigabytes: options.quick ? 0.1 : 0.5 }
   for (const [name, run] of Object.entries(SCENARIOS)) {
     await file.attempt(`mirroring, ${name}`, async () => {
       await using own = new AsyncDisposableStack()
