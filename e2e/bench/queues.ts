@@ -42,7 +42,7 @@ const WORKLOADS: Readonly<Record<string, (queue: Queue, seconds: number) => Prom
 
 export async function queues(context: BenchContext): Promise<void> {
   const { options, recorder } = context
-  const [seconds, kafkaWarmUpRounds] = options.quick ? [2, 1] : [4, 12]
+  const [seconds, kafkaWarmUpSeconds] = options.quick ? [2, 0] : [4, 150]
   const rounds = options.isScheduled ? 3 : options.rounds
   await using cleanup = new AsyncDisposableStack()
   const entrants: Queue[] = []
@@ -57,9 +57,11 @@ export async function queues(context: BenchContext): Promise<void> {
     cleanup.defer(deployment.end)
     const queue = { ...(await fill(deployment, options.quick ? 30e6 : 300e6)), name }
     if (isOttla(name)) await recorder.inTurn('queues', 'Records in flight', 1, [queue], holdRecords)
-    for (let round = 0; round < (isOttla(name) ? 1 : kafkaWarmUpRounds); round++) {
+    console.error(`queues, warming up ${deployment.name}`)
+    const warmAtMs = performance.now() + 1000 * (isOttla(name) ? 0 : kafkaWarmUpSeconds)
+    do {
       for (const workload of Object.values(WORKLOADS)) await workload(queue, seconds)
-    }
+    } while (performance.now() < warmAtMs)
     entrants.push(queue)
   }
   for (const [what, workload] of Object.entries(WORKLOADS)) {
