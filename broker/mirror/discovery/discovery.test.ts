@@ -28,13 +28,14 @@ describe('Discovery', () => {
   let discovery: Discovery
   let topics: Map<string, FakeTopic>
   let spec: MirrorSpec
+  let mirrorName: string
   let generation: number
   let onSend: () => void
   let ensured: string[]
 
   const source = {
     get mirror() {
-      return { metadata: { name: 'old', uid: 'u', generation }, spec } as Mirror
+      return { metadata: { name: mirrorName, uid: 'u', generation }, spec } as Mirror
     },
     describe: (names: readonly string[] | null) => {
       const described = (names ?? [...topics.keys()]).map((name) => {
@@ -101,6 +102,7 @@ describe('Discovery', () => {
     time = new ManualTime()
     topics = new Map([['orders', {}]])
     spec = { source: { bootstrapServers: [] }, topics: ['*'] }
+    mirrorName = 'old'
     generation = 0
     onSend = () => undefined
     ensured = []
@@ -151,6 +153,13 @@ describe('Discovery', () => {
     })
     assert.doesNotMatch(JSON.stringify(discovery.report), /script/)
     assert.deepEqual([names(), (await specOf('local'))?.config], [['local', 'orders'], {}])
+  })
+
+  it('tells a renamed Mirror whose copy a topic is, rather than to delete it', async () => {
+    await pass()
+    mirrorName = 'new'
+    assert.deepEqual(await pass(), { orders: 'NameConflict' })
+    assert.match(discovery.report?.problems['orders']?.message ?? '', /^the topic is a copy of the Mirror old:/)
   })
 
   it('takes no config from a recreated topic, and copies it once the Topic is deleted', async () => {

@@ -92,6 +92,11 @@ function creationProblem(
 ): MirrorProblem | undefined {
   if (isUnknown(topic)) return { reason: 'TopicNotFound', message: 'the source has no such topic' }
   if (topic.errorCode !== ErrorCode.NONE) return refusal(topic.errorCode, 'the topic').problem
+  const other = copyOf(name, metadata)
+  if (other?.isFollowing === true) {
+    const message = `the topic is a copy of the Mirror ${other.origin.name}: only a Mirror of that name continues or promotes it`
+    return { reason: 'NameConflict', message }
+  }
   if (metadata.topic(name) !== undefined || metadata.topicResource(name) !== undefined) {
     const message = 'this cluster has another topic of that name: delete that topic, or add the name to excludeTopics'
     return { reason: 'NameConflict', message }
