@@ -21,9 +21,7 @@ export class WebClient {
       })
       return { status: response.status, body: jsonOf(await response.text()) }
     } catch (error) {
-      throw new CommandFailure(`nothing answers at ${this.url}: ${reasonOf(error)}; --http names another web port`, {
-        cause: error,
-      })
+      throw new CommandFailure(failureText(this.url, reasonOf(error)), { cause: error })
     }
   }
 
@@ -63,6 +61,15 @@ function jsonOf(text: string): unknown {
   } catch {
     return undefined
   }
+}
+
+/** `reason`: Node's error code. */
+export function failureText(url: string, reason: string): string {
+  if (/^UNABLE_TO_(VERIFY|GET_ISSUER)|SELF_SIGNED/.test(reason))
+    return `the certificate of ${url} is not trusted: ${reason}; NODE_EXTRA_CA_CERTS names the file of its CA`
+  if (reason === 'UND_ERR_SOCKET' && url.startsWith('http:'))
+    return `${url} closed the connection; for an HTTPS port, pass --http ${url.replace('http:', 'https:')}`
+  return `nothing answers at ${url}: ${reason}; --http names another web port`
 }
 
 function reasonOf(error: unknown): string {
