@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { mirrorsView } from '../../broker/web/api/mirrors.ts'
 import { ManualTime } from '../../common/testing/manual-time.ts'
-import type { Mirror, MirroredTopicStatus, Promotion } from '../../crds/types/mirror.ts'
+import type { Mirror, MirroredTopicStatus, OffsetCopyStatus, Promotion } from '../../crds/types/mirror.ts'
 import { ApiError } from '../../store/kubernetes/api-error.ts'
 import type { PatchOperation } from '../../store/resource-store.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
@@ -15,6 +15,7 @@ describe('ottla mirror', () => {
   let lines: string[]
   let promotions: readonly Promotion[]
   let topics: MirroredTopicStatus[]
+  let offsets: OffsetCopyStatus | undefined
   let generation: number
   let isApiDown: boolean
   let beforePatch: () => void
@@ -31,6 +32,7 @@ describe('ottla mirror', () => {
     lines = []
     promotions = []
     topics = [topic({ lag: 5, blockedBy: 'Lagging' })]
+    offsets = { groups: 1, skippedGroups: 2, skippedGroupNames: ['a\u001b[2J'], copiedAt: new Date(0).toISOString() }
     generation = 1
     isApiDown = false
     beforePatch = () => undefined
@@ -44,7 +46,7 @@ describe('ottla mirror', () => {
     status: {
       observedGeneration: generation,
       topics,
-      offsets: { groups: 1, skippedGroups: 2, skippedGroupNames: ['a\u001b[2J'], copiedAt: new Date(0).toISOString() },
+      ...(offsets && { offsets }),
     },
   })
 
@@ -85,6 +87,16 @@ describe('ottla mirror', () => {
       'orders: promoted',
     ])
     assert.match(lines.at(-1) ?? '', /^Groups left alone/)
+  })
+
+  it('warns if no group offsets are copied, but not if that is unknown', async () => {
+    const none = { groups: 0, skippedGroups: 0, skippedGroupNames: [] }
+    const warnings = []
+    for (offsets of [undefined, { ...none, copiedAt: new Date(0).toISOString() }, none]) {
+      await run()
+      warnings.push(lines.splice(0).some((line) => line.startsWith('No group offsets are copied')))
+    }
+    assert.deepEqual(warnings, [true, true, false])
   })
 
   it('fails after its timeout, and leaves the request until it is cancelled', async () => {

@@ -28,12 +28,15 @@ const POLL_INTERVAL_MS = 1000
 const PROGRESS_INTERVAL_MS = 10_000
 /** A cluster that has not seen the request by then never will. */
 const PICK_UP_MS = 20_000
+const NO_GROUPS =
+  "No group offsets are copied, so consumers will start at auto.offset.reset. Check the Mirror's 'groups' (* is the only wildcard), and its user's right to describe them"
 
 /** Errors: UsageError, CommandFailure. */
 export async function promote(context: PromoteContext, request: PromoteRequest): Promise<void> {
   const { target, print } = context
   const { mode, offsetGap } = request
-  const chosen = chosenTopics(findMirror(await target.read(), request.mirror), request)
+  const mirror = findMirror(await target.read(), request.mirror)
+  const chosen = chosenTopics(mirror, request)
   for (const { name, state } of chosen) if (state === 'Promoted') print(`${name}: already promoted`)
   const open = chosen.filter(({ state }) => state !== 'Promoted')
   if (open.length === 0) return
@@ -46,6 +49,7 @@ export async function promote(context: PromoteContext, request: PromoteRequest):
     const loss = mode === 'Forced' && state !== 'Promoting' ? `; offsets not copied: ${lag ?? 'unknown'}` : ''
     print(`${name}: ${mode.toLowerCase()} promotion requested${loss}`)
   }
+  if (hasNoGroups(mirror)) print(NO_GROUPS)
   if (request.timeoutMs === 0) return
   await awaitPromoted(context, request, new Set(open.map(({ name }) => name)))
 }
@@ -74,6 +78,11 @@ function chosenTopics({ name, topics }: MirrorView, request: PromoteRequest): Mi
       throw new UsageError(`the Mirror ${name} has no topic '${wanted}' (see ottla mirror status)`)
     return found
   })
+}
+
+/** A count without a complete copy says nothing, as after a restart during the source's outage. */
+function hasNoGroups({ offsets }: MirrorView): boolean {
+  return offsets === undefined || (offsets.copiedAt !== undefined && offsets.groups + offsets.skippedGroups === 0)
 }
 
 function checkPromotable({ name, state, problem, lag = 0 }: MirroredTopicView, request: PromoteRequest): void {
