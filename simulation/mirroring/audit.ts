@@ -31,7 +31,7 @@ export async function audit({ probe, ledger, newClient }: MirroredCluster, clien
     }
     const expected = expectedRecords(copy, ledger.retainedFrom(copy))
     for (const { offset, isVisible } of expected) {
-      if (!isVisible && committed.has(offset) && !copy.mayMissExpiry)
+      if (!isVisible && committed.has(offset) && !copy.mayLackMarkers)
         fail(NO_ABORTED_RECORDS, `returns the record at ${offset}`)
     }
     if (copy.isCompacted) {
@@ -43,7 +43,7 @@ export async function audit({ probe, ledger, newClient }: MirroredCluster, clien
       if (missing !== undefined) fail(COMPLETE, `lacks ${JSON.stringify(missing)}`)
     }
   }
-  if (copy.mirror.offsetGap === undefined && !copy.isOnCurrentHistory) {
+  if (copy.mirror.offsetGap === undefined && !copy.isOnCurrentHistory && !copy.mayBeSpliced) {
     ledger.fail(NOTHING_LEFT_BEHIND, `${copy.key} has a history that the source has lost`)
   }
 }
@@ -71,7 +71,7 @@ function findWrongKey(
   committed: ReadonlyMap<number, string>,
 ): SourceRecord | undefined {
   // A record of a lost history may have replaced it.
-  if (copy.source.lostHistories.length > 0 || copy.mayMissExpiry) return undefined
+  if (copy.source.lostHistories.length > 0 || copy.mayLackMarkers) return undefined
   // A local replica that is down while the local cleaner removes a tombstone misses it, as in Kafka.
   const mayMissTombstones = copy.hasExpiry && 'segment.ms' in copy.sourceTopic.configs
   const newest = new Map(expected.filter(({ isCommitted }) => isCommitted).map((record) => [record.key, record]))

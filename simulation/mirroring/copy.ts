@@ -55,9 +55,14 @@ export class Copy implements TopicPartition {
     return this.isCompacted && 'delete.retention.ms' in this.sourceTopic.configs
   }
 
-  /** M7 needs clocks whose error is far below `delete.retention.ms`. */
-  get mayMissExpiry(): boolean {
-    return this.hasExpiry && this.#wasClockWrong
+  /** M5 cannot see an unclean election if the local leader is new and compaction has changed the last batch. */
+  get mayBeSpliced(): boolean {
+    return this.source.lostHistories.length > 0 && this.source.wasCompacted && this.#leaderEpoch > 0
+  }
+
+  /** Also of tombstones. M7 needs clocks whose error is far below `delete.retention.ms`. */
+  get mayLackMarkers(): boolean {
+    return this.mayBeSpliced || (this.hasExpiry && this.#wasClockWrong)
   }
 
   /** Only a forced promotion is left. */
@@ -139,12 +144,12 @@ export class Copy implements TopicPartition {
       }
       if (isPastEnd && !batch.isMarker) this.#fail(LOCAL_RECORDS, `has a copied batch at ${baseOffset}, past its end`)
       const isRead = batch.records.some(({ offset }) => readCommitted?.has(offset))
-      if (isRead && batch.transaction && batch.transaction.outcome !== 'COMMIT' && !this.mayMissExpiry) {
+      if (isRead && batch.transaction && batch.transaction.outcome !== 'COMMIT' && !this.mayLackMarkers) {
         this.#fail(NO_ABORTED_RECORDS, `returned the batch at ${baseOffset}`)
       }
       if (this.#seen.has(batch)) continue
       this.#seen.add(batch)
-      if (this.source.lostHistories.length > 0 && this.history === undefined) {
+      if (this.source.lostHistories.length > 0 && !this.mayBeSpliced && this.history === undefined) {
         this.#fail('no history is spliced', `has a batch at ${baseOffset} that no history has with the others`)
       }
     }

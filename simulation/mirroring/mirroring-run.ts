@@ -139,10 +139,10 @@ export class MirroringRun {
         if (log?.logStartOffset !== logStartOffset || log.highWatermark !== highWatermark) {
           return `${copy.key} has ${log?.logStartOffset} to ${log?.highWatermark}, not ${logStartOffset} to ${highWatermark}`
         }
-        if (log.lastStableOffset < highWatermark && !copy.mayMissExpiry && !copy.source.hasOpenTransactions) {
+        if (log.lastStableOffset < highWatermark && !copy.mayLackMarkers && !copy.source.hasOpenTransactions) {
           return `${copy.key} has a transaction open at ${log.lastStableOffset}, which has ended on the source`
         }
-        if (!copy.isOnCurrentHistory) return `${copy.key} follows a source that has lost its records`
+        if (!copy.isOnCurrentHistory && !copy.mayBeSpliced) return `${copy.key} follows a source that has lost its records`
       }
     }
     return undefined
@@ -168,9 +168,9 @@ export class MirroringRun {
     const waiting = this.#copies.filter(
       ({ mirror, sourceTopic }) => mirror.state !== 'promoted' || !destination.isPromoted(sourceTopic.name),
     )
-    for (const { sourceTopic, hasEnded, mayMissExpiry } of waiting) {
+    for (const { sourceTopic, hasEnded, mayLackMarkers } of waiting) {
       const asked = destination.promotions.get(sourceTopic.name)
-      const isBlocked = asked?.mode !== 'Forced' && (hasEnded || mayMissExpiry)
+      const isBlocked = asked?.mode !== 'Forced' && (hasEnded || mayLackMarkers)
       if (asked === undefined || isBlocked) void destination.promote({ topic: sourceTopic.name, mode: 'Forced' })
     }
     return waiting[0] && `${waiting[0].key} is ${JSON.stringify(waiting[0].mirror)}`
