@@ -44,6 +44,7 @@ export class Copy implements TopicPartition {
     this.sourceTopic = topic
     this.source = source
     this.mirror = mirror
+    source.onDeletion = () => this.look()
   }
 
   get isCompacted(): boolean {

@@ -42,6 +42,8 @@ export class SourcePartition {
   wasCompacted = false
   /** By group, oldest first. */
   readonly commits = new Map<string, GroupCommit[]>()
+  /** Called when the log start has moved, before any request sees it. */
+  onDeletion: (() => void) | undefined
   readonly #clock: Clock
   readonly #onChange: () => void
   readonly #byTimestamp = new Map<number, SourceBatch>()
@@ -131,6 +133,7 @@ export class SourcePartition {
     const { log } = this
     log.logStartOffset = Math.max(log.logStartOffset, Math.min(offset, log.highWatermark))
     log.batches = log.batches.filter(({ batch }) => batch.endOffset > log.logStartOffset)
+    this.onDeletion?.()
     this.#onChange()
   }
 
