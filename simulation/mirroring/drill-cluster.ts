@@ -10,7 +10,8 @@ import type { Destination } from './destination.ts'
 import type { SourcePartition, SourceTopic } from './source-partition.ts'
 
 export const TOPIC = 'mirrored-drill'
-const PATIENCE_MS = 90_000
+/** A shorter source log takes 60 s to stop a copy, and the preferred leader starts that wait again. */
+const PATIENCE_MS = 180_000
 
 export class DrillCluster {
   readonly destination: Destination

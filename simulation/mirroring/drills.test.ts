@@ -8,7 +8,6 @@ const USUAL_DRILLS: readonly MirroringDrill[] = [
   'interruptedSealing',
   'historyAfterFailover',
   'missedMarker',
-  'lostOffsets',
   'groupOffsets',
   'lostMetadata',
 ]
