@@ -7,7 +7,7 @@ import type { BrokerOptions, BrokerProcess, StartOptions } from '../lib/broker.t
 import { e2eFolder } from '../lib/paths.ts'
 import { waitUntilServing } from '../lib/probe.ts'
 import { type ExitStatus, LongProcess } from '../../common/testing/process.ts'
-import { type KafkaTools, serverJvmFlags } from './tools.ts'
+import { serverJvmFlags } from './tools.ts'
 
 /** The nodes that a broker is one of, each with a client port and, next to it, a controller port. */
 export interface KafkaQuorum {
@@ -18,6 +18,12 @@ export interface KafkaQuorum {
   readonly ports: readonly number[]
 }
 
+/** The broker's jars, and its `kafka-storage`. */
+export interface KafkaRelease {
+  readonly libFolder: string
+  runOk(tool: 'kafka-storage', args: readonly string[]): Promise<unknown>
+}
+
 export class KafkaBroker implements BrokerProcess {
   readonly kind = 'kafka'
   readonly host = '127.0.0.1'
@@ -25,13 +31,13 @@ export class KafkaBroker implements BrokerProcess {
   readonly bootstrap: string
   readonly dataFolder: string
   readonly #folder: string
-  readonly #tools: KafkaTools
+  readonly #tools: KafkaRelease
   readonly #config: Readonly<Record<string, string>>
   readonly #quorum: KafkaQuorum
   #process: LongProcess | undefined
 
   /** Listens on `port` for clients and on the next one as controller. */
-  constructor(tools: KafkaTools, options: BrokerOptions, port: number, quorum?: KafkaQuorum) {
+  constructor(tools: KafkaRelease, options: BrokerOptions, port: number, quorum?: KafkaQuorum) {
     this.#quorum = quorum ?? { clusterId: newClusterId(), nodeId: 1, ports: [port] }
     this.#tools = tools
     this.#folder = options.folder

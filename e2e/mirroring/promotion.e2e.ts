@@ -4,9 +4,10 @@ import { DEFAULT_OFFSET_GAP } from '../../crds/types/mirror.ts'
 import { numbered, READ_COMMITTED, type ReadRecord, until, untilEqual, values } from './client.ts'
 import { sourceKafka } from './hooks.ts'
 import { Ottla } from './ottla.ts'
+import { IS_OLD_KAFKA } from './source-kafka.ts'
 
 const EARLIEST = { ...READ_COMMITTED, 'auto.offset.reset': 'earliest' }
-const PROTOCOLS = ['classic', 'consumer']
+const PROTOCOLS = IS_OLD_KAFKA ? ['classic'] : ['classic', 'consumer']
 
 function positionsOf(records: readonly ReadRecord[]): string[] {
   return records.map(({ partition, offset, value }) => `${partition} ${offset} ${String(value)}`).toSorted()

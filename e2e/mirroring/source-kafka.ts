@@ -3,14 +3,18 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { createAuthority, issueCertificate } from '../../common/certificates.ts'
 import { freePort } from '../../common/testing/net.ts'
+import { runProgramOk } from '../../common/testing/process.ts'
+import { installJars } from '../../scripts/launchers/jars.ts'
+import { javaProgram } from '../../scripts/launchers/java.ts'
 import { FEW_PARTITIONS } from '../ecosystem/world.ts'
 import type { WorkerClient } from '../interop/client.ts'
-import { KafkaBroker } from '../kafka/kafka-broker.ts'
+import { KafkaBroker, type KafkaRelease } from '../kafka/kafka-broker.ts'
 import { KafkaTools } from '../kafka/tools.ts'
 import { Client } from './client.ts'
 import type { StandaloneSource } from './ottla.ts'
 import { documentedRights } from './rights.ts'
 
+export const IS_OLD_KAFKA = process.env['OTTLA_E2E_OLD_KAFKA'] === '1'
 export const USER = 'mirror'
 export const PASSWORD = 'correct-horse'
 /** Logins expire this soon, so every longer test also authenticates again. */
@@ -45,7 +49,7 @@ export class SourceKafka {
     const port = await freePort(6)
     const ports = { sasl: port + 2, mutualTls: port + 3, behindProxy: port + 4, proxy: port + 5 }
     const options = { folder: directory, config: brokerConfig(directory, port, ports) }
-    const broker = new KafkaBroker(await KafkaTools.open(), options, port)
+    const broker = new KafkaBroker(await (IS_OLD_KAFKA ? oldKafka() : KafkaTools.open()), options, port)
     return new SourceKafka(directory, broker, new Client(program, broker.bootstrap), ports)
   }
 
@@ -67,6 +71,12 @@ export class SourceKafka {
         : [this.ports.sasl, { username: USER, passwordFile: file('password') }]
     return { bootstrapServers: [`${HOST}:${port}`], authentication, caFile: file('ca.crt'), ...credentials }
   }
+}
+
+async function oldKafka(): Promise<KafkaRelease> {
+  const storageTool = await javaProgram('kafka.tools.StorageTool', 'kafka-3.5')
+  const libFolder = join(await installJars('kafka-3.5'), 'lib')
+  return { libFolder, runOk: (_, args) => runProgramOk('java', [...storageTool, ...args]) }
 }
 
 async function writeCredentials(directory: string): Promise<void> {

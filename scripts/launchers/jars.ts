@@ -38,6 +38,8 @@ const JAR_SETS = {
   connect: connect(KAFKA_VERSION),
   /** The first runtime whose config validation hides the values of placeholders. */
   'connect-4.3.2': connect('4.3.2'),
+  /** The oldest broker that has SCRAM without ZooKeeper. */
+  'kafka-3.5': { coordinates: [SIMPLE_LOGGER, 'org.apache.kafka:kafka_2.13:3.5.2'] },
   'debezium-postgres': {
     coordinates: ['io.debezium:debezium-connector-postgres:3.7.1.Final'],
     excludedArtifacts: EXCLUDED_FROM_DEBEZIUM,

@@ -22,6 +22,7 @@ export async function startMirrorMaker(
     'tasks.max': 2,
     'replication.policy.class': 'org.apache.kafka.connect.mirror.IdentityReplicationPolicy',
     'replication.factor': 1,
+    'heartbeats.topic.replication.factor': 1,
     'offset-syncs.topic.replication.factor': 1,
     // The default writes one more record to the source for every hundred.
     'offset.lag.max': 100_000,
