@@ -5,15 +5,14 @@ import { join } from 'node:path'
 import type { MirrorsView, MirrorView } from '../../broker/web/api/mirrors.ts'
 import { freePort } from '../../common/testing/net.ts'
 import { runProgramOk } from '../../common/testing/process.ts'
-import type { MirrorProblemReason, MirrorSource, MirrorSpec, MirroredTopicStatus } from '../../crds/types/mirror.ts'
+import type { MirrorProblemReason, MirrorSpec, MirroredTopicStatus } from '../../crds/types/mirror.ts'
 import { FEW_PARTITIONS } from '../ecosystem/world.ts'
 import { OttlaBroker } from '../lib/ottla-broker.ts'
 import { rootFolder } from '../lib/paths.ts'
 import { type Client, until, untilEqual } from './client.ts'
 import { connect, defer, newDirectory } from './hooks.ts'
+import type { StandaloneSource } from './source-kafka.ts'
 
-export type StandaloneSource = MirrorSource &
-  Partial<Readonly<Record<'caFile' | 'username' | 'passwordFile' | 'certFile' | 'keyFile', string>>>
 type StandaloneMirror = Omit<MirrorSpec, 'source'> & { readonly name: string; readonly source: StandaloneSource }
 
 interface Options {

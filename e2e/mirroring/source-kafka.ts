@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { createAuthority, issueCertificate } from '../../common/certificates.ts'
 import { freePort } from '../../common/testing/net.ts'
 import { runProgramOk } from '../../common/testing/process.ts'
+import type { MirrorSource } from '../../crds/types/mirror.ts'
 import { installJars } from '../../scripts/launchers/jars.ts'
 import { javaProgram } from '../../scripts/launchers/java.ts'
 import { FEW_PARTITIONS } from '../ecosystem/world.ts'
@@ -11,7 +12,6 @@ import type { WorkerClient } from '../interop/client.ts'
 import { KafkaBroker, type KafkaRelease } from '../kafka/kafka-broker.ts'
 import { KafkaTools } from '../kafka/tools.ts'
 import { Client } from './client.ts'
-import type { StandaloneSource } from './ottla.ts'
 import { documentedRights } from './rights.ts'
 
 export const IS_OLD_KAFKA = process.env['OTTLA_E2E_OLD_KAFKA'] === '1'
@@ -21,6 +21,9 @@ export const PASSWORD = 'correct-horse'
 export const SESSION_MS = 5000
 const HOST = '127.0.0.1'
 const JVM_FLAGS = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC']
+
+export type StandaloneSource = MirrorSource &
+  Partial<Readonly<Record<'caFile' | 'username' | 'passwordFile' | 'certFile' | 'keyFile', string>>>
 
 interface Ports {
   readonly sasl: number
