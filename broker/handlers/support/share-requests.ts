@@ -1,5 +1,5 @@
 /** What ShareFetch and ShareAcknowledge have in common. */
-import { checkShareGroupId } from '../../coordinator/group/share/share-group.ts'
+import { checkShareGroupId, MAX_MEMBER_ID_LENGTH } from '../../coordinator/group/share/share-group.ts'
 import type { RequestContext } from '../../network/api-handler.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { ShareAcknowledgeRequest } from '../../protocol/messages/79-share-acknowledge.ts'
@@ -8,7 +8,6 @@ import { CLOSING_EPOCH, MAX_SESSION_PARTITIONS, type ShareSession } from '../../
 import type { BrokerContext } from './broker-context.ts'
 import { currentLeader, nodeEndpoints, type NodeEndpoint } from './leader-hints.ts'
 
-const MAX_MEMBER_ID_LENGTH = 36
 const NO_LEADER = { leaderId: -1, leaderEpoch: -1 }
 
 export interface PartitionResult {

@@ -18,6 +18,7 @@ import type { GroupShardContext } from '../group-shard-context.ts'
 import type { GroupRecord } from '../records/group-record.ts'
 import { existingTopics, metadataHash, type NamedTopic } from '../topic-directory.ts'
 import {
+  MAX_MEMBER_ID_LENGTH,
   newMember,
   requireShareGroup,
   ShareGroup,
@@ -30,7 +31,6 @@ import { ShareStates } from './share-states.ts'
 type Result<Reply> = CoordinatorResult<GroupRecord, Reply>
 export type DescribedShareGroup = NonNullable<ShareGroupDescribeResponseInput['groups']>[number]
 
-const MAX_MEMBER_ID_LENGTH = 36
 const LOST_TIMER = 'remove-share-state-of-lost-topics'
 
 export class ShareGroupManager {

@@ -201,6 +201,7 @@ export const MAX_SHARE_STATES = 200_000
 
 /** As for a GroupConfig. A leader holds the id once per partition. */
 const MAX_GROUP_ID_LENGTH = 1000
+export const MAX_MEMBER_ID_LENGTH = 36
 
 /** Throws INVALID_REQUEST. */
 export function checkShareGroupId(groupId: string): void {
