@@ -10,7 +10,7 @@ import {
   type ConfigTypes,
   type ParsedConfig,
 } from './config-def.ts'
-import { ORDERED_SHARE_CONFIGS, SHARE_BROKER_CONFIGS } from './share-configs.ts'
+import { SHARE_BROKER_CONFIGS } from './share-configs.ts'
 import { isTopicConfigName, TOPIC_CONFIGS, topicConfigDef } from './topic-configs.ts'
 import { UNSUPPORTED_NAMES, unsupportedConfig } from './unsupported-configs.ts'
 
@@ -1075,7 +1075,6 @@ const ORDERED_CONFIGS: readonly (readonly [BrokerConfigName, BrokerConfigName, r
   ['group.consumer.session.timeout.ms', 'group.consumer.max.session.timeout.ms'],
   ['group.consumer.min.heartbeat.interval.ms', 'group.consumer.heartbeat.interval.ms'],
   ['group.consumer.heartbeat.interval.ms', 'group.consumer.max.heartbeat.interval.ms'],
-  ...ORDERED_SHARE_CONFIGS,
 ]
 
 /** Checks broker configs, each alone and against each other. Throws {@link ConfigError} for the first problem. */
@@ -1098,10 +1097,13 @@ export function brokerConfigConflicts(config: Readonly<Record<string, string>>):
       new ConfigError(name, `${name} (${value(name)}) must not be greater than ${limit} (${value(limit)})${reason}`),
     )
   }
-  for (const type of ['consumer', 'share'] as const) {
-    const [interval, timeout] = [`group.${type}.heartbeat.interval.ms`, `group.${type}.session.timeout.ms`] as const
-    if (value(interval) >= value(timeout))
-      conflicts.push(new ConfigError(interval, `${interval} must be less than ${timeout}`))
+  if (value('group.consumer.heartbeat.interval.ms') >= value('group.consumer.session.timeout.ms')) {
+    conflicts.push(
+      new ConfigError(
+        'group.consumer.heartbeat.interval.ms',
+        'group.consumer.heartbeat.interval.ms must be less than group.consumer.session.timeout.ms',
+      ),
+    )
   }
   if (config['group.consumer.assignors']?.trim() === '')
     conflicts.push(

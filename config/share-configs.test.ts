@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { validateBrokerConfig } from './broker-configs.ts'
 import { shareGroupConfig, validateGroupConfig } from './group-configs.ts'
 import { BrokerConfig } from './resolve.ts'
-import { parseOffsetReset } from './share-configs.ts'
+import { parseOffsetReset, SHARE_BROKER_CONFIGS } from './share-configs.ts'
+import { checkStaticConfig, withoutIgnoredConfigs } from './static-config.ts'
 
 describe('the configs of share groups', () => {
   const broker = new BrokerConfig({ staticBroker: { 'group.share.delivery.count.limit': '3' } })
@@ -37,6 +37,45 @@ describe('the configs of share groups', () => {
       ['errors.deadletterqueue.topic.name', 'orders', /Must start with "dlq\."/],
     ] as const)
       assert.throws(() => validateGroupConfig({ [name]: value }, broker), message)
-    assert.throws(() => validateBrokerConfig({ 'group.share.record.lock.duration.ms': '1000' }), /must not be greater/)
+  })
+
+  describe('that earlier releases ignored', () => {
+    const prefixed = (config: Record<string, string>) =>
+      Object.fromEntries(Object.entries(config).map(([name, text]) => [`group.share.${name}`, text]))
+    const names = [...Object.keys(SHARE_BROKER_CONFIGS).filter((name) => name.startsWith('group.')), 'group.share.x']
+
+    it('get the nearest bound or the default, with a warning', () => {
+      const cases: [given: Record<string, string>, used: Record<string, string>][] = [
+        [{ 'partition.max.record.locks': '5000' }, { 'partition.max.record.locks': '4000' }],
+        [{ 'record.lock.duration.ms': '1000' }, { 'record.lock.duration.ms': '15000' }],
+        [{ 'max.size': '9'.repeat(50) }, { 'max.size': '1000' }],
+        [{ 'max.size': 'many' }, {}],
+        [
+          { 'max.session.timeout.ms': '9000' },
+          { 'max.session.timeout.ms': '9000', 'min.session.timeout.ms': '9000', 'session.timeout.ms': '9000' },
+        ],
+        [{ 'min.session.timeout.ms': '1', 'session.timeout.ms': '5000' }, {}],
+      ]
+      for (const [given, used] of cases) {
+        const { config, ignored, problems } = checkStaticConfig(prefixed(given))
+        assert.deepEqual([config, problems, ignored.length > 0], [prefixed(used), [], true])
+      }
+      const usable = prefixed({ 'partition.max.record.locks': ' 05000', 'max.partition.max.record.locks': '5000' })
+      assert.deepEqual(checkStaticConfig(usable), { config: usable, ignored: [], problems: [] })
+    })
+
+    it('start with any value, and need no second correction', () => {
+      for (const name of names) {
+        for (const text of ['', 'x', '-1', '1', '1.5', '20000', '2147483647', '2147483648']) {
+          const { config, problems } = checkStaticConfig({ [name]: text })
+          assert.deepEqual([problems, checkStaticConfig(config)], [[], { config, ignored: [], problems: [] }], name)
+        }
+      }
+    })
+
+    it('are accepted by the alter APIs, and not stored', () => {
+      const { config, ignored } = withoutIgnoredConfigs(Object.fromEntries(names.map((name) => [name, '5000'])))
+      assert.deepEqual([config, ignored.map(({ name }) => name)], [{}, names])
+    })
   })
 })

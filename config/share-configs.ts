@@ -2,11 +2,12 @@
 import { atLeast, between, oneOf, type ConfigDef, type Validator } from './config-def.ts'
 
 /** A broker config that is read at the start. */
-function fixedInt(defaultValue: number, validator: Validator, documentation: string) {
+function fixedInt(defaultValue: number, range: readonly [min: number, max: number], documentation: string) {
   const def = { type: 'int', importance: 'medium', update: 'read-only' } as const
-  return { ...def, defaultValue: String(defaultValue), validator, documentation }
+  return { ...def, defaultValue: String(defaultValue), range, validator: between(...range), documentation }
 }
 
+const POSITIVE = [1, 2 ** 31 - 1] as const
 const LOWER = 'The lower bound of what may be set for one group.'
 const UPPER = 'The upper bound of what may be set for one group.'
 const DELIVERY_LIMIT = 'How often a share group delivers a record before it gives up.'
@@ -23,26 +24,26 @@ export const SHARE_BROKER_CONFIGS = {
     update: 'cluster-wide',
     documentation: 'The prefix that the names of dead-letter topics must have. Empty allows any name.',
   },
-  'group.share.delivery.count.limit': fixedInt(5, between(2, 10), DELIVERY_LIMIT),
-  'group.share.heartbeat.interval.ms': fixedInt(5000, atLeast(1), HEARTBEAT_INTERVAL),
-  'group.share.max.delivery.count.limit': fixedInt(10, between(5, 25), UPPER),
-  'group.share.max.heartbeat.interval.ms': fixedInt(15_000, atLeast(1), UPPER),
-  'group.share.max.partition.max.record.locks': fixedInt(4000, between(2000, 10_000), UPPER),
-  'group.share.max.record.lock.duration.ms': fixedInt(60_000, between(30_000, 3_600_000), UPPER),
-  'group.share.max.session.timeout.ms': fixedInt(60_000, atLeast(1), UPPER),
-  'group.share.max.share.sessions': fixedInt(2000, atLeast(1), 'The most share sessions on one broker.'),
-  'group.share.max.size': fixedInt(200, between(1, 1000), 'The most members of one share group.'),
-  'group.share.min.delivery.count.limit': fixedInt(2, between(2, 5), LOWER),
-  'group.share.min.heartbeat.interval.ms': fixedInt(5000, atLeast(1), LOWER),
-  'group.share.min.partition.max.record.locks': fixedInt(100, between(100, 2000), LOWER),
-  'group.share.min.record.lock.duration.ms': fixedInt(15_000, between(1000, 30_000), LOWER),
-  'group.share.min.session.timeout.ms': fixedInt(45_000, atLeast(1), LOWER),
-  'group.share.partition.max.record.locks': fixedInt(2000, between(100, 10_000), MAX_LOCKS),
-  'group.share.record.lock.duration.ms': fixedInt(30_000, between(1000, 3_600_000), LOCK_DURATION),
-  'group.share.session.timeout.ms': fixedInt(45_000, atLeast(1), SESSION_TIMEOUT),
+  'group.share.delivery.count.limit': fixedInt(5, [2, 10], DELIVERY_LIMIT),
+  'group.share.heartbeat.interval.ms': fixedInt(5000, POSITIVE, HEARTBEAT_INTERVAL),
+  'group.share.max.delivery.count.limit': fixedInt(10, [5, 25], UPPER),
+  'group.share.max.heartbeat.interval.ms': fixedInt(15_000, POSITIVE, UPPER),
+  'group.share.max.partition.max.record.locks': fixedInt(4000, [2000, 10_000], UPPER),
+  'group.share.max.record.lock.duration.ms': fixedInt(60_000, [30_000, 3_600_000], UPPER),
+  'group.share.max.session.timeout.ms': fixedInt(60_000, POSITIVE, UPPER),
+  'group.share.max.share.sessions': fixedInt(2000, POSITIVE, 'The most share sessions on one broker.'),
+  'group.share.max.size': fixedInt(200, [1, 1000], 'The most members of one share group.'),
+  'group.share.min.delivery.count.limit': fixedInt(2, [2, 5], LOWER),
+  'group.share.min.heartbeat.interval.ms': fixedInt(5000, POSITIVE, LOWER),
+  'group.share.min.partition.max.record.locks': fixedInt(100, [100, 2000], LOWER),
+  'group.share.min.record.lock.duration.ms': fixedInt(15_000, [1000, 30_000], LOWER),
+  'group.share.min.session.timeout.ms': fixedInt(45_000, POSITIVE, LOWER),
+  'group.share.partition.max.record.locks': fixedInt(2000, [100, 10_000], MAX_LOCKS),
+  'group.share.record.lock.duration.ms': fixedInt(30_000, [1000, 3_600_000], LOCK_DURATION),
+  'group.share.session.timeout.ms': fixedInt(45_000, POSITIVE, SESSION_TIMEOUT),
 } as const
 
-const BOUNDED = [
+export const BOUNDED_SHARE_CONFIGS = [
   'delivery.count.limit',
   'heartbeat.interval.ms',
   'partition.max.record.locks',
@@ -50,13 +51,7 @@ const BOUNDED = [
   'session.timeout.ms',
 ] as const
 
-export type BoundedShareConfig = (typeof BOUNDED)[number]
-
-/** Of each pair the first is at most the second. */
-export const ORDERED_SHARE_CONFIGS = BOUNDED.flatMap((name) => [
-  [`group.share.min.${name}`, `group.share.${name}`] as const,
-  [`group.share.${name}`, `group.share.max.${name}`] as const,
-])
+export type BoundedShareConfig = (typeof BOUNDED_SHARE_CONFIGS)[number]
 
 /** A group config whose default and bounds are broker configs. */
 function bounded<Name extends BoundedShareConfig>(name: Name, least: number) {

@@ -160,6 +160,10 @@ export const IGNORED: readonly ConfigGroup[] = [
     ],
   },
   {
+    reason: 'share groups have no other broker configs',
+    names: ['group.share.*'],
+  },
+  {
     reason: 'brokers do not create dead-letter topics',
     names: ['errors.deadletterqueue.auto.create.topics.enable'],
   },

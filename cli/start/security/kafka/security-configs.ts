@@ -77,7 +77,7 @@ function afterPrefix(name: string, prefix: string): string | undefined {
 }
 
 function overrideProblem(name: string, value: string): string | undefined {
-  if (/^(ssl|sasl)\./.test(name)) return undefined
+  if (/^(ssl|sasl|group\.share|errors\.deadletterqueue)\./.test(name)) return undefined
   const isEnforced = isBrokerConfigName(name) || unsupportedConfig(name, value)?.isRefused === true
   return isEnforced && value.trim() !== ''
     ? 'is not supported for a single listener, and would not be enforced'
