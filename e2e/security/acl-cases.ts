@@ -5,6 +5,7 @@ import type { Struct } from '../differential/edge-values.ts'
 import type { Scenario } from '../differential/scenario.ts'
 import { scenarios } from '../differential/scenarios.ts'
 import { batch, TIMEOUT_MS as timeoutMs, type Session } from '../differential/session.ts'
+import { shareScenarios } from '../differential/share-scenarios.ts'
 
 const OPERATIONS: readonly (readonly [AclResourceType, ...AclOperation[]])[] = [
   ['Topic', 'Read', 'Write', 'Create', 'Delete', 'Alter', 'Describe', 'DescribeConfigs', 'AlterConfigs'],
@@ -90,8 +91,11 @@ export const cases: readonly Scenario[] = [
     operation: 1,
     permissionType: 1,
   })),
+  // The variants that are left out need no other ACLs.
   ...scenarios.filter(
-    (each) => each.api !== 'Produce' || each.variant === undefined || each.variant === 'transactional',
+    (each) =>
+      (each.api !== 'Produce' && !shareScenarios.includes(each)) ||
+      [undefined, 'transactional', 'accept'].includes(each.variant),
   ),
   variant('Produce', 'mixed', async (s) => ({
     acks: 1,

@@ -26,6 +26,8 @@ const PASSWORD = 'test-password'
 const EXPECTED: readonly RegExp[] = [
   // Broker-to-broker requests are refused by listener, before any topic is looked at.
   /^Fetch replica .* error: CLUSTER_AUTHORIZATION_FAILED != TOPIC_AUTHORIZATION_FAILED$/,
+  // Kafka reveals the id of a forbidden topic.
+  /^AlterShareGroupOffsets .* responses.topicId: "A+" != "set"$/,
   // Kafka's refusal does not repeat the names that the client sent.
   /^DescribeUserScramCredentials .* results.user: "shared" != ""$/,
 ]
