@@ -197,6 +197,7 @@ export const partitionMirror = object<PartitionMirror>('Present if the partition
   endOffset: optional(integer('Where the copied records end.')),
   stopped: optional(oneOf('Why the copy has ended for good.', ['Diverged', 'Stale'])),
   caughtUpMs: optional(integer("A Unix time at which the copy began, or had all of the source's records.")),
+  sourceEpoch: optional(integer('The leader epoch of the source with which the copy was last compared.')),
 })
 
 export const mirrorReports = map(

@@ -114,6 +114,8 @@ export interface PartitionMirror extends MirroredFrom {
   readonly stopped?: StopReason
   /** For M7: a time (Unix, ms) at which the copy had all of the source's records, or began. Renewed only rarely. */
   readonly caughtUpMs?: number
+  /** For M5: the source's leader epoch whose log begins with the whole copy. Written before anything is fetched in it. */
+  readonly sourceEpoch?: number
 }
 
 /** Whether only the mirror may write to the partition. */

@@ -43,7 +43,7 @@ export async function audit({ probe, ledger, newClient }: MirroredCluster, clien
       if (missing !== undefined) fail(COMPLETE, `lacks ${JSON.stringify(missing)}`)
     }
   }
-  if (copy.mirror.offsetGap === undefined && !copy.isOnCurrentHistory && !copy.mayBeSpliced) {
+  if (copy.mirror.offsetGap === undefined && !copy.isOnCurrentHistory) {
     ledger.fail(NOTHING_LEFT_BEHIND, `${copy.key} has a history that the source has lost`)
   }
 }

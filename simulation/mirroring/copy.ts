@@ -56,14 +56,9 @@ export class Copy implements TopicPartition {
     return this.isCompacted && 'delete.retention.ms' in this.sourceTopic.configs
   }
 
-  /** M5 cannot see an unclean election if the local leader is new and compaction has changed the last batch. */
-  get mayBeSpliced(): boolean {
-    return this.source.lostHistories.length > 0 && this.source.wasCompacted && this.#leaderEpoch > 0
-  }
-
   /** Also of tombstones. M7 needs clocks whose error is far below `delete.retention.ms`. */
   get mayLackMarkers(): boolean {
-    return this.mayBeSpliced || (this.hasExpiry && this.#wasClockWrong)
+    return this.hasExpiry && this.#wasClockWrong
   }
 
   /** Only a forced promotion is left. */
@@ -150,7 +145,7 @@ export class Copy implements TopicPartition {
       }
       if (this.#seen.has(batch)) continue
       this.#seen.add(batch)
-      if (this.source.lostHistories.length > 0 && !this.mayBeSpliced && this.history === undefined) {
+      if (this.source.lostHistories.length > 0 && this.history === undefined) {
         this.#fail('no history is spliced', `has a batch at ${baseOffset} that no history has with the others`)
       }
     }

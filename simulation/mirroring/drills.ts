@@ -38,6 +38,20 @@ async function diverge(
   assert.equal(drill.leader?.highWatermark ?? 4, 4)
 }
 
+async function loseKubernetes(drill: DrillCluster): Promise<void> {
+  const { world, brokers, operators, ledger } = drill.cluster
+  await drill.client.sleep(1500)
+  for (const node of operators) node.crash()
+  for (const node of brokers) node.crash(true)
+  ledger.storeWentBack()
+  await world.store.wipe()
+  const spec = { clusterId: 'new-id', brokers: brokers.length, config: {}, nextProducerId: 0 }
+  await world.store.current?.create({ kind: 'ClusterState', metadata: clusterStateRef(LOCAL_NAMESPACE), spec })
+  for (const node of [...operators, ...brokers]) node.start()
+  await drill.until('the topic is recovered', () => drill.leader !== undefined)
+  await drill.client.sleep(3000)
+}
+
 /** The source's cleaner removes what `write` appends before the copy has it. */
 async function missExpiry(
   drill: DrillCluster,
@@ -146,14 +160,23 @@ const DRILLS = {
   /** M5: only the end of the source's log shows it. */
   shorterHistory: (drill) => diverge(drill, (partition) => drill.write(partition, 'e')),
 
-  /** M5: a local leader that remembers nothing meets the other history. */
+  /** M5: a new local leader has only the entry's epoch, since the source's cleaner has removed the batch that would differ. */
   historyAfterFailover: (drill) =>
     diverge(drill, async (partition) => {
-      drill.write(partition, 'e', 'f', 'g')
+      drill.write(partition, 'e', 'e', 'e')
+      partition.compact(DELETE_RETENTION_MS)
       await drill.failOver()
     }),
 
-  /** M5 and M10: such a leader cannot tell the shorter log from a deposed leader's, and has to wait. */
+  /** M5: only the last batch shows it. */
+  historyAfterRecovery: (drill) =>
+    diverge(drill, async (partition) => {
+      drill.write(partition, 'e', 'f', 'g')
+      await loseKubernetes(drill)
+      await drill.destination.applyMirror()
+    }),
+
+  /** M5 and M10: the group's offset lies within the copy, but belongs to the other history. */
   shorterAfterFailover: (drill) =>
     diverge(drill, async (partition) => {
       drill.write(partition, 'e')
@@ -333,28 +356,15 @@ const DRILLS = {
 
   /** M15: the cluster recovers from its volumes while the topic follows, and again once it is promoted. */
   async lostMetadata(drill) {
-    const { world, brokers, operators, ledger } = drill.cluster
-    const loseKubernetes = async (): Promise<void> => {
-      await drill.client.sleep(1500)
-      for (const node of operators) node.crash()
-      for (const node of brokers) node.crash(true)
-      ledger.storeWentBack()
-      await world.store.wipe()
-      const spec = { clusterId: 'new-id', brokers: brokers.length, config: {}, nextProducerId: 0 }
-      await world.store.current?.create({ kind: 'ClusterState', metadata: clusterStateRef(LOCAL_NAMESPACE), spec })
-      for (const node of [...operators, ...brokers]) node.start()
-      await drill.until('the topic is recovered', () => drill.leader !== undefined)
-      await drill.client.sleep(3000)
-    }
     const partition = drill.createTopic()
     partition.write({ producer: FIRST, isTransactional: true, keys: ['a'] })
     await drill.catchUp(partition)
-    await loseKubernetes()
+    await loseKubernetes(drill)
     await drill.destination.applyMirror()
     drill.write(partition, 'b')
     await drill.catchUp(partition)
     await drill.promote({ mode: 'Forced' })
-    await loseKubernetes()
+    await loseKubernetes(drill)
     drill.write(partition, 'c')
     await drill.destination.applyMirror()
   },

@@ -142,8 +142,7 @@ export class MirroringRun {
         if (log.lastStableOffset < highWatermark && !copy.mayLackMarkers && !copy.source.hasOpenTransactions) {
           return `${copy.key} has a transaction open at ${log.lastStableOffset}, which has ended on the source`
         }
-        if (!copy.isOnCurrentHistory && !copy.mayBeSpliced)
-          return `${copy.key} follows a source that has lost its records`
+        if (!copy.isOnCurrentHistory) return `${copy.key} follows a source that has lost its records`
       }
     }
     return undefined

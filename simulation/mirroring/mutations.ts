@@ -60,16 +60,16 @@ const ROWS = [
   {
     name: 'M5: the last batch is not compared',
     file: 'broker/mirror/copy/partition-copy.ts',
-    find: 'compareBatches(this.#unconfirmed, batches)',
-    replace: "'same'",
-    mirroring: 'historyAfterFailover',
+    find: 'isAnotherBatch(this.#unconfirmed, batches)',
+    replace: 'false',
+    mirroring: 'historyAfterRecovery',
   },
   {
     name: 'M5: the CRC of the last batch is not compared',
     file: 'broker/mirror/copy/last-batch.ts',
     find: 'fields.push(crc)',
     replace: 'fields.push()',
-    mirroring: 'historyAfterFailover',
+    mirroring: 'historyAfterRecovery',
   },
   {
     name: "M5: the end of the source's epoch is not checked",
@@ -79,10 +79,17 @@ const ROWS = [
     mirroring: 'resentBatch',
   },
   {
-    name: 'M5: a shorter log is a divergence at once',
+    name: "M5: a new leader does not check the entry's source epoch",
     file: 'broker/mirror/copy/partition-copy.ts',
-    find: 'nowMs - this.#shorterSinceMs >= SHORTER_LOG_MS',
-    replace: 'true',
+    find: 'this.#last?.epoch ?? this.#recordedEpoch',
+    replace: 'this.#last?.epoch ?? -1',
+    mirroring: 'historyAfterFailover',
+  },
+  {
+    name: 'M5: a deposed leader of the source is followed',
+    file: 'broker/mirror/copy/copier.ts',
+    find: ' || found.leaderEpoch < sourceLeaderEpoch',
+    replace: '',
     mirroring: 'cleanElections',
   },
   {

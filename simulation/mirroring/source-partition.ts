@@ -39,7 +39,6 @@ export class SourcePartition {
   readonly lostHistories: (readonly SourceBatch[])[] = []
   /** The highest offset that a leader has committed in the current history. */
   committedOffset = 0
-  wasCompacted = false
   /** By group, oldest first. */
   readonly commits = new Map<string, GroupCommit[]>()
   /** Called when the log start has moved, before any request sees it. */
@@ -143,7 +142,6 @@ export class SourcePartition {
     const stableCount = batches.findLastIndex(({ batch }) => batch.endOffset <= lastStableOffset) + 1
     const count = Math.max(0, Math.min(stableCount, batches.length - keptCount))
     const cleaned = compact(batches.slice(0, count), this.#clock.wallMs(), deleteRetentionMs)
-    this.wasCompacted = true
     this.log.batches = [...cleaned, ...batches.slice(count)]
   }
 

@@ -147,41 +147,33 @@ describe('the copy of a partition', () => {
     assert.deepEqual(await layout(), ['0-1:2@0', '2-3:2@0'])
   })
 
-  it('stops if an equal last batch follows another history (M5)', async () => {
-    const { source, partition, log, run } = await start([at(0, 2), at(2, 2)])
-    await run()
-    const later = { partitionLeaderEpoch: ++source.leaderEpoch }
-    source.batches = [at(0, 2, { ...later, firstValue: 9 }), at(2, 2, later), at(4, 1, later)]
-    await run()
-    assert.deepEqual([partition.entry.mirror?.stopped, log.nextOffset], ['Diverged', 4])
-  })
+  for (const isFailover of [false, true]) {
+    it(`stops if an equal last batch follows another history${isFailover ? ', after a failover here' : ''} (M5)`, async () => {
+      const { source, partition, log, run, failOver } = await start([at(0, 2), at(2, 2)])
+      await run()
+      const later = { partitionLeaderEpoch: ++source.leaderEpoch }
+      source.batches = [at(0, 2, { ...later, firstValue: 9 }), at(2, 2, later), at(4, 1, later)]
+      if (isFailover) failOver()
+      await run()
+      assert.deepEqual([partition.entry.mirror?.stopped, log.nextOffset], ['Diverged', 4])
+    })
+  }
 
-  it('confirms a leader epoch of the source only if that leader has the copied records (M10)', async () => {
-    const { source, partition, run } = await start([at(0, 2), at(2, 2)])
-    await run()
-    source.leaderEpoch++
-    await run()
-    assert.equal(partition.leadership?.confirmedSourceEpoch, 8)
-    source.leaderEpoch++
-    source.highWatermark = 2
-    await run()
-    assert.equal(partition.leadership.confirmedSourceEpoch, 8)
-  })
-
-  it('outlasts a deposed leader’s shorter log, but not for ever (M5)', async () => {
+  it('ignores a deposed leader’s shorter log, but not the current one’s (M5)', async () => {
     const { source, partition, log, run, failOver, report } = await start([at(0, 2), at(2, 2)])
     await run()
     source.highWatermark = 2
+    source.leaderEpoch = 6
     failOver()
     await run()
-    assert.deepEqual([report()?.problem?.reason, report()?.lag], ['Diverged', undefined])
+    assert.deepEqual([report()?.problem?.reason, report()?.lag], ['SourceUnreachable', undefined])
     source.highWatermark = undefined
+    source.leaderEpoch = 7
     source.batches.push(at(4, 1))
     await run(6000)
     assert.deepEqual([report()?.problem, log.nextOffset], [undefined, 5])
     source.highWatermark = 2
-    failOver()
-    await run(70_000)
+    await run()
     assert.equal(partition.entry.mirror?.stopped, 'Diverged')
   })
 
@@ -268,6 +260,19 @@ describe('the copy of a partition', () => {
       assert.deepEqual([report()?.problem, log.nextOffset], [undefined, 3])
     })
   }
+
+  it('names the first failure after a long silence, but not a leader change', async () => {
+    const { source, time, run, report } = await start([at(0, 2)])
+    await run()
+    source.leaderEpoch++
+    await run(STEP_MS)
+    assert.equal(report()?.problem, undefined)
+    await run()
+    time.advance(30_000)
+    source.fetchErrorCode = ErrorCode.REQUEST_TIMED_OUT
+    await run(STEP_MS)
+    assert.equal(report()?.problem?.reason, 'SourceUnreachable')
+  })
 
   it('is quiet after 30 s without a write, once the source has confirmed that since the spec changed (M11)', async () => {
     const { source, copier, run, report } = await start([at(0, 2)])

@@ -24,6 +24,8 @@ interface Route {
   nodeId: number | undefined
   isFetching: boolean
   failures: number
+  /** When the source last answered for it, or the copy began. */
+  answeredMs: number
   /** Where the log ended at the last failure. */
   failedAtOffset: number
   retryAtMs: number
@@ -32,8 +34,9 @@ interface Route {
 
 const MIN_BACKOFF_MS = 100
 const MAX_BACKOFF_MS = 5000
-/** Fewer failures in a row are taken for a leader change. */
+/** Fewer failures in a row, for a shorter time, are taken for a leader change. */
 const TRANSIENT_FAILURES = 3
+const TRANSIENT_MS = 10_000
 /** A deposed leader that is cut off from its controller goes on answering. */
 const METADATA_INTERVAL_MS = 10_000
 
@@ -84,8 +87,9 @@ export class Copier implements FetcherOwner {
     if (route !== undefined) this.#remove(route)
     if (leadership === undefined || mirror === undefined) return
     const copy = new PartitionCopy(this.#context, leadership, mirror)
+    const answeredMs = this.#context.clock.monotonicMs()
     const withoutFailures = { failures: 0, failedAtOffset: -1, retryAtMs: -Infinity, problem: undefined }
-    this.#routes.set(partition, { copy, nodeId: undefined, isFetching: false, ...withoutFailures })
+    this.#routes.set(partition, { copy, nodeId: undefined, isFetching: false, answeredMs, ...withoutFailures })
   }
 
   tick(): void {
@@ -132,6 +136,7 @@ export class Copier implements FetcherOwner {
     // The last batch is confirmed before the next one fails again.
     if (route === undefined || (nextOffset === route.failedAtOffset && nextOffset < progress.sourceEndOffset)) return
     route.failures = 0
+    route.answeredMs = this.#context.clock.monotonicMs()
     route.problem = undefined
   }
 
@@ -214,8 +219,9 @@ export class Copier implements FetcherOwner {
     route.retryAtMs = clock.monotonicMs() + backoffMs(route.failures++, MIN_BACKOFF_MS, MAX_BACKOFF_MS)
     const { key: partition, log } = route.copy.partition
     route.failedAtOffset = log.nextOffset
+    const isLasting = route.failures >= TRANSIENT_FAILURES || clock.monotonicMs() - route.answeredMs >= TRANSIENT_MS
     if (!(error instanceof SourceError)) logger.warn({ partition, err: error }, 'could not resume a mirrored partition')
-    else if (error.reason !== 'SourceUnreachable' || route.failures >= TRANSIENT_FAILURES) {
+    else if (error.reason !== 'SourceUnreachable' || isLasting) {
       if (route.problem?.reason !== error.reason)
         logger.warn({ partition, ...error.problem }, 'cannot copy a partition')
       route.problem = error.problem

@@ -19,13 +19,13 @@ export async function readLastHeader(log: UnifiedLog): Promise<Buffer | undefine
   return undefined
 }
 
-/** Compares a local header with the first batch that the source returned for its offset. `removed`: by compaction. */
-export function compareBatches(header: Buffer, batches: Buffer): 'same' | 'removed' | 'different' {
-  if (recordBatch.baseOffset(batches, 0) > recordBatch.lastOffset(header, 0) || isFiller(batches, 0)) return 'removed'
+/** Compares a local header with the first batch that the source returned for its offset. False if compaction removed it. */
+export function isAnotherBatch(header: Buffer, batches: Buffer): boolean {
+  if (recordBatch.baseOffset(batches, 0) > recordBatch.lastOffset(header, 0) || isFiller(batches, 0)) return false
   const { baseOffset, lastOffset, producerId, producerEpoch, baseSequence, crc } = recordBatch
   const fields = [baseOffset, lastOffset, producerId, producerEpoch, baseSequence]
   if (isAsProduced(header) && isAsProduced(batches)) fields.push(crc)
-  return fields.every((field) => field(header, 0) === field(batches, 0)) ? 'same' : 'different'
+  return fields.some((field) => field(header, 0) !== field(batches, 0))
 }
 
 /** Whether compaction has not rewritten the batch. */

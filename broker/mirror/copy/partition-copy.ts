@@ -2,13 +2,14 @@
  * The copy of one partition during one local leadership: decides what may be appended (M5, M7, M8). It only ever appends, and
  * moves the log start. A method that throws a SourceError has the copy resumed later, from `resume`.
  */
-import type { MirroredFrom, StopReason } from '../../../crds/types/mirror.ts'
+import type { MirroredFrom, PartitionMirror, StopReason } from '../../../crds/types/mirror.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import type { Leadership, Partition } from '../../replication/partition.ts'
+import type { EpochEndOffset } from '../../storage/log/log-types.ts'
 import type { MirrorContext } from '../mirror-context.ts'
 import { CopyProgress } from './copy-progress.ts'
-import { compareBatches, readLastHeader } from './last-batch.ts'
+import { isAnotherBatch, readLastHeader } from './last-batch.ts'
 import { abortAndFill, openTransactions } from './own-batches.ts'
 import { checkBatches, type Continuation, continuation, malformed } from './source-batches.ts'
 
@@ -18,8 +19,6 @@ export interface SourceLog {
   readonly highWatermark: number
 }
 
-/** A deposed leader of the source may answer with a shorter log for a while. */
-const SHORTER_LOG_MS = 60_000
 const MIN_RECORD_INTERVAL_MS = 10_000
 
 const STOP_MESSAGES: Readonly<Record<StopReason, string>> = {
@@ -33,15 +32,16 @@ export class PartitionCopy {
   readonly from: MirroredFrom
   readonly progress = new CopyProgress()
   /** The highest leader epoch of the source that was seen. */
-  sourceLeaderEpoch = -1
-  /** Of the last batch that was fetched in this leadership. */
-  last: Continuation['last']
+  sourceLeaderEpoch: number
   lostOffsets = 0
   readonly #context: Pick<MirrorContext, 'clock' | 'logger'>
   /** The header of the last batch, until the source has confirmed it. */
   #unconfirmed: Buffer | undefined
   #sourceStartOffset = 0
-  #shorterSinceMs: number | undefined
+  /** Of the last batch that was fetched in this leadership. */
+  #last: Continuation['last']
+  /** The source's leader epoch in which the copy has last resumed. */
+  #resumedEpoch = -1
   #stopped: StopReason | undefined
   /** Wall clock. The source cannot have removed a tombstone that the copy needs within `delete.retention.ms` of it. */
   #completeMs: number
@@ -51,6 +51,7 @@ export class PartitionCopy {
     this.partition = leadership.partition
     this.leadership = leadership
     this.from = from
+    this.sourceLeaderEpoch = this.#recordedEpoch
     this.#stopped = this.partition.entry.mirror?.stopped
     this.#completeMs = this.partition.entry.mirror?.caughtUpMs ?? context.clock.wallMs()
   }
@@ -60,33 +61,37 @@ export class PartitionCopy {
     return this.#stopped && this.#error(this.#stopped)
   }
 
+  /** The source's leader epoch about whose end {@link resume} has to be told (KIP-320); -1 if none is known. */
+  get epochToCheck(): number {
+    return this.#last?.epoch ?? this.#recordedEpoch
+  }
+
   /** Undefined while the copy has to wait for the log or the store. */
   get fetchOffset(): number | undefined {
     const { log, entry } = this.partition
     if (log.config.cleanupPolicy.compact && entry.mirror?.caughtUpMs === undefined) return undefined
+    if (this.#recordedEpoch < this.sourceLeaderEpoch) return undefined
     if (this.#unconfirmed !== undefined) return recordBatch.lastOffset(this.#unconfirmed, 0)
     if (this.#sourceStartOffset <= log.nextOffset) return log.nextOffset
     // Open transactions are about to be aborted, which no reader of their records may see.
     return this.#isEmpty ? this.#sourceStartOffset : undefined
   }
 
-  /** Before fetching from a leader. `epochEnd`: its answer for the epoch of {@link last} (KIP-320). */
-  async resume(source: SourceLog, epochEnd: { leaderEpoch: number; endOffset: number } | undefined): Promise<void> {
+  /** Before fetching from a leader, which is never an earlier one than those that the copy has followed. */
+  async resume(source: SourceLog, epochEnd: EpochEndOffset | undefined): Promise<void> {
     const { log } = this.partition
-    const { last } = this
-    if (last !== undefined && epochEnd !== undefined && epochEnd.endOffset >= 0) {
+    // The recorded epoch may have had no records, and then the source answers for an earlier one.
+    const last = this.#last ?? { epoch: -1, endOffset: log.nextOffset }
+    if (epochEnd !== undefined && epochEnd.endOffset >= 0) {
       if (epochEnd.leaderEpoch < last.epoch || epochEnd.endOffset < last.endOffset) throw this.#stop('Diverged')
     }
-    if (source.highWatermark < log.nextOffset) {
-      const nowMs = this.#context.clock.monotonicMs()
-      this.#shorterSinceMs ??= nowMs
-      throw nowMs - this.#shorterSinceMs >= SHORTER_LOG_MS ? this.#stop('Diverged') : this.#error('Diverged')
-    }
+    if (source.highWatermark < log.nextOffset) throw this.#stop('Diverged')
     const header = await readLastHeader(log)
     const isAtSource = header !== undefined && recordBatch.lastOffset(header, 0) >= source.logStartOffset
     this.#unconfirmed = isAtSource ? header : undefined
-    if (!isAtSource) this.#confirm('removed')
     this.#note(source)
+    this.#resumedEpoch = this.sourceLeaderEpoch
+    this.updateEntry()
     this.followLogStart()
   }
 
@@ -104,7 +109,8 @@ export class PartitionCopy {
     }
     if (this.#unconfirmed !== undefined) {
       if (batches.length === 0) return false
-      this.#confirm(compareBatches(this.#unconfirmed, batches))
+      if (isAnotherBatch(this.#unconfirmed, batches)) throw this.#stop('Diverged')
+      this.#unconfirmed = undefined
     }
     const skip = fetchOffset > log.nextOffset ? this.#skip(fetchOffset, source, batches) : undefined
     const next = continuation(batches, skip?.endOffset ?? log.nextOffset, leaderEpoch)
@@ -116,7 +122,7 @@ export class PartitionCopy {
     if (parts.length > 0) stats.bytesIn += this.#append(parts)
     stats.recordsIn += next.recordCount
     this.lostOffsets += lostOffsets
-    this.last = next.last ?? this.last
+    this.#last = next.last ?? this.#last
     return parts.length > 0
   }
 
@@ -142,14 +148,26 @@ export class PartitionCopy {
     const { partition } = this
     const { mirror } = partition.entry
     if (mirror === undefined || mirror.stopped !== undefined) return
-    const { cleanupPolicy, deleteRetentionMs } = partition.log.config
-    if (this.#stopped !== undefined) partition.proposeMirror({ ...mirror, stopped: this.#stopped })
-    else if (cleanupPolicy.compact) {
-      this.#updateCompleteMs()
-      const ageMs = this.#completeMs - (mirror.caughtUpMs ?? -Infinity)
-      if (ageMs < Math.max(deleteRetentionMs / 8, MIN_RECORD_INTERVAL_MS)) return
-      partition.proposeMirror({ ...mirror, caughtUpMs: Math.floor(this.#completeMs) })
+    const caughtUpMs = this.#renewedCaughtUpMs(mirror)
+    const changes = {
+      ...(this.#stopped !== undefined && { stopped: this.#stopped }),
+      ...(this.#resumedEpoch > this.#recordedEpoch && { sourceEpoch: this.#resumedEpoch }),
+      ...(caughtUpMs !== undefined && { caughtUpMs }),
     }
+    if (Object.keys(changes).length > 0) partition.proposeMirror({ ...mirror, ...changes })
+  }
+
+  /** Undefined if the entry's will do. */
+  #renewedCaughtUpMs(mirror: PartitionMirror): number | undefined {
+    const { cleanupPolicy, deleteRetentionMs } = this.partition.log.config
+    if (!cleanupPolicy.compact) return undefined
+    this.#updateCompleteMs()
+    const ageMs = this.#completeMs - (mirror.caughtUpMs ?? -Infinity)
+    return ageMs < Math.max(deleteRetentionMs / 8, MIN_RECORD_INTERVAL_MS) ? undefined : Math.floor(this.#completeMs)
+  }
+
+  get #recordedEpoch(): number {
+    return this.partition.entry.mirror?.sourceEpoch ?? -1
   }
 
   get #isEmpty(): boolean {
@@ -171,13 +189,6 @@ export class PartitionCopy {
     if (logStartOffset > highWatermark) throw malformed('a log that ends before it starts')
     this.#sourceStartOffset = logStartOffset
     this.progress.sourceEndsAt(highWatermark, this.#context.clock.monotonicMs())
-  }
-
-  #confirm(comparison: ReturnType<typeof compareBatches>): void {
-    const isDoubtful = comparison === 'removed' && this.#shorterSinceMs !== undefined
-    if (comparison === 'different' || isDoubtful) throw this.#stop('Diverged')
-    this.#unconfirmed = undefined
-    this.#shorterSinceMs = undefined
   }
 
   /** What takes the offsets that the source deleted before they were copied. The markers among them are lost too (M8). */

@@ -25,17 +25,14 @@ export async function describeLogs(
 ): Promise<(copy: PartitionCopy) => Parameters<PartitionCopy['resume']>> {
   const starts = await listOffsets(source, nodeId, copies, EARLIEST)
   const ends = await listOffsets(source, nodeId, copies, LATEST)
-  const epochEnds = await listEpochEnds(source, nodeId, copies.filter(hasEpoch))
+  const withEpoch = new Set(copies.filter(({ epochToCheck }) => epochToCheck >= 0))
+  const epochEnds = await listEpochEnds(source, nodeId, [...withEpoch])
   return (copy) => {
     const { key } = copy.partition
     const log = { logStartOffset: resultOf(starts, key).offset, highWatermark: resultOf(ends, key).offset }
     if (log.logStartOffset < 0 || log.highWatermark < 0) throw malformed(`no offsets for ${key}`)
-    return [log, hasEpoch(copy) ? resultOf(epochEnds, key) : undefined]
+    return [log, withEpoch.has(copy) ? resultOf(epochEnds, key) : undefined]
   }
-}
-
-function hasEpoch({ last }: PartitionCopy): boolean {
-  return last !== undefined && last.epoch >= 0
 }
 
 async function listOffsets(
@@ -70,10 +67,10 @@ async function listEpochEnds(
     replicaId: CONSUMER,
     topics: byTopic(copies).map(([topic, ofTopic]) => ({
       topic,
-      partitions: ofTopic.map(({ partition, sourceLeaderEpoch, last }) => ({
+      partitions: ofTopic.map(({ partition, sourceLeaderEpoch, epochToCheck }) => ({
         partition: partition.partition,
         currentLeaderEpoch: sourceLeaderEpoch,
-        leaderEpoch: last?.epoch ?? -1,
+        leaderEpoch: epochToCheck,
       })),
     })),
   })

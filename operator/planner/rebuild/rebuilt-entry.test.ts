@@ -45,6 +45,11 @@ describe('the mirror state of a recovered partition', () => {
     assert.deepEqual(recovered([saved(1), undefined], { declared }), [undefined, undefined])
   })
 
+  it("forgets the source's epoch, which the log may have passed", () => {
+    const kept = { ...FOLLOWING, caughtUpMs: 1 }
+    assert.deepEqual(recovered([saved(1, { ...kept, sourceEpoch: 3 })])[0], kept)
+  })
+
   it('has not caught up after a restore from the bucket', () => {
     assert.deepEqual(recovered([saved(1, { ...FOLLOWING, caughtUpMs: 1 })], { isRestore: true })[0], FOLLOWING)
   })

@@ -75,10 +75,11 @@ function rebuiltMirror(
     const siblings = [...partitions.values()].filter((each) => each.assignment !== undefined)
     return newPartitionMirror(siblings, resource?.spec.mirror)
   }
-  if (mirror === undefined || !isRestore) return mirror
+  if (mirror === undefined) return undefined
+  // The log may have records of a later source epoch than the snapshot has (M5).
+  const { caughtUpMs, sourceEpoch, ...rest } = mirror
   // Compacted topics are not in the bucket, so their copy begins anew.
-  const { caughtUpMs, ...rest } = mirror
-  return rest
+  return isRestore || caughtUpMs === undefined ? rest : { ...rest, caughtUpMs }
 }
 
 function isRebuilt(entry: PartitionEntry, replicas: readonly number[], seenEpoch: number): boolean {
