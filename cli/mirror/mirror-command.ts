@@ -26,7 +26,8 @@ status:
   --json                print what /api/v1/mirrors returns
 
 promote:
-  --config FILE         without --namespace: the config file of 'ottla start', which this command edits
+  --config FILE         without --namespace: the config file of 'ottla start', which this command edits;
+                        its host and httpPort are the default of --http
   --all                 every topic that the Mirror copies
   --force               do not wait for the source; records that are not copied yet are lost
   --offset-gap N        with --force: offsets to skip before the first new record (default ${DEFAULT_OFFSET_GAP})
@@ -104,8 +105,9 @@ async function promoteCommand(args: string[]): Promise<void> {
 async function withTarget<T>(options: TargetOptions, work: (target: MirrorTarget) => Promise<T>): Promise<T> {
   const { namespace, http, config } = options
   if (namespace === undefined) {
-    const { standaloneTarget } = await import('./standalone-target.ts')
-    return work(standaloneTarget(new WebClient(webUrl(http ?? DEFAULT_HTTP)), config))
+    const { standaloneTarget, webAddressIn } = await import('./standalone-target.ts')
+    const address = http ?? (config === undefined ? DEFAULT_HTTP : await webAddressIn(config))
+    return work(standaloneTarget(new WebClient(webUrl(address)), config))
   }
   if (http !== undefined || config !== undefined) throw usageError('--namespace excludes --http and --config')
   if (!/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(namespace))

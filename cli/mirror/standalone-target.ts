@@ -3,10 +3,24 @@ import { open, type FileHandle } from 'node:fs/promises'
 import { isMap, isSeq, parseDocument, Scalar, YAMLSeq } from 'yaml'
 import type { MirrorsView } from '../../broker/web/api/mirrors.ts'
 import { asError } from '../../common/as-error.ts'
+import { authority } from '../../crds/rules/authority.ts'
 import { UsageError } from '../shared/errors.ts'
 import type { WebClient } from '../shared/web-client.ts'
-import { MAX_FILE_BYTES } from '../start/config-file.ts'
+import { DEFAULT_HTTP_PORT, isWildcard, LOOPBACK } from '../start/addresses.ts'
+import { MAX_FILE_BYTES, readConfigFile } from '../start/config-file.ts'
+import { MAX_PORT, Settings } from '../start/settings.ts'
 import type { MirrorTarget, PromotionChanges } from './mirror-target.ts'
+
+/** The first broker's web port, as `HOST:PORT`. Errors: UsageError. */
+export async function webAddressIn(configPath: string): Promise<string> {
+  const settings = new Settings()
+  await readConfigFile(configPath, settings)
+  const host = settings.text('host') ?? LOOPBACK
+  const port = settings.integer('httpPort', 1, MAX_PORT) ?? DEFAULT_HTTP_PORT
+  const [problem] = settings.problems
+  if (problem !== undefined) throw new UsageError(`${problem}; correct the file, or pass --http`)
+  return authority({ host: isWildcard(host) ? LOOPBACK : host, port })
+}
 
 export function standaloneTarget(client: WebClient, configPath: string | undefined): MirrorTarget {
   return {

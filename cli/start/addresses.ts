@@ -16,7 +16,8 @@ import {
 import type { StartListener } from './listeners.ts'
 import { MAX_PORT, overrides, type Settings } from './settings.ts'
 
-const LOOPBACK = '127.0.0.1'
+export const LOOPBACK = '127.0.0.1'
+export const DEFAULT_HTTP_PORT = 8080
 
 export interface Addresses {
   /** The bind address of the web port. */
@@ -53,7 +54,7 @@ export function resolveAddresses(settings: Settings, brokers: number, isContaine
   return {
     host,
     advertisedHost: options.advertised.host ?? (isWildcard(host) ? listeners[0]?.advertised.host : undefined) ?? host,
-    httpPort: settings.integer('httpPort', 0, maxPort) ?? 8080,
+    httpPort: settings.integer('httpPort', 0, maxPort) ?? DEFAULT_HTTP_PORT,
     listeners: configs?.bound?.isDerived ? alsoOnDefaultPort(listeners, brokers) : listeners,
   }
 }
@@ -156,6 +157,6 @@ function checkPorts(
   }
 }
 
-function isWildcard(host: string): boolean {
+export function isWildcard(host: string): boolean {
   return /^(0+(\.0+){0,3}|[0:]*::[0:]*)$/.test(host)
 }
