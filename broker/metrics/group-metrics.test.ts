@@ -59,6 +59,16 @@ describe('metrics of partitions and groups', () => {
     ])
   })
 
+  it('keep pending dead letters when there are too many offsets', () => {
+    const { metadata, ends } = cluster.broker
+    const offsets = [0, 1].map((index) => ({ ...committed('orders', index, 4), pendingDeadLetterCount: 3 * index }))
+    const groups = fakeGroups([fakeGroup('workers', { type: 'share', committed: offsets })])
+    const lines = [...groupMetrics({ groups, metadata, ends: ends.all(), maxSeries: 1 })].join('').split('\n')
+    assert.deepEqual(named(lines, 'ottla_sharegroup_pending'), [
+      'ottla_sharegroup_pending_dead_letters{sharegroup="workers",topic="orders",partition="1"} 3',
+    ])
+  })
+
   it('have the names and labels of kafka_exporter', () => {
     const lines = scrape({ busy: [committed('orders', 0, 4), committed('orders', 1, 20)], empty: [] })
     assert.deepEqual(named(lines, 'kafka_consumergroup_'), [

@@ -41,6 +41,7 @@ interface OffsetRow {
   readonly partition: number
   readonly offset: number
   readonly lag: number | undefined
+  readonly pendingDeadLetterCount: number | undefined
 }
 
 /** The text of all metrics of groups, as of the call. */
@@ -64,6 +65,8 @@ class Snapshot {
   readonly groups: GroupRow[] = []
   readonly topics: TopicRow[] = []
   readonly offsets: OffsetRow[] = []
+  /** Those with pending dead letters. They stay when there are too many offsets, since an alert depends on them. */
+  readonly pending: OffsetRow[] = []
   leftOut = 0
   readonly #sources: GroupSources
   #topicsOfGroup = new Map<string, TopicRow>()
@@ -75,7 +78,7 @@ class Snapshot {
 
   /** The offsets of one group come one after the other. */
   add(group: GroupRow, committed: CommittedOffsetView): void {
-    const { topicName, partition, offset } = committed
+    const { topicName, partition, offset, pendingDeadLetterCount } = committed
     const { metadata, maxSeries, ends } = this.#sources
     const end = ends.get(topicName)?.[partition]
     if (end === undefined && metadata.partition(topicName, partition) === undefined) return
@@ -84,8 +87,10 @@ class Snapshot {
     if (topic === undefined) return
     topic.offset += offset
     topic.lag = lag === undefined || topic.lag === undefined ? undefined : topic.lag + lag
+    const row = { topic, partition, offset, lag, pendingDeadLetterCount }
+    if ((pendingDeadLetterCount ?? 0) > 0 && this.pending.length < maxSeries) this.pending.push(row)
     if (!this.#arePartitionsTold) this.leftOut++
-    else if (this.offsets.length < maxSeries) this.offsets.push({ topic, partition, offset, lag })
+    else if (this.offsets.length < maxSeries) this.offsets.push(row)
     else {
       // A part of the groups would look like the whole: then rather none.
       this.#arePartitionsTold = false
@@ -115,11 +120,11 @@ interface Families {
   readonly groups: readonly MetricFamily<GroupRow>[]
 }
 
+const labelsOfTopic = ({ group, topicName }: TopicRow): string => `${group.labels},topic="${topicName}"`
+const labelsOfOffset = ({ topic, partition }: OffsetRow): string => `${labelsOfTopic(topic)},partition="${partition}"`
+
 function* snapshotText({ groups, topics, offsets }: Snapshot, families: Families): Generator<string, void> {
-  const labelsOfTopic = ({ group, topicName }: TopicRow): string => `${group.labels},topic="${topicName}"`
-  yield* familiesText(families.offsets, offsets, ({ topic, partition }) => {
-    return `${labelsOfTopic(topic)},partition="${partition}"`
-  })
+  yield* familiesText(families.offsets, offsets, labelsOfOffset)
   yield* familiesText(families.topics, topics, labelsOfTopic)
   yield* familiesText(families.groups, groups, labelsOf)
 }
@@ -127,6 +132,7 @@ function* snapshotText({ groups, topics, offsets }: Snapshot, families: Families
 function* textOf(consumers: Snapshot, shares: Snapshot): Generator<string, void> {
   yield* snapshotText(consumers, { offsets: OFFSET_FAMILIES, topics: TOPIC_FAMILIES, groups: GROUP_FAMILIES })
   yield* snapshotText(shares, SHARE_FAMILIES)
+  yield* familiesText([PENDING_FAMILY], shares.offsets.length > 0 ? shares.offsets : shares.pending, labelsOfOffset)
   const leftOut = consumers.leftOut + shares.leftOut
   yield [
     '# HELP ottla_metrics_consumergroup_leftout Groups and offsets that have no series of their own, by ottla.metrics.group.series.max',
@@ -180,6 +186,12 @@ const shareGauge = <Row>(name: string, help: string, value: MetricFamily<Row>['v
   help,
   value,
 })
+
+const PENDING_FAMILY = shareGauge<OffsetRow>(
+  'pending_dead_letters',
+  'Records that wait for their dead letter to be written',
+  ({ pendingDeadLetterCount }) => pendingDeadLetterCount,
+)
 
 const SHARE_FAMILIES: Families = {
   offsets: [

@@ -24,12 +24,6 @@ const PARTITION_FAMILIES: readonly MetricFamily<Row>[] = [
     help: 'Records that members hold',
     value: ({ inFlightCount }) => inFlightCount,
   },
-  {
-    name: 'ottla_sharegroup_pending_dead_letters',
-    type: 'gauge',
-    help: 'Records that wait for their dead letter to be written',
-    value: ({ pendingDeadLetterCount }) => pendingDeadLetterCount,
-  },
   counter('delivered', 'acquired', 'Deliveries, including redeliveries'),
   counter('redelivered', 'redelivered', "Deliveries after a record's first"),
   counter('accepted', 'accepted', 'Records that members accepted'),

@@ -31,6 +31,8 @@ export interface DeadLettersOptions extends PeerPoolOptions {
 export interface LetterSource {
   readonly groupId: string
   readonly replica: Partition
+  /** The dead-letter topic. */
+  readonly topicName: string
   readonly config: ShareGroupConfig
   readonly mayWrite: MayWrite
 }
@@ -69,9 +71,7 @@ export class DeadLetters {
   /** Writes one batch of letters, and resolves once it is committed. Rejects with what a person has to fix, or a passing error. */
   async write(source: LetterSource, ranges: readonly AcquiredRange[]): Promise<WrittenLetters> {
     const { metadata, config, clock } = this.#options
-    const { replica } = source
-    const topicName = source.config.deadLetterTopic
-    if (topicName === undefined) return { finished: ranges, letterCount: 0 }
+    const { replica, topicName } = source
     const partition = replica.partition % this.#checkedPartitionCount(topicName, source)
     const isLetter = isDeadLetterTopic(metadata, replica.topicName)
     const { originals, endOffset } =

@@ -8,6 +8,7 @@ import type { ClientSignal } from '../replication/fetch/client-signal.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 import { parseAcknowledgements, type AcknowledgementBatch } from './acknowledgements.ts'
+import { ConfigCheck, type ConfigCheckOptions } from './config-check.ts'
 import { DeadLetters, type DeadLettersOptions, type MayWrite } from './dead-letters.ts'
 import { RecordState } from './delivery-state.ts'
 import { ShareFetch, type ShareFetchParams, type ShareFetchResult } from './share-fetch.ts'
@@ -17,6 +18,7 @@ import { newShareCounts, type ShareCounts, type SharePartitionView } from './sha
 import { StateStore, type StateStoreOptions } from './state-store.ts'
 
 export interface ShareManagerOptions extends StateStoreOptions, DeadLettersOptions {
+  readonly store: ConfigCheckOptions['store']
   readonly replicas: ReplicaManager
   readonly configs: Pick<LiveConfig, 'subscribe'>
   readonly timers: Timers
@@ -48,6 +50,7 @@ export class ShareManager {
   readonly #options: ShareManagerOptions
   readonly #store: StateStore
   readonly #deadLetters: DeadLetters
+  readonly #configCheck: ConfigCheck
   readonly #sessions = new Map<string, { readonly session: ShareSession; readonly detach: () => void }>()
   readonly #partitions = new Map<string, Counted>()
   /** The keys of those that are not loaded, oldest first. */
@@ -61,6 +64,7 @@ export class ShareManager {
     this.#options = options
     this.#store = new StateStore(options)
     this.#deadLetters = new DeadLetters(options)
+    this.#configCheck = new ConfigCheck(options)
     const clear = (): void => this.#configs.clear()
     this.#unsubscribe = [options.metadata.subscribe(clear), options.configs.subscribe(clear)]
   }
@@ -72,10 +76,7 @@ export class ShareManager {
   *views(): Generator<SharePartitionView, void> {
     for (const [key, { share, topicId, ...view }] of this.#partitions) {
       if (share === undefined && this.#options.metadata.topicNameById(topicId) === undefined) this.#forget(key)
-      else {
-        const inFlightCount = share?.state?.countOf(RecordState.Acquired) ?? 0
-        yield { ...view, inFlightCount, pendingDeadLetterCount: share?.state?.countOf(RecordState.Archiving) ?? 0 }
-      }
+      else yield { ...view, inFlightCount: share?.state?.countOf(RecordState.Acquired) ?? 0 }
     }
   }
 
@@ -247,6 +248,11 @@ export class ShareManager {
     return (counted.share ??= new SharePartition({
       ...{ groupId, replica, clock, timers, logger },
       config: () => (config = this.configOf(groupId) ?? config),
+      checkConfig: async () => {
+        const freshness = await this.#configCheck.freshnessOf(groupId)
+        // While the config is invalid, the partition keeps an earlier one.
+        return this.configOf(groupId) === undefined ? 'stale' : freshness
+      },
       counts: counted.counts,
       store: this.#store,
       deadLetters: this.#deadLetters,

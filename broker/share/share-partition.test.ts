@@ -10,7 +10,8 @@ import type { Partition } from '../replication/partition.ts'
 import type { CommittedReadCallback } from '../storage/log/committed-read.ts'
 import type { ReadResult } from '../storage/log/log-types.ts'
 import { AcknowledgeType } from './acknowledgements.ts'
-import { RecordState } from './delivery-state.ts'
+import { RecordState, type StateBatch } from './delivery-state.ts'
+import type { ConfigFreshness } from './config-check.ts'
 import { ShareFetch, type ShareFetchParams } from './share-fetch.ts'
 import { SharePartition } from './share-partition.ts'
 import { ShareSession } from './share-session.ts'
@@ -52,15 +53,25 @@ class World {
   readCount = 0
   writeError: number = ErrorCode.NONE
   refusesLetters = false
+  readonly warnings: unknown[] = []
+  config: ShareGroupConfig
+  /** Undefined: the store does not answer. */
+  freshness: ConfigFreshness | undefined = 'current'
+  checkCount = 0
 
-  constructor(changes: Partial<ShareGroupConfig> = {}, startOffset = 0) {
-    const config = testShareConfig(changes)
+  constructor(changes: Partial<ShareGroupConfig> = {}, startOffset = 0, stateBatches: StateBatch[] = []) {
+    this.config = testShareConfig(changes)
+    const logger = { ...silentLogger, warn: (_fields: unknown, message?: string) => void this.warnings.push(message) }
     this.share = new SharePartition({
-      ...{ groupId: 'g', counts: this.counts, clock: this.time, timers: this.time, logger: silentLogger },
+      ...{ groupId: 'g', counts: this.counts, clock: this.time, timers: this.time, logger },
       replica: this.replica as unknown as Partition,
-      config: () => config,
+      config: () => this.config,
+      checkConfig: () => {
+        this.checkCount++
+        return this.freshness ? Promise.resolve(this.freshness) : Promise.withResolvers<never>().promise
+      },
       store: {
-        read: () => Promise.resolve({ stateEpoch: 1, startOffset, stateBatches: [] }),
+        read: () => Promise.resolve({ stateEpoch: 1, startOffset, stateBatches }),
         write: (_groupId, _replica, _epoch, state) => {
           if (this.writeError === ErrorCode.NONE) this.writes.push(state)
           return Promise.resolve(this.writeError)
@@ -260,5 +271,61 @@ describe('a share partition', () => {
     world.refusesLetters = false
     await world.time.advance(11_000)
     assert.deepEqual([world.writes.at(-1)?.startOffset, world.counts.deadLettered, world.share.isClosed], [1, 1, true])
+  })
+
+  for (const freshness of ['stale', 'unknown'] as const) {
+    it(`chooses no first start offset while its config is ${freshness}`, async () => {
+      for (const [autoOffsetReset, expected] of [
+        ['earliest', '0-2x1'],
+        ['latest', '2-2x1'],
+      ] as const) {
+        const world = new World({ autoOffsetReset: 'latest' }, -1)
+        world.freshness = freshness
+        world.append(2)
+        assert.deepEqual([await world.fetch('a'), world.writes], ['none', []])
+        world.append(1)
+        world.config = testShareConfig({ autoOffsetReset })
+        world.freshness = 'current'
+        await world.time.advance(1000)
+        assert.equal(await world.fetch('a'), expected)
+      }
+    })
+
+    it(`gives up no dead letter while its config is ${freshness}, and warns when it does`, async () => {
+      for (const deadLetterTopic of ['dlq.a', undefined]) {
+        const pending = { firstOffset: 0, lastOffset: 0, deliveryCount: 1, deliveryState: RecordState.Archiving }
+        const world = new World({}, 0, [pending])
+        world.freshness = freshness
+        await world.time.advance(60_000)
+        assert.ok(world.writes.every(({ startOffset }) => startOffset === 0))
+        world.config = testShareConfig({ deadLetterTopic })
+        world.freshness = 'current'
+        await world.time.advance(11_000)
+        const isWarned = world.warnings.some((message) => String(message).includes('without their dead letters'))
+        assert.deepEqual(
+          [world.writes.at(-1)?.startOffset, world.counts.deadLettered, isWarned],
+          deadLetterTopic ? [1, 1, false] : [1, 0, true],
+        )
+      }
+    })
+  }
+
+  it('takes over no partition with a config that it knows to be stale', async () => {
+    const world = new World()
+    world.freshness = 'stale'
+    world.append(1)
+    assert.equal(await world.fetch('a'), 'none')
+  })
+
+  it('runs a started group while the store fails or hangs, and asks only at the load', async () => {
+    for (const freshness of ['unknown', undefined] as const) {
+      const world = new World()
+      world.freshness = freshness
+      world.append(1)
+      await world.time.advance(1000)
+      assert.equal(await world.fetch('a'), '0-0x1')
+      assert.equal(await world.acknowledge(0, Reject), ErrorCode.NONE)
+      assert.deepEqual([world.writes.at(-1)?.startOffset, world.checkCount], [1, 1])
+    }
   })
 })

@@ -11,14 +11,16 @@ import type { Clock } from '../../common/clock.ts'
 import type { Logger } from '../../common/logger.ts'
 import { runSoon } from '../../common/run-soon.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
+import { within } from '../../common/within.ts'
 import type { ShareGroupConfig } from '../../config/group-configs.ts'
 import { ErrorCode, errorInfo } from '../protocol/error-codes.ts'
 import type { Partition, ReadWaiter } from '../replication/partition.ts'
 import type { CommittedReadCallback } from '../storage/log/committed-read.ts'
-import { AcknowledgeType, type Acknowledgement } from './acknowledgements.ts'
+import { AcknowledgeType, sizeOf, type Acknowledgement } from './acknowledgements.ts'
 import { acquireBatches, type Acquisition } from './acquire-batches.ts'
-import type { DeadLetters, MayWrite } from './dead-letters.ts'
-import { DeliveryState, RecordState, type Demand } from './delivery-state.ts'
+import type { ConfigFreshness } from './config-check.ts'
+import type { DeadLetters, MayWrite, WrittenLetters } from './dead-letters.ts'
+import { DeliveryState, RecordState, type AcquiredRange, type Demand } from './delivery-state.ts'
 import type { ShareCounts } from './share-view.ts'
 import { isFencing, type StateStore } from './state-store.ts'
 
@@ -26,6 +28,8 @@ export interface SharePartitionOptions {
   readonly groupId: string
   readonly replica: Partition
   readonly config: () => ShareGroupConfig
+  /** Asks the metadata store whether `config` is current. */
+  readonly checkConfig: () => Promise<ConfigFreshness>
   readonly counts: ShareCounts
   readonly store: Pick<StateStore, 'read' | 'write'>
   readonly deadLetters: Pick<DeadLetters, 'write'>
@@ -53,6 +57,8 @@ interface CommitWaiter {
 
 /** Long enough for a coordinator's failover, and shorter than the shortest default lock. */
 const COMMIT_TIMEOUT_MS = 10_000
+/** How long the load of a started group waits for the metadata store. */
+const CONFIG_CHECK_TIMEOUT_MS = 1000
 const FIRST_RETRY_MS = 50
 const MAX_RETRY_MS = 1000
 const MAX_DEAD_LETTER_RETRY_MS = 10_000
@@ -72,6 +78,8 @@ export class SharePartition implements ReadWaiter {
   readonly #waiters = new Set<CommitWaiter>()
   #state: DeliveryState | undefined
   #stateEpoch = -1
+  /** Where `latest` starts: a wait for the metadata store skips no records. */
+  #firstEndOffset: number | undefined
   /** Nothing is delivered before this version is committed. */
   #readyVersion = 0
   #addedReaderCount = 0
@@ -238,6 +246,8 @@ export class SharePartition implements ReadWaiter {
     const stored = await store.read(groupId, replica)
     if (typeof stored === 'number') return stored
     const isNew = stored.startOffset < 0
+    if (isNew && replica.isEndOffsetKnown) this.#firstEndOffset ??= replica.highWatermark
+    if (!(await this.#mayLoad(isNew))) return ErrorCode.OFFSET_NOT_AVAILABLE
     const startOffset = isNew ? await this.#initialOffset() : stored.startOffset
     if (startOffset === undefined) return ErrorCode.OFFSET_NOT_AVAILABLE
     this.#stateEpoch = stored.stateEpoch
@@ -248,6 +258,14 @@ export class SharePartition implements ReadWaiter {
     return ErrorCode.NONE
   }
 
+  /** Only a first start needs the metadata store, but no load goes on with a config that is known to be stale (Q15). */
+  async #mayLoad(isNew: boolean): Promise<boolean> {
+    const { checkConfig, timers } = this.#options
+    const freshness = await (isNew ? checkConfig() : within(timers, CONFIG_CHECK_TIMEOUT_MS, checkConfig()))
+    if (freshness === 'stale') this.#warn("a share group waits for this broker's copy of its config", {})
+    return isNew ? freshness === 'current' : freshness !== 'stale'
+  }
+
   /** Undefined if it can't be told yet. */
   async #initialOffset(): Promise<number | undefined> {
     const { replica, config, clock } = this.#options
@@ -255,7 +273,7 @@ export class SharePartition implements ReadWaiter {
     const reset = config().autoOffsetReset
     if (reset === 'earliest') return log.logStartOffset
     if (!replica.isEndOffsetKnown) return undefined
-    if (reset === 'latest') return highWatermark
+    if (reset === 'latest') return this.#firstEndOffset ?? highWatermark
     try {
       const found = await log.offsetForTimestamp(Math.max(0, clock.wallMs() - reset.durationMs))
       return Math.min(found?.offset ?? Infinity, highWatermark)
@@ -336,15 +354,14 @@ export class SharePartition implements ReadWaiter {
 
   /** A record is Archiving in the stored state before its letter is written, and Archived only afterwards (Q13). */
   async #writeLetters(state: DeliveryState): Promise<void> {
-    const { groupId, replica, config, counts, deadLetters } = this.#options
+    const { counts } = this.#options
     this.#isWritingLetters = true
     for (let failures = 0; !this.isClosed;) {
       const ranges = state.all(RecordState.Archiving)
       if (ranges.length === 0) break
       if ((await this.#committed(state)) !== ErrorCode.NONE) continue
       try {
-        const source = { groupId, replica, config: config(), mayWrite: this.mayWrite }
-        const { finished, letterCount } = await deadLetters.write(source, ranges)
+        const { finished, letterCount } = await this.#writeOrGiveUp(ranges)
         for (const range of finished) state.archive(range)
         counts.deadLettered += letterCount
         failures = 0
@@ -357,6 +374,22 @@ export class SharePartition implements ReadWaiter {
       this.#changed()
     }
     this.#isWritingLetters = false
+  }
+
+  /** Letters are given up only if the metadata store confirms that the group has no dead-letter topic (Q15). */
+  async #writeOrGiveUp(ranges: readonly AcquiredRange[]): Promise<WrittenLetters> {
+    const { groupId, replica, config, checkConfig, deadLetters } = this.#options
+    if (config().deadLetterTopic === undefined && (await checkConfig()) !== 'current')
+      throw new Error('the metadata store has not confirmed that the group has no dead-letter topic')
+    const topicName = config().deadLetterTopic
+    if (topicName !== undefined)
+      return deadLetters.write({ groupId, replica, topicName, config: config(), mayWrite: this.mayWrite }, ranges)
+    this.#warn('archiving records without their dead letters: errors.deadletterqueue.topic.name was removed', {
+      count: ranges.reduce((sum, range) => sum + sizeOf(range), 0),
+      firstOffset: ranges[0]?.firstOffset,
+      lastOffset: ranges.at(-1)?.lastOffset,
+    })
+    return { finished: ranges, letterCount: 0 }
   }
 
   #scheduleExpiry(deadlineMs: number): void {

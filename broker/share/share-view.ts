@@ -27,7 +27,5 @@ export interface SharePartitionView {
   readonly partition: number
   /** Records that members hold. */
   readonly inFlightCount: number
-  /** Records that wait for their dead letter to be written. */
-  readonly pendingDeadLetterCount: number
   readonly counts: Readonly<ShareCounts>
 }

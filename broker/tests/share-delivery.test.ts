@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { untilAsync } from '../../operator/controllers/testing/world.ts'
 import { REPLICATION_LISTENER } from '../../crds/types/security-settings.ts'
+import { groupMetrics } from '../metrics/group-metrics.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
 import { fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts'
@@ -40,6 +41,14 @@ describe('delivery to share groups', () => {
     cluster.brokers.find(({ replicas }) => replicas.partition(topic, 0)?.isLeader) ?? cluster.broker
   const viewOf = (topic: string) =>
     [...(leaderOf(topic).shares?.views() ?? [])].find(({ topicName }) => topicName === topic)
+
+  const pendingLettersOf = (groupId: string) => {
+    const { groups, metadata, ends } = leaderOf('__consumer_offsets')
+    const text = [...groupMetrics({ groups, metadata, ends: ends.all(), maxSeries: 10 })].join('')
+    return Number(
+      new RegExp(`^ottla_sharegroup_pending_dead_letters\\{sharegroup="${groupId}".* (\\d+)$`, 'm').exec(text)?.[1],
+    )
+  }
 
   async function createTopic(name: string, options: Parameters<TestCluster['createTopic']>[1] = {}): Promise<void> {
     await cluster.createTopic(name, options)
@@ -275,12 +284,29 @@ describe('delivery to share groups', () => {
       const retrier = member('r', from, undefined, from)
       await retrier.fetch()
       await retrier.acknowledge(0, [Reject])
-      await until(() => viewOf(from)?.pendingDeadLetterCount === 0)
+      await until(() => pendingLettersOf(from) === 0)
     }
     assert.deepEqual(
       (await lettersIn('dlq.b')).map(({ value, path }) => [value, path]),
       [['rejected', 'dlq.a']],
     )
+    assert.equal((await lettersIn('dlq.a')).length, 2)
+  })
+
+  it('counts pending dead letters after a restart, and writes them once a member fetches', async () => {
+    cluster = await TestCluster.start({ config: CONFIG })
+    await createTopic('t')
+    await startGroup('t', { 'errors.deadletterqueue.topic.name': 'dlq.a' })
+    await produce('t', ['a', 'b'])
+    const a = member('a')
+    await a.fetch()
+    assert.equal(await a.acknowledge(0, [Reject, Reject]), NONE)
+    await cluster.close()
+    cluster = await TestCluster.start({ config: CONFIG, disk: cluster.disk })
+    await until(() => pendingLettersOf('g') === 2)
+    await createTopic('dlq.a', DEAD_LETTER_TOPIC)
+    await member('b').fetch({ maxWaitMs: 0 })
+    await until(() => pendingLettersOf('g') === 0)
     assert.equal((await lettersIn('dlq.a')).length, 2)
   })
 
@@ -304,7 +330,7 @@ describe('delivery to share groups', () => {
           operation === 'Write' && resource === 'Topic:dlq.a' && principal === 'User:app',
       ),
     )
-    assert.deepEqual([viewOf('t')?.pendingDeadLetterCount, await lettersIn('dlq.a')], [1, []])
+    assert.deepEqual([pendingLettersOf('g'), await lettersIn('dlq.a')], [1, []])
     await world.revoke({ resourceNameFilter: 't' })
     assert.equal(await a.acknowledge(1, [Accept]), ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     const peer = new TestConnection()

@@ -149,9 +149,9 @@ const CASES: readonly Case[] = [
   },
   {
     alert: 'OttlaDeadLettersBlocked',
-    // Some always wait, but they are written until minute 20. None waits from minute 40 on.
+    // Some always wait, but they are written until minute 20. None waits from minute 40 on. The coordinator is another broker.
     series: {
-      [`ottla_sharegroup_pending_dead_letters{${SHARE_PARTITION}}`]: '2x39 0x20',
+      [`ottla_sharegroup_pending_dead_letters{${SHARE_PARTITION.replace(OF_BROKER, OF_OTHER)}}`]: '2x39 0x20',
       [`ottla_sharegroup_dead_lettered_records_total{${SHARE_PARTITION}}`]: '0+5x20 100x40',
     },
     fires: [31, 39],

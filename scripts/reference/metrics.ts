@@ -29,7 +29,6 @@ const SHARE_VIEW = {
   topicName: 't',
   partition: 0,
   inFlightCount: 0,
-  pendingDeadLetterCount: 0,
   counts: newShareCounts(),
 }
 const isOfShareGroups = ({ name }: Metric): boolean => name.includes('sharegroup')
@@ -69,7 +68,7 @@ export function metricSections(): Map<string, { readonly note: string; readonly 
         metrics: scraped(groups).filter((metric) => !isOfShareGroups(metric)),
       },
       'Share groups': {
-        note: "The group's coordinator exports lag, start offsets and members. Partition leaders export the others, and a former leader keeps its counters, so sum them across brokers. See [Share groups](../use/share-groups.md#monitor).",
+        note: "The group's coordinator exports lag, start offsets, pending dead letters and members. Partition leaders export the others, and a former leader keeps its counters, so sum them across brokers. See [Share groups](../use/share-groups.md#monitor).",
         metrics: [
           ...scraped(groups).filter(isOfShareGroups),
           ...scraped(shareMetrics({ sessionCount: 0, views: () => [SHARE_VIEW] })),
@@ -119,7 +118,11 @@ function exampleScrapes(): Record<'partitions' | 'groups' | 'quotas' | 'tiering'
     log: { ...log, sizeBytes: 0, segmentCount: 1, remote: stats },
   }
   const replicas = { partitions: () => [replica], formerStats: () => stats }
-  const group = { groupId: 'g', memberCount: 0, offsets: () => [{ topicName: 't', partition: 0, offset: 0 }] }
+  const group = {
+    groupId: 'g',
+    memberCount: 0,
+    offsets: () => [{ topicName: 't', partition: 0, offset: 0, pendingDeadLetterCount: 0 }],
+  }
   const groups = { groups: () => [group, { ...group, type: 'share' }] }
   const use = { quota: 'q', user: 'u', clientId: 'c', limit: 0, rate: 0, throttledCount: 0, throttledMs: 0 }
   const broker = { replicas, configs: { current: { get: () => 0 } }, backup: { savedAtMs: 0 } }

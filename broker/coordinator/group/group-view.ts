@@ -15,6 +15,8 @@ export interface CommittedOffsetView {
   readonly metadata: string
   /** Of a share group, whose `offset` is its start offset: the finished records above it. */
   readonly finishedCount?: number
+  /** Of a share group: the records that wait for their dead letter to be written. */
+  readonly pendingDeadLetterCount?: number
 }
 
 export interface GroupView {

@@ -11,10 +11,12 @@ export interface Delivery {
   /** Reached the delivery limit. */
   readonly exhausted: number
   readonly deadLettered: number
+  /** From the coordinator, which also knows of those that no leader has loaded. */
   readonly pendingDeadLetters: number
 }
 
-export type PartitionDelivery = Delivery & Pick<SharePartitionView, 'topicName' | 'partition'>
+export type PartitionDelivery = Omit<Delivery, 'pendingDeadLetters'> &
+  Pick<SharePartitionView, 'topicName' | 'partition'>
 
 export const DELIVERY_COUNTS = [
   'inFlight',
@@ -22,7 +24,6 @@ export const DELIVERY_COUNTS = [
   'rejected',
   'exhausted',
   'deadLettered',
-  'pendingDeadLetters',
 ] as const satisfies readonly (keyof Delivery)[]
 
 /** Includes partitions that this broker no longer leads. */
@@ -30,7 +31,7 @@ export function listDeliveries({ broker, access }: ApiSources, groupId: string):
   authorize(access, 'Describe', 'Group', groupId)
   return Iterator.from(broker.shares?.views() ?? [])
     .filter((view) => view.groupId === groupId && (access?.sees('Describe', 'Topic', view.topicName) ?? true))
-    .map(({ topicName, partition, inFlightCount, pendingDeadLetterCount, counts }) => ({
+    .map(({ topicName, partition, inFlightCount, counts }) => ({
       topicName,
       partition,
       inFlight: inFlightCount,
@@ -38,7 +39,6 @@ export function listDeliveries({ broker, access }: ApiSources, groupId: string):
       rejected: counts.rejected,
       exhausted: counts.exhausted,
       deadLettered: counts.deadLettered,
-      pendingDeadLetters: pendingDeadLetterCount,
     }))
     .toArray()
 }

@@ -52,6 +52,8 @@ export interface GroupPartitionView {
   readonly lag: number | null
   /** The member that it is assigned to; in a share group, one of them. */
   readonly memberId: string | null
+  /** Of a share group. */
+  readonly pendingDeadLetters?: number
 }
 
 const MAX_MEMBERS = 1000
@@ -133,7 +135,7 @@ function partitionsOf(
     }
   }
   for (const committed of group.offsets()) {
-    const { topicName, partition, offset, commitTimestampMs, metadata } = committed
+    const { topicName, partition, offset, commitTimestampMs, metadata, pendingDeadLetterCount } = committed
     const lag = broker.ends.lag(topicName, partition, progressOf(committed))
     if (lag === 'no-partition') continue
     views.set(keyOf(topicName, partition), {
@@ -145,6 +147,7 @@ function partitionsOf(
       ...ends(topicName, partition),
       lag: lag ?? null,
       memberId: null,
+      ...(pendingDeadLetterCount !== undefined && { pendingDeadLetters: pendingDeadLetterCount }),
     })
   }
   for (const { memberId, assignment } of members) {

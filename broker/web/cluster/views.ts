@@ -88,11 +88,13 @@ export async function clusterGroup(sources: ApiSources, query: URLSearchParams):
   const keyOf = (row: Pick<GroupPartitionView, 'topicName' | 'partition'>): string =>
     `${row.topicName}-${row.partition}`
   const byPartition = Map.groupBy(shares.flat(), keyOf)
-  const partitions = group.partitions.map((row) => ({
+  const partitions = group.partitions.map(({ pendingDeadLetters = 0, ...row }) => ({
     ...row,
-    delivery: sum(byPartition.get(keyOf(row)) ?? [], DELIVERY_COUNTS),
+    delivery: { ...sum(byPartition.get(keyOf(row)) ?? [], DELIVERY_COUNTS), pendingDeadLetters },
   }))
-  return { ...group, canReset, partitions, delivery: sum(shares.flat(), DELIVERY_COUNTS), missingBrokers }
+  const pendingDeadLetters = partitions.reduce((total, row) => total + row.delivery.pendingDeadLetters, 0)
+  const delivery = { ...sum(shares.flat(), DELIVERY_COUNTS), pendingDeadLetters }
+  return { ...group, canReset, partitions, delivery, missingBrokers }
 }
 
 export async function clusterTransactions(

@@ -162,7 +162,8 @@ groups:
         expr: >-
           max by (namespace, ottla_cluster, sharegroup, topic) (
             ottla_sharegroup_pending_dead_letters > 0
-            unless increase(ottla_sharegroup_dead_lettered_records_total[5m]) > 0
+            unless on (namespace, ottla_cluster, sharegroup, topic, partition)
+            increase(ottla_sharegroup_dead_lettered_records_total[5m]) > 0
           )
         for: 5m
         labels: { severity: warning }
@@ -170,7 +171,7 @@ groups:
           summary: 'Dead letters of {{ $labels.sharegroup }} from {{ $labels.topic }} cannot be written'
           description: >-
             The records are kept, and delivery stops once the partition reaches its lock limit. The log of the partition's leader
-            has the reason, such as a missing topic or ACL.
+            has the reason, such as a missing topic or ACL. After a restart, letters also wait until a worker fetches.
           runbook: docs/operate/monitoring.md#ottladeadlettersblocked
 
       - alert: OttlaDeliveryLimitReached

@@ -9,7 +9,7 @@ import type { GroupShardContext, TopicDirectory } from '../group-shard-context.t
 import type { CommittedOffsetView } from '../group-view.ts'
 import type { GroupRecord } from '../records/group-record.ts'
 import type { SharePartitionState } from '../records/share-schemas.ts'
-import { finishedCount } from './stored-state.ts'
+import { finishedCount, pendingDeadLetterCount } from './stored-state.ts'
 
 export type ShareGroupRecord = Extract<GroupRecord, { readonly type: `Share${string}` }>
 
@@ -128,8 +128,9 @@ export class ShareGroup implements Group {
       if (topicName === undefined) continue
       for (const [partition, state] of partitions) {
         const { startOffset: offset, writeTimestamp: commitTimestampMs } = state
-        if (offset >= 0)
-          yield { topicName, partition, offset, commitTimestampMs, metadata: '', finishedCount: finishedCount(state) }
+        if (offset < 0) continue
+        const counts = { finishedCount: finishedCount(state), pendingDeadLetterCount: pendingDeadLetterCount(state) }
+        yield { topicName, partition, offset, commitTimestampMs, metadata: '', ...counts }
       }
     }
   }

@@ -12,9 +12,10 @@ type Progress = Pick<SharePartitionState, 'startOffset' | 'stateBatches'>
 export const NO_START_OFFSET = -1
 export const NO_LEADER_EPOCH = -1
 
+const ARCHIVING = 1
 const FINAL = 2
 /** By delivery state: Available, Acknowledged, Archiving, Archived. Acquisitions are not stored. */
-const STAGES: Readonly<Record<number, number | undefined>> = { 0: 0, 2: FINAL, 3: 1, 4: FINAL }
+const STAGES: Readonly<Record<number, number | undefined>> = { 0: 0, 2: FINAL, 3: ARCHIVING, 4: FINAL }
 const stageOf = ({ deliveryState }: StateBatch): number => STAGES[deliveryState] ?? -1
 
 /** A state that no leader has loaded. Its random epoch fences the leaders of every earlier one, a deleted one too (Q5). */
@@ -91,8 +92,16 @@ export function truncated({ startOffset, stateBatches }: Progress, endOffset: nu
 }
 
 /** The finished offsets above the start offset. */
-export function finishedCount({ stateBatches }: Progress): number {
+export function finishedCount(progress: Progress): number {
+  return countIn(FINAL, progress)
+}
+
+export function pendingDeadLetterCount(progress: Progress): number {
+  return countIn(ARCHIVING, progress)
+}
+
+function countIn(stage: number, { stateBatches }: Progress): number {
   let count = 0
-  for (const batch of stateBatches) if (stageOf(batch) === FINAL) count += batch.lastOffset - batch.firstOffset + 1
+  for (const batch of stateBatches) if (stageOf(batch) === stage) count += batch.lastOffset - batch.firstOffset + 1
   return count
 }
