@@ -12,6 +12,7 @@ import { findCoordinatorRequest, findCoordinatorResponse } from '../../broker/pr
 import { listGroupsResponse } from '../../broker/protocol/messages/16-list-groups.ts'
 import * as epochs from '../../broker/protocol/messages/23-offset-for-leader-epoch.ts'
 import * as configs from '../../broker/protocol/messages/32-describe-configs.ts'
+import * as shares from '../../broker/protocol/messages/90-describe-share-group-offsets.ts'
 import { batchEnd } from '../../broker/protocol/records/record-batch.ts'
 import type { DecodedFields, Fields, Input, InputFields, Message } from '../../broker/protocol/schema.ts'
 import { randomInt } from '../../common/random.ts'
@@ -116,6 +117,12 @@ export class SourceBroker implements Pick<RequestProcessor, 'process'> {
       case ApiKey.OffsetFetch:
         send(offsetFetchResponse, groups.fetchOffsets(coordinator, read(offsetFetchRequest)))
         break
+      case ApiKey.DescribeShareGroupOffsets: {
+        const asked = read(shares.describeShareGroupOffsetsRequest).groups
+        const refused = asked.map(({ groupId }) => ({ groupId, errorCode: ErrorCode.UNSUPPORTED_VERSION }))
+        send(shares.describeShareGroupOffsetsResponse, { groups: refused })
+        break
+      }
       default:
         this.#ledger.fail(READ_ONLY, `${this.host} got a request with the API key ${apiKey}`)
     }

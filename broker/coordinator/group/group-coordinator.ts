@@ -196,7 +196,7 @@ export class GroupCoordinator implements GroupViews {
   ): Promise<ShareGroupHeartbeatResponseInput> {
     validateHeartbeat(request)
     const beat = () => this.#beat(request.groupId, (shard) => shard.share.heartbeat(request, client))
-    return request.memberEpoch === JOIN_EPOCH ? this.#withShares(beat) : beat()
+    return request.memberEpoch === JOIN_EPOCH ? this.withShares(beat) : beat()
   }
 
   /** Errors are in the response. */
@@ -237,7 +237,7 @@ export class GroupCoordinator implements GroupViews {
 
   async alterShareOffsets(request: AlterShareGroupOffsetsRequest) {
     const write = this.#shareStatesOf(request.groupId)
-    return this.#withShares(() => shareOffsets.alterOffsets(write, this.#topics, request))
+    return this.withShares(() => shareOffsets.alterOffsets(write, this.#topics, request))
   }
 
   async deleteShareOffsets(request: DeleteShareGroupOffsetsRequest) {
@@ -359,7 +359,7 @@ export class GroupCoordinator implements GroupViews {
   }
 
   /** For operations that may create a share group. Once they are enabled, it runs `operation` before it returns. */
-  async #withShares<T>(operation: () => Promise<T>): Promise<T> {
+  async withShares<T>(operation: () => Promise<T>): Promise<T> {
     const isEnabled = this.#dependencies.enableShares()
     if (isEnabled === true || (await isEnabled)) return operation()
     const message = 'Share groups are off until all brokers are upgraded and share.version is finalized.'

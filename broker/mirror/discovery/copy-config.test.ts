@@ -21,6 +21,11 @@ describe('the configs of a copy', () => {
     assert.deepEqual(copyConfig(TIERED, described(short), TIERED), { ...short, 'remote.storage.enable': 'true' })
   })
 
+  it('admit dead letters if the source does', () => {
+    const source = { ...SOURCE, 'errors.deadletterqueue.group.enable': 'true' }
+    assert.deepEqual(copyConfig({}, described(source)), source)
+  })
+
   it('never fall back to the local retention', () => {
     assert.throws(() => copyConfig({}, described({ 'cleanup.policy': 'delete' })), { reason: 'InvalidResponse' })
     assert.throws(() => copyConfig({}, undefined), { reason: 'InvalidResponse' })

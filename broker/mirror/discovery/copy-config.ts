@@ -17,6 +17,7 @@ const REQUIRED = ['cleanup.policy', 'retention.bytes', 'retention.ms']
 const FOLLOWED = [
   ...REQUIRED,
   'delete.retention.ms',
+  'errors.deadletterqueue.group.enable',
   'max.compaction.lag.ms',
   'max.message.bytes',
   'message.timestamp.after.max.ms',

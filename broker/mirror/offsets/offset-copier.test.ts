@@ -5,9 +5,11 @@ import type { Mirror, PartitionMirror } from '../../../crds/types/mirror.ts'
 import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import { GROUP_METADATA_TOPIC } from '../../../crds/types/topic.ts'
 import { GroupShard } from '../../coordinator/group/group-shard.ts'
+import { MAX_SHARE_STATES } from '../../coordinator/group/share/share-group.ts'
+import { statesPerOperation } from '../../coordinator/group/share/share-states.ts'
 import { GroupHarness } from '../../coordinator/group/testing/group-harness.ts'
 import { SourceError } from '../../peers/source-error.ts'
-import { ErrorCode } from '../../protocol/error-codes.ts'
+import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { ListOffsetsRequest } from '../../protocol/messages/02-list-offsets.ts'
 import { OFFSET_COPY_INTERVAL_MS, OffsetCopier } from './offset-copier.ts'
 import { MAX_GROUPS } from './offset-round.ts'
@@ -25,6 +27,8 @@ class World {
   readonly shard: GroupShard = new GroupShard(this.harness.context)
   readonly topicId = this.harness.topics.put('t', 1)
   readonly commits = new Map<string, SourceCommit>()
+  /** The source's share groups. */
+  readonly starts = new Map<string, SourceCommit>()
   readonly errors: unknown[] = []
   readonly copier: OffsetCopier
   patterns = ['*']
@@ -38,6 +42,10 @@ class World {
   deniedGroup = ''
   isListing = true
   isSourceDown = false
+  /** How the source fails DescribeShareGroupOffsets: as a whole, or for each group. */
+  shareError: SourceError | number = ErrorCode.NONE
+  isShareVersionRequested = false
+  areFeaturesHeld = false
   /** Runs once the source has read its offsets. */
   onFetch = (): void => undefined
 
@@ -75,6 +83,12 @@ class World {
         },
         groups: {
           partitionFor: (groupId) => (groupId.startsWith('other') ? 1 : 0),
+          withShares: (operation) => {
+            this.isShareVersionRequested = true
+            return this.areFeaturesHeld
+              ? Promise.reject(new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE))
+              : operation()
+          },
           readShard: (_partition, read) => Promise.resolve(read(this.shard)),
           writeShard: (_partition, write) => Promise.resolve(this.harness.run(write(this.shard))),
         },
@@ -96,6 +110,10 @@ class World {
     return commit === undefined ? [] : [commit.offset, commit.metadata]
   }
 
+  startOffset(groupId = 'q'): number | undefined {
+    return this.shard.share.states.of(groupId)?.get(this.topicId)?.get(0)?.startOffset
+  }
+
   promote(): void {
     this.mirror = { ...this.mirror, state: 'promoted', endOffset: 100 }
     this.endOffset = 10_000_100
@@ -113,14 +131,25 @@ class World {
 
   #respond(name: string, body: { coordinatorKeys: string[]; groups: { groupId: string }[] }): object {
     if (name === 'ListGroupsRequest') {
-      const groups = this.isListing ? [...this.commits.keys()] : []
-      return { errorCode: 0, groups: groups.map((groupId) => ({ groupId, protocolType: 'consumer' })) }
+      const groups = this.isListing ? [...this.commits.keys(), ...this.starts.keys()] : []
+      const typeOf = (groupId: string): string => (this.starts.has(groupId) ? 'share' : 'consumer')
+      return { errorCode: 0, groups: groups.map((groupId) => ({ groupId, protocolType: typeOf(groupId) })) }
     }
     if (name === 'FindCoordinatorRequest') {
       const codeOf = (key: string): number => (key === this.deniedGroup ? ErrorCode.GROUP_AUTHORIZATION_FAILED : 0)
       return { coordinators: body.coordinatorKeys.map((key) => ({ key, nodeId: 1, errorCode: codeOf(key) })) }
     }
+    if (name === 'DescribeShareGroupOffsetsRequest') {
+      if (this.shareError instanceof SourceError) throw this.shareError
+      const groups = body.groups.map(({ groupId }) => {
+        const { offset = -1, errorCode = 0 } = this.starts.get(groupId) ?? {}
+        const partitions = [{ partitionIndex: 0, startOffset: offset, errorCode }]
+        return { groupId, errorCode: this.shareError, topics: [{ topicName: 't', partitions }] }
+      })
+      return { groups }
+    }
     const groups = body.groups.map(({ groupId }) => {
+      if (this.starts.has(groupId)) return { groupId, errorCode: 0, topics: [] }
       const { offset = -1, errorCode = 0, metadata = 'm' } = this.commits.get(groupId) ?? {}
       const partitions = [{ partitionIndex: 0, committedOffset: offset, metadata, errorCode }]
       return { groupId, errorCode: 0, topics: ['t', 'unmirrored'].map((topic) => ({ name: topic, partitions })) }
@@ -171,9 +200,10 @@ describe('the copy of group offsets', () => {
   for (const id of ['topicId', 'clusterId'] as const) {
     it(`takes nothing from a source whose ${id} changes during the round`, async () => {
       world.promote()
+      world.starts.set('q', { offset: 5 })
       world.onFetch = () => (world.sourceIds[id] = 'new')
       await world.round()
-      assert.deepEqual([world.copied(), isFinal()], [[], false])
+      assert.deepEqual([world.copied(), world.startOffset(), isFinal()], [[], undefined, false])
     })
   }
 
@@ -185,9 +215,10 @@ describe('the copy of group offsets', () => {
   }
   for (const [doubt, cause] of Object.entries(doubts)) {
     it(`takes nothing ${doubt}`, async () => {
+      world.starts.set('q', { offset: 5 })
       cause()
       await world.round()
-      assert.deepEqual(world.copied(), [])
+      assert.deepEqual([world.copied(), world.startOffset()], [[], undefined])
     })
   }
 
@@ -270,4 +301,125 @@ describe('the copy of group offsets', () => {
       assert.deepEqual([world.copier.report?.problem?.reason, world.copied(), isFinal()], [reason, [7, 'm'], false])
     })
   }
+
+  describe('of a share group', () => {
+    beforeEach(() => void world.starts.set('q', { offset: 5 }))
+
+    function heartbeat(memberEpoch: number, topicName: string): void {
+      const request = { groupId: 'q', memberId: 'm', memberEpoch, rackId: null, subscribedTopicNames: [topicName] }
+      world.harness.run(world.shard.share.heartbeat(request, { clientId: 'c', clientHost: '/h', apiVersion: 1 }))
+    }
+
+    for (const pattern of ['*', 'q']) {
+      it(`follows its start offset up to the end of the copy, for the pattern ${pattern}`, async () => {
+        world.patterns = [pattern]
+        await world.round()
+        await world.round()
+        const written = world.harness.log.filter(({ type }) => type === 'SharePartitionState')
+        assert.deepEqual([world.startOffset(), written.length], [5, 1])
+        world.isListing = false
+        world.starts.set('q', { offset: 2 })
+        await world.round()
+        assert.equal(world.startOffset(), 2)
+        world.starts.set('q', { offset: 150 })
+        world.promote()
+        await world.round()
+        assert.deepEqual([world.startOffset(), isFinal()], [100, true])
+      })
+    }
+
+    it('gives a leader the copied start offset, whatever epochs its log has', async () => {
+      await world.round()
+      const read = { partition: 0, leaderEpoch: 0, leaderEpochs: [{ epoch: 0, startOffset: 0 }] }
+      assert.equal(world.shard.share.states.read('q', world.topicId, read).reply.startOffset, 5)
+    })
+
+    const uses: Readonly<Record<string, () => unknown>> = {
+      'a member subscribes': () => heartbeat(0, 't'),
+      'a leader has loaded it': () =>
+        world.harness.run(
+          world.shard.share.states.read('q', world.topicId, { partition: 0, leaderEpoch: 0, leaderEpochs: [] }),
+        ),
+      'it was reset here': () => {
+        const topic = { topicName: 't', topicId: world.topicId, partitionCount: 1 }
+        world.harness.run(world.shard.share.states.reset('q', [{ topic, partition: 0, startOffset: 5 }]))
+      },
+    }
+    for (const [use, cause] of Object.entries(uses)) {
+      it(`leaves it alone once ${use}`, async () => {
+        await world.round()
+        cause()
+        world.starts.set('q', { offset: 9 })
+        world.promote()
+        await world.round()
+        assert.deepEqual([world.startOffset(), world.copier.report?.skippedGroupNames, isFinal()], [5, ['q'], true])
+      })
+    }
+
+    it('leaves it alone after a member has left, until its offsets are deleted', async () => {
+      heartbeat(0, 't')
+      heartbeat(-1, 't')
+      await world.round()
+      assert.equal(world.startOffset(), -1)
+      world.harness.run(world.shard.share.states.delete('q'))
+      heartbeat(0, 'another-topic')
+      await world.round()
+      assert.equal(world.startOffset(), 5)
+    })
+
+    it('leaves a consumer group of the same id alone', async () => {
+      await world.round()
+      world.starts.set('g', { offset: 9 })
+      await world.round()
+      assert.deepEqual([world.startOffset('g'), world.copier.report?.skippedGroupNames], [undefined, ['g']])
+    })
+
+    it('writes many partitions a part at a time', () => {
+      const count = statesPerOperation('q') + 1
+      const partitions = Array.from({ length: count }, (_, partition) => ({ partition, offset: 1, metadata: '' }))
+      const topics = [{ name: 'wide', topicId: world.harness.topics.put('wide', count), partitions }]
+      const commit = (): boolean => world.harness.run(world.shard.share.states.commitMirrored('q', topics)).isDone
+      assert.deepEqual([commit(), commit(), world.shard.share.stateCount], [false, true, count])
+    })
+
+    const absences: Readonly<Record<string, () => unknown>> = {
+      'lacks the API': () => (world.shareError = new SourceError('Unsupported', 'old')),
+      'has share groups turned off': () => (world.shareError = ErrorCode.UNSUPPORTED_VERSION),
+      'has no start offset': () => world.starts.set('q', { offset: -1 }),
+    }
+    for (const [absence, cause] of Object.entries(absences)) {
+      it(`is final without share.version if the source ${absence}`, async () => {
+        cause()
+        world.promote()
+        await world.round()
+        assert.deepEqual(
+          [world.copied(), isFinal(), world.copier.report?.problem, world.isShareVersionRequested],
+          [[7, 'm'], true, undefined, false],
+        )
+      })
+    }
+
+    const obstacles: readonly (readonly [string, string | undefined, () => unknown])[] = [
+      ['a timeout', 'SourceUnreachable', () => (world.shareError = new SourceError('SourceUnreachable', 'silent'))],
+      ['a denial', 'NotAuthorized', () => (world.shareError = ErrorCode.GROUP_AUTHORIZATION_FAILED)],
+      [
+        "a partition's error",
+        undefined,
+        () => world.starts.set('q', { offset: -1, errorCode: ErrorCode.NOT_COORDINATOR }),
+      ],
+      ['held features', undefined, () => (world.areFeaturesHeld = true)],
+      ['a full coordinator', 'Unsupported', () => (world.harness.shareTotals.stateCount = MAX_SHARE_STATES)],
+    ]
+    for (const [obstacle, reason, cause] of obstacles) {
+      it(`is not final after ${obstacle}, and copies the other groups`, async () => {
+        cause()
+        world.promote()
+        await world.round()
+        assert.deepEqual(
+          [world.copier.report?.problem?.reason, world.startOffset(), world.copied(), isFinal()],
+          [reason, undefined, [7, 'm'], false],
+        )
+      })
+    }
+  })
 })

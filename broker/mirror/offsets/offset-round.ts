@@ -14,18 +14,21 @@ import { partitionKey } from '../../../crds/types/partition-slice.ts'
 import { GROUP_METADATA_TOPIC } from '../../../crds/types/topic.ts'
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
 import type { GroupShard } from '../../coordinator/group/group-shard.ts'
-import type { MirroredTopicOffsets } from '../../coordinator/group/offsets/mirrored-offsets.ts'
+import type { MirroredCommit, MirroredTopicOffsets } from '../../coordinator/group/offsets/mirrored-offsets.ts'
+import type { GroupRecord } from '../../coordinator/group/records/group-record.ts'
+import { areMirrored } from '../../coordinator/group/share/share-states.ts'
+import type { CoordinatorResult } from '../../coordinator/runtime/coordinator-shard.ts'
 import type { MetadataCache, TopicImage } from '../../metadata/metadata-cache.ts'
 import type { PeerPool } from '../../peers/peer-pool.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { SourceCluster } from '../source-cluster.ts'
 import { mirroredEnds, type DescribedTopic } from './mirrored-ends.ts'
-import { fetchOffsets, findCoordinators, listGroups, type SourceGroup } from './source-groups.ts'
+import { fetchOffsets, fetchShareOffsets, findCoordinators, listGroups, type SourceGroup } from './source-groups.ts'
 
 export interface RoundContext {
   readonly metadata: Pick<MetadataCache, 'partition'>
-  readonly groups: Pick<GroupCoordinator, 'partitionFor' | 'readShard' | 'writeShard'>
+  readonly groups: Pick<GroupCoordinator, 'partitionFor' | 'readShard' | 'writeShard' | 'withShares'>
   readonly peers: Pick<PeerPool, 'send'>
 }
 
@@ -48,6 +51,8 @@ const GROUPS_PER_REQUEST = 200
 const CONCURRENT_BROKERS = 4
 /** What a Kafka string holds, and so all that a client can have committed. */
 const MAX_METADATA_BYTES = 32_767
+/** Too long an id, and too many groups or partitions. A retry does not help. */
+const SHARE_LIMIT_ERRORS: readonly number[] = [ErrorCode.INVALID_REQUEST, ErrorCode.GROUP_MAX_SIZE_REACHED]
 
 export class OffsetRound {
   /** False if a group may have been missed. */
@@ -124,7 +129,13 @@ export class OffsetRound {
 
   async #copy(nodeId: number, groupIds: readonly string[]): Promise<void> {
     const fetched = new Map<string, SourceGroup['topics']>()
-    for (const [groupId, topics] of await fetchOffsets(this.#source, nodeId, groupIds)) {
+    const committed = await fetchOffsets(this.#source, nodeId, groupIds)
+    // Only a group without committed offsets can be a share group.
+    const others = [...committed].flatMap(([id, topics]) =>
+      topics instanceof SourceError || topics.length > 0 ? [] : [id],
+    )
+    const shared = await fetchShareOffsets(this.#source, nodeId, others)
+    for (const [groupId, topics] of new Map([...committed, ...shared])) {
       if (topics instanceof SourceError) this.#fail([groupId], topics)
       else fetched.set(groupId, topics)
     }
@@ -136,7 +147,7 @@ export class OffsetRound {
         const topic = topics.get(name)
         return topic === undefined ? [] : [this.#capped(groupId, topic, partitions, ends)]
       })
-      return this.#attempt([groupId], () => this.#commit(groupId, offsets))
+      return this.#attempt([groupId], () => this.#commit(groupId, offsets, shared.has(groupId)))
     })
     await Promise.all(commits)
   }
@@ -188,14 +199,30 @@ export class OffsetRound {
     return { name, topicId, partitions }
   }
 
-  async #commit(groupId: string, offsets: readonly MirroredTopicOffsets[]): Promise<void> {
-    const { groups, metadata } = this.#context
+  async #commit(groupId: string, offsets: readonly MirroredTopicOffsets[], isShare: boolean): Promise<void> {
     const topics = offsets.filter(({ partitions }) => partitions.length > 0)
+    if (topics.length === 0) return
+    if (!isShare) return this.#write(groupId, (shard) => shard.offsets.commitMirrored(groupId, topics))
+    try {
+      await this.#context.groups.withShares(() =>
+        this.#write(groupId, ({ share }) => share.states.commitMirrored(groupId, topics)),
+      )
+    } catch (error) {
+      if (!(error instanceof KafkaError && SHARE_LIMIT_ERRORS.includes(error.code))) throw error
+      throw new SourceError('Unsupported', `a share group cannot be copied: ${error.message}`)
+    }
+  }
+
+  async #write(
+    groupId: string,
+    commit: (shard: GroupShard) => CoordinatorResult<GroupRecord, MirroredCommit>,
+  ): Promise<void> {
+    const { groups, metadata } = this.#context
     const partition = groups.partitionFor(groupId) ?? -1
-    for (let isDone = topics.length === 0; !isDone;) {
+    for (let isDone = false; !isDone;) {
       if (metadata.partition(GROUP_METADATA_TOPIC, partition)?.leaderEpoch !== this.#plan.shards.get(partition))
         throw new KafkaError(ErrorCode.NOT_COORDINATOR)
-      const result = await groups.writeShard(partition, (shard) => shard.offsets.commitMirrored(groupId, topics))
+      const result = await groups.writeShard(partition, commit)
       isDone = result.isDone
       if (isDone) (result.isSkipped ? this.skippedGroups : this.copiedGroups).add(groupId)
     }
@@ -231,11 +258,16 @@ export class OffsetRound {
 }
 
 /** The groups with copied offsets in one of the topics. */
-function copiedIn({ offsets: { offsets } }: GroupShard, topics: ReadonlyMap<string, unknown>): string[] {
-  return [...offsets.groupIds()].filter((groupId) =>
+function copiedIn({ offsets: { offsets }, share }: GroupShard, topics: ReadonlyMap<string, TopicImage>): string[] {
+  const topicIds = new Set(topics.values().map(({ topicId }) => topicId))
+  const shareGroups = share.groups
+    .values()
+    .filter(({ states }) => states.entries().some(([topicId, each]) => topicIds.has(topicId) && areMirrored(each)))
+  const consumerGroups = [...offsets.groupIds()].filter((groupId) =>
     offsets
       .of(groupId)
       .entries()
       .some(([name, partitions]) => topics.has(name) && partitions.values().every(({ isMirrored }) => isMirrored)),
   )
+  return [...consumerGroups, ...shareGroups.map(({ groupId }) => groupId)]
 }

@@ -8,6 +8,10 @@ import {
 } from '../../protocol/messages/09-offset-fetch.ts'
 import { findCoordinatorRequest, findCoordinatorResponse } from '../../protocol/messages/10-find-coordinator.ts'
 import { listGroupsRequest, listGroupsResponse } from '../../protocol/messages/16-list-groups.ts'
+import {
+  describeShareGroupOffsetsRequest,
+  describeShareGroupOffsetsResponse,
+} from '../../protocol/messages/90-describe-share-group-offsets.ts'
 import { refusal, type SourceCluster } from '../source-cluster.ts'
 
 type Source = Pick<SourceCluster, 'send'>
@@ -16,12 +20,19 @@ export type SourceGroup = OffsetFetchResponse['groups'][number]
 const LIST_GROUPS = { apiVersion: 4, request: listGroupsRequest, response: listGroupsResponse } as const
 const FIND_COORDINATOR = { apiVersion: 4, request: findCoordinatorRequest, response: findCoordinatorResponse } as const
 const OFFSET_FETCH = { apiVersion: 8, request: offsetFetchRequest, response: offsetFetchResponse } as const
+const SHARE_OFFSETS = {
+  apiVersion: 0,
+  request: describeShareGroupOffsetsRequest,
+  response: describeShareGroupOffsetsResponse,
+} as const
+/** The source has share groups turned off, or the group is not one. */
+const NO_SHARE_GROUP: readonly (number | undefined)[] = [ErrorCode.UNSUPPORTED_VERSION, ErrorCode.GROUP_ID_NOT_FOUND]
 
-/** Those that one broker coordinates and that the Mirror's user may describe. Share groups have no committed offsets. */
+/** Those that one broker coordinates and that the Mirror's user may describe. */
 export async function listGroups(source: Source, nodeId: number): Promise<string[]> {
   const { errorCode, groups } = await source.send(nodeId, LIST_GROUPS, { statesFilter: [] })
   if (errorCode !== ErrorCode.NONE) throw refusal(errorCode, 'its list of groups')
-  return groups.filter(({ protocolType }) => protocolType !== 'share').map(({ groupId }) => groupId)
+  return groups.map(({ groupId }) => groupId)
 }
 
 /** The node id of each group's coordinator, or the error. */
@@ -55,6 +66,40 @@ export async function fetchOffsets(
       return [groupId, isAnswer ? found.topics : groupError(found?.errorCode)]
     }),
   )
+}
+
+/** The start offsets of the share groups among them, in the form of committed offsets, or the error. */
+export async function fetchShareOffsets(
+  source: Source,
+  nodeId: number,
+  groupIds: readonly string[],
+): Promise<Map<string, SourceGroup['topics'] | SourceError>> {
+  const fetched = new Map<string, SourceGroup['topics'] | SourceError>()
+  if (groupIds.length === 0) return fetched
+  let response
+  try {
+    response = await source.send(nodeId, SHARE_OFFSETS, {
+      groups: groupIds.map((groupId) => ({ groupId, topics: null })),
+    })
+  } catch (error) {
+    if (!(error instanceof SourceError)) throw error
+    // A source without the API has no share groups.
+    return error.reason === 'Unsupported' ? fetched : new Map(groupIds.map((groupId) => [groupId, error]))
+  }
+  const byId = new Map(response.groups.map((each) => [each.groupId, each]))
+  for (const groupId of groupIds) {
+    const found = byId.get(groupId)
+    if (found?.errorCode === ErrorCode.NONE) {
+      const topics = found.topics.map(({ topicName, topicId, partitions }) => ({
+        ...{ name: topicName, topicId },
+        partitions: partitions.map(({ partitionIndex, errorCode, startOffset }) => ({
+          ...{ partitionIndex, errorCode, committedOffset: startOffset, committedLeaderEpoch: -1, metadata: '' },
+        })),
+      }))
+      fetched.set(groupId, topics)
+    } else if (!NO_SHARE_GROUP.includes(found?.errorCode)) fetched.set(groupId, groupError(found?.errorCode))
+  }
+  return fetched
 }
 
 function groupError(errorCode: number | undefined): SourceError {

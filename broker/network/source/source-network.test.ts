@@ -224,6 +224,14 @@ describe("the network to a Mirror's source", () => {
     assert.equal(await call(connection, FETCH), 'ok')
   })
 
+  it('fails only the request that the source does not serve, and keeps the connection', async () => {
+    const source = await serve()
+    source.maxVersion = 12
+    const connection = connect(source)
+    const [unserved, next] = await Promise.all([call(connection, FETCH), call(connection)])
+    assert.deepEqual([unserved.split(':')[0], next, source.sockets.length], ['Unsupported', 'ok', 1])
+  })
+
   it('names a source that is too old, silent or gone', async () => {
     const source = await serve()
     source.maxVersion = 12

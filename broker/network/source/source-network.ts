@@ -84,10 +84,10 @@ class SourceConnection implements PeerConnection {
   ): void {
     const onOutcome = (outcome: PeerOutcome<Response>): void => {
       if (this.#queue[0] !== waiting) return
-      if (!outcome.ok) {
-        this.#giveUp(outcome.error)
-        return
-      }
+      if (outcome.ok) finish(outcome)
+      else this.#giveUp(outcome.error)
+    }
+    const finish = (outcome: PeerOutcome<Response>): void => {
       waiting.timer.cancel()
       this.#queue.shift()
       this.#startFirst()
@@ -99,7 +99,12 @@ class SourceConnection implements PeerConnection {
         this.#giveUp(this.#unreachable(`did not answer within ${timeoutMs} ms`)),
       ),
       isFetch: api.request.apiKey === ApiKey.Fetch,
-      run: (session) => session.send(api, body, timeoutMs, onOutcome),
+      run: (session) => {
+        // A request that was never sent costs neither the connection nor the requests behind it.
+        const error = session.unsupported(api)
+        if (error === undefined) session.send(api, body, timeoutMs, onOutcome)
+        else finish({ ok: false, error })
+      },
       fail: (error) => done({ ok: false, error }),
     }
     this.#queue.push(waiting)

@@ -111,17 +111,19 @@ export class SourceSession {
   ): void {
     // The connection would open another socket, without a login.
     if (this.isEnded) throw this.#explain(new Error('the socket is closed'))
-    this.#checkVersion(api)
+    const unsupported = this.unsupported(api)
+    if (unsupported !== undefined) throw unsupported
     this.#connection.send(api, body, timeoutMs + TIMEOUT_MARGIN_MS, (outcome) =>
       done(outcome.ok ? outcome : { ok: false, error: this.#explain(outcome.error) }),
     )
   }
 
-  #checkVersion({ request, apiVersion }: PeerApi<Message, Message>): void {
-    if (this.#versions === undefined) return
+  /** The error, if the broker does not serve this version of the API. */
+  unsupported({ request, apiVersion }: PeerApi<Message, Message>): SourceError | undefined {
+    if (this.#versions === undefined) return undefined
     const range = this.#versions.find(({ apiKey }) => apiKey === request.apiKey)
-    if (range !== undefined && range.minVersion <= apiVersion && apiVersion <= range.maxVersion) return
-    throw new SourceError(
+    if (range !== undefined && range.minVersion <= apiVersion && apiVersion <= range.maxVersion) return undefined
+    return new SourceError(
       'Unsupported',
       `${authority(this.#endpoint)} does not serve ${request.name} version ${apiVersion}: a source must be Kafka 3.1 or later, or compatible`,
     )

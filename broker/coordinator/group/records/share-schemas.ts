@@ -61,7 +61,7 @@ export const partitionStateValue = value('SharePartitionStateValue', {
   topicName: string('0+'),
   initialPartitionCount: int32('0+', { about: "The topic's when the group first had state in it." }),
   stateEpoch: int32('0+'),
-  leaderEpoch: int32('0+', { about: '-1 until a leader has loaded this state epoch.' }),
+  leaderEpoch: int32('0+', { about: 'Until a leader has loaded this state epoch: -1, or -2 if a Mirror copied it.' }),
   startOffset: int64('0+', { about: '-1 until a leader has chosen one.' }),
   writeTimestamp: int64('0+'),
   stateBatches: array('0+', {

@@ -7,6 +7,7 @@ import type { ReadShareGroupStateRequest } from '../../../protocol/messages/84-r
 import type { WriteShareGroupStateRequest } from '../../../protocol/messages/85-write-share-group-state.ts'
 import type { CoordinatorResult } from '../../runtime/coordinator-shard.ts'
 import type { GroupShardContext } from '../group-shard-context.ts'
+import type { MirroredCommit, MirroredTopicOffsets } from '../offsets/mirrored-offsets.ts'
 import type { GroupRecord } from '../records/group-record.ts'
 import type { SharePartitionState } from '../records/share-schemas.ts'
 import type { NamedTopic } from '../topic-directory.ts'
@@ -14,9 +15,9 @@ import { limitReached, MAX_SHARE_STATES, requireShareGroup, ShareGroup, shareGro
 import {
   isWellFormed,
   merged,
+  MIRRORED_LEADER_EPOCH,
   newState,
   newStateEpoch,
-  NO_LEADER_EPOCH,
   NO_START_OFFSET,
   truncated,
 } from './stored-state.ts'
@@ -29,6 +30,7 @@ export interface OffsetReset {
   readonly topic: NamedTopic
   readonly partition: number
   readonly startOffset: number
+  readonly isMirrored?: true
 }
 
 /** So that a state fits one batch of records. Leaders stay below it. */
@@ -73,8 +75,7 @@ export class ShareStates {
   ): Result<SharePartitionState> {
     const stored = this.#require(groupId, topicId, partition, leaderEpoch)
     // After an unclean election, the offsets beyond the end of the state's epoch hold other records.
-    const next =
-      stored.leaderEpoch === NO_LEADER_EPOCH ? undefined : leaderEpochs.find(({ epoch }) => epoch > stored.leaderEpoch)
+    const next = stored.leaderEpoch < 0 ? undefined : leaderEpochs.find(({ epoch }) => epoch > stored.leaderEpoch)
     const cut = next && truncated(stored, next.startOffset)
     const state = { ...stored, leaderEpoch, ...(cut && { ...cut, stateEpoch: newStateEpoch(this.#context.random) }) }
     return { records: [stateRecord(groupId, topicId, partition, state)], reply: state }
@@ -129,9 +130,35 @@ export class ShareStates {
   reset(groupId: string, resets: readonly OffsetReset[]): Result<undefined> {
     const group = shareGroupOrNew(this.#context, groupId)
     group.validateDelete()
-    const added = resets.filter(({ topic, partition }) => group.states.get(topic.topicId)?.has(partition) !== true)
-    if (!this.#hasRoom(added.length)) throw tooManyStates()
-    return { records: resets.map((reset) => this.#newRecord(group, reset)), reply: undefined }
+    return { records: this.#resetRecords(group, resets), reply: undefined }
+  }
+
+  /**
+   * Resets to the start offsets that a Mirror read from its source (docs/design/mirroring.md, M10). Members of other topics
+   * may stay: no leader has loaded a state that this replaces.
+   */
+  commitMirrored(groupId: string, topics: readonly MirroredTopicOffsets[]): Result<MirroredCommit> {
+    if (this.#context.groups.has(groupId) && this.of(groupId) === undefined)
+      return { records: [], reply: { isDone: true, isSkipped: true } }
+    const group = shareGroupOrNew(this.#context, groupId)
+    const resets: OffsetReset[] = []
+    let isSkipped = false
+    for (const { name, topicId, partitions } of topics) {
+      const local = this.#context.topics.topic(name)
+      if (local?.topicId !== topicId) continue
+      const states = group.states.get(topicId)
+      if (group.isSubscribedTo(name) || (states !== undefined && !areMirrored(states))) {
+        isSkipped = true
+        continue
+      }
+      const topic = { ...local, topicName: name }
+      for (const { partition, offset: startOffset } of partitions) {
+        if (states?.get(partition)?.startOffset !== startOffset)
+          resets.push({ topic, partition, startOffset, isMirrored: true })
+      }
+    }
+    const records = this.#resetRecords(group, resets.slice(0, statesPerOperation(groupId)))
+    return { records, reply: { isDone: records.length === resets.length, isSkipped } }
   }
 
   /** Removes the state of these topics, or of all, a part at a time. The reply has the ids of the topics that this part touched. */
@@ -165,19 +192,22 @@ export class ShareStates {
     return count === 0 || this.#context.shareTotals().stateCount + count <= MAX_SHARE_STATES
   }
 
-  #newRecord(group: ShareGroup, { topic, partition, startOffset }: OffsetReset): GroupRecord {
+  #resetRecords(group: ShareGroup, resets: readonly OffsetReset[]): GroupRecord[] {
+    const added = resets.filter(({ topic, partition }) => group.states.get(topic.topicId)?.has(partition) !== true)
+    if (!this.#hasRoom(added.length)) throw tooManyStates()
+    return resets.map((reset) => this.#newRecord(group, reset))
+  }
+
+  #newRecord(group: ShareGroup, { topic, partition, startOffset, isMirrored }: OffsetReset): GroupRecord {
     const { clock, random } = this.#context
     const fields = {
       topicName: topic.topicName,
       initialPartitionCount: initialPartitionCount(group, topic),
       startOffset,
     }
-    return stateRecord(
-      group.groupId,
-      topic.topicId,
-      partition,
-      newState({ ...fields, writeTimestamp: clock.wallMs() }, random),
-    )
+    const state = newState({ ...fields, writeTimestamp: clock.wallMs() }, random)
+    const value = isMirrored ? { ...state, leaderEpoch: MIRRORED_LEADER_EPOCH } : state
+    return stateRecord(group.groupId, topic.topicId, partition, value)
   }
 
   #require(groupId: string, topicId: string, partition: number, leaderEpoch: number): SharePartitionState {
@@ -187,6 +217,11 @@ export class ShareStates {
     if (leaderEpoch < stored.leaderEpoch) throw new KafkaError(ErrorCode.FENCED_LEADER_EPOCH)
     return stored
   }
+}
+
+/** Whether a group's states in a topic are all as a Mirror copied them. */
+export function areMirrored(states: ReadonlyMap<number, SharePartitionState>): boolean {
+  return states.values().every(({ leaderEpoch }) => leaderEpoch === MIRRORED_LEADER_EPOCH)
 }
 
 function initialPartitionCount(group: ShareGroup, { topicId, partitionCount }: NamedTopic): number {

@@ -10,7 +10,9 @@ export type StateBatch = SharePartitionState['stateBatches'][number]
 type Progress = Pick<SharePartitionState, 'startOffset' | 'stateBatches'>
 
 export const NO_START_OFFSET = -1
-export const NO_LEADER_EPOCH = -1
+const NO_LEADER_EPOCH = -1
+/** In its place while a state is as a Mirror copied it. A leader's load and a reset both replace it. */
+export const MIRRORED_LEADER_EPOCH = -2
 
 const ARCHIVING = 1
 const FINAL = 2
