@@ -3,6 +3,7 @@
  * unless the drill has promoted it, and audits it.
  */
 import assert from 'node:assert/strict'
+import { groupPartition } from '../../broker/coordinator/group/group-coordinator.ts'
 import { clusterStateRef } from '../../crds/types/cluster-state.ts'
 import { QUIET_MS } from '../../crds/types/mirror.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
@@ -176,12 +177,23 @@ const DRILLS = {
       await drill.destination.applyMirror()
     }),
 
-  /** M5 and M10: the group's offset lies within the copy, but belongs to the other history. */
-  shorterAfterFailover: (drill) =>
-    diverge(drill, async (partition) => {
-      drill.write(partition, 'e')
-      await drill.failOver()
-    }),
+  /** M5 and M10: the group's coordinator answers, with an offset of the other history, before the partition's leader does. */
+  async uncheckedHistory(drill) {
+    const { world, brokers, source } = drill.cluster
+    const partition = drill.createTopic()
+    drill.write(partition, 'a', 'b', 'c', 'd')
+    await drill.catchUp(partition)
+    const leaderId = (groupPartition(FOLLOWING_GROUP, source.brokers.length) + 1) % source.brokers.length
+    for (const { name } of brokers) world.network.cut(source.brokers[leaderId]?.host ?? '', name)
+    partition.elect(leaderId, 2)
+    drill.write(partition, 'e')
+    partition.replicate()
+    partition.commit(FOLLOWING_GROUP, 3)
+    await drill.client.sleep(5 * TWO_ROUNDS_MS)
+    world.network.mendAll()
+    await drill.untilStopped('Diverged')
+    await drill.untilGroupOffset(FOLLOWING_GROUP, -1)
+  },
 
   /** M5: the last batch is the same in both histories. */
   resentBatch: (drill) =>

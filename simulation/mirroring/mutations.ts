@@ -182,7 +182,7 @@ const ROWS = [
     file: 'broker/handlers/02-list-offsets.ts',
     find: '(leadership?.confirmedSourceEpoch ?? -Infinity) >= sourceLeaderEpoch',
     replace: 'true',
-    mirroring: 'shorterAfterFailover',
+    mirroring: 'uncheckedHistory',
   },
   {
     name: 'M11: an incomplete copy of the offsets counts as final',
