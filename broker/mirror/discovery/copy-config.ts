@@ -72,6 +72,16 @@ export function copyConfig(own: Config, described: DescribedConfig | undefined, 
   return Object.fromEntries(Object.entries(config).filter(([name]) => !exceedsRetention(config, name)))
 }
 
+/**
+ * For a copy that cannot take its new configs: the old ones must not delete what the source now keeps. Its log start still
+ * follows the source's (M8).
+ */
+export function keepingAll(own: Config, described: DescribedConfig | undefined): Config {
+  const policy = described?.configs.find(({ name }) => name === 'cleanup.policy')?.value
+  const isCompacted = policy?.includes('compact') === true
+  return { ...own, 'retention.ms': '-1', 'retention.bytes': '-1', ...(!isCompacted && { 'cleanup.policy': 'delete' }) }
+}
+
 function checked(name: string, value: string): string {
   try {
     return parseTopicConfig(name, value).text

@@ -134,6 +134,24 @@ describe('Discovery', () => {
     assert.deepEqual(metadata.partition('orders', 1)?.mirror, { ...ORIGIN, state: 'following' })
   })
 
+  for (const [what, config, overrides] of [
+    ["the Mirror's", {}, { 'retension.ms': '1' }],
+    ["the source's", { 'segment.ms': '0' }, {}],
+  ] as const) {
+    it(`deletes nothing by its old configs while one of ${what} is refused`, async () => {
+      topics.set('orders', { config: { 'cleanup.policy': 'compact,delete', 'retention.ms': '1000' } })
+      await pass()
+      topics.set('orders', { config: { ...config, 'retention.ms': '9000' } })
+      assert.deepEqual(await pass({ config: overrides }), { orders: 'InvalidTopic' })
+      assert.deepEqual((await specOf('orders'))?.config, SOURCE_CONFIG)
+      const { metadata } = cluster.broker
+      await metadata.waitFor(() => metadata.topicResource('orders')?.spec.config['retention.ms'] === '-1')
+      topics.set('orders', { config: { 'retention.ms': '9000' } })
+      assert.deepEqual(await pass({ config: {} }), {})
+      assert.equal((await specOf('orders'))?.config['retention.ms'], '9000')
+    })
+  }
+
   it('names what keeps each topic from being copied, and copies the others', async () => {
     await cluster.createTopic('local')
     topics.set('local', {})

@@ -12,7 +12,7 @@ import { SourceError } from '../../peers/source-error.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { MirrorContext } from '../mirror-context.ts'
 import type { SourceCluster, SourceMetadata } from '../source-cluster.ts'
-import { copyConfig, describeConfigs, type DescribedConfig } from './copy-config.ts'
+import { copyConfig, keepingAll, describeConfigs, type DescribedConfig } from './copy-config.ts'
 import { findSourceAdvances } from './source-advance.ts'
 import { isSelected, selectTopics, type SourceTopic } from './topic-selection.ts'
 
@@ -121,6 +121,7 @@ export class Discovery {
       } catch (error) {
         if (!(error instanceof SourceError)) throw error
         problems.set(name, error.problem)
+        if (error.reason === 'InvalidTopic') writes.set(name, () => this.#keepAll(name, topic, configs.get(name)))
       }
     }
     // Configs are described by name. The retention of a successor must not delete the records of its predecessor (M6).
@@ -132,10 +133,23 @@ export class Discovery {
         problems.set(name, { reason: 'InvalidTopic', message: 'the topic or the Mirror has just changed; retrying' })
         return
       }
-      const { errorMessage } = await write()
+      const { errorCode, errorMessage } = await write()
+      if (errorCode === ErrorCode.INVALID_CONFIG) await this.#keepAll(name, followed.get(name), configs.get(name))
       if (errorMessage !== null) problems.set(name, { reason: 'InvalidTopic', message: errorMessage })
     })
     return new Map([...problems, ...(await findSourceAdvances(this.#source, metadata, promoted))])
+  }
+
+  async #keepAll(
+    name: string,
+    topic: SourceTopic | undefined,
+    described: DescribedConfig | undefined,
+  ): Promise<AdminOutcome> {
+    const resource = this.#context.metadata.topicResource(name)
+    if (resource?.spec.mirror === undefined || resource.spec.mirror.topicId !== topic?.topicId) return SUCCESS
+    const { partitions, config } = resource.spec
+    const kept = keepingAll(config, described)
+    return isDeepStrictEqual(config, kept) ? SUCCESS : await this.#context.topics.updateCopy(resource, partitions, kept)
   }
 
   /** The list of all topics omits those that the login may not describe, so names without a wildcard are asked for too. */
