@@ -5,7 +5,7 @@ metadata:
   name: mirrors.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 32b0665668678d6e
+    ottla.dev/definition: 0eb3741491c69534
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -145,7 +145,7 @@ spec:
                           - Planned
                           - Forced
                       offsetGap:
-                        description: 'With Forced: the offsets to skip before the first new record. It must exceed the lag. Default: 10000000.'
+                        description: 'With Forced: the offsets to skip before the first new record. It must exceed the lag. Default: 10000000, or twice the last known lag if that is more.'
                         type: integer
                         format: int64
                         minimum: 0
@@ -290,6 +290,10 @@ spec:
                         type: string
                       lostOffsets:
                         description: Offsets that the source deleted before they were copied, since the leaders started.
+                        type: integer
+                        format: int64
+                      lastKnownLag:
+                        description: 'While the lag is unknown: its last value.'
                         type: integer
                         format: int64
                       blockedBy:

@@ -30,7 +30,8 @@ promote:
                         its host and httpPort are the default of --http
   --all                 every topic that the Mirror copies
   --force               do not wait for the source; records that are not copied yet are lost
-  --offset-gap N        with --force: offsets to skip before the first new record (default ${DEFAULT_OFFSET_GAP})
+  --offset-gap N        with --force: offsets to skip before the first new record
+                        (default ${DEFAULT_OFFSET_GAP}, or twice the last known lag if that is more)
   --timeout SECONDS     exit with 1 after this time (default ${DEFAULT_TIMEOUT_SECONDS}); the request stays. 0: only request, and exit with 0
   --cancel              withdraw a request that is still waiting
 `
@@ -76,7 +77,9 @@ async function statusCommand(args: string[]): Promise<void> {
   if (extra !== undefined) throw usageError(`unexpected '${extra}'`)
   const view = await withTarget(values, (target) => target.read())
   const mirrors = name === undefined ? view.mirrors : [findMirror(view, name)]
-  const text = mirrors.map((mirror) => statusText(mirror, view.nowMs)).join('\n') || 'There are no Mirrors.\n'
+  const text =
+    mirrors.map((mirror) => statusText(mirror, view.nowMs)).join('\n') ||
+    'There are no Mirrors. The copies of a deleted one stay read-only: create it again to promote them.\n'
   process.stdout.write(values.json === true ? `${JSON.stringify({ ...view, mirrors }, null, 2)}\n` : text)
 }
 

@@ -133,11 +133,10 @@ describe('ottla mirror', () => {
   })
 
   it('requests nothing if one topic cannot be promoted', async () => {
-    topics.push(topic({ name: 'cut', state: 'Stopped' }), topic({ name: 'far', lag: 20_000_000 }))
+    topics.push(topic({ name: 'cut', state: 'Stopped' }))
     await assert.rejects(run({ mirror: 'new' }), /no Mirror 'new', only old/)
     await assert.rejects(run({ topics: ['orders', 'typo'] }), /no topic 'typo'/)
     await assert.rejects(run({ topics: 'all' }), /cut has stopped; --force/)
-    await assert.rejects(run({ topics: 'all', mode: 'Forced' }), /far lags by 20000000 offsets/)
     assert.deepEqual(promotions, [])
   })
 

@@ -2,7 +2,7 @@
 import type { MirroredTopicView, MirrorView } from '../../broker/web/api/mirrors.ts'
 import type { Clock } from '../../common/clock.ts'
 import type { Timers } from '../../common/timers.ts'
-import { DEFAULT_OFFSET_GAP, type Promotion } from '../../crds/types/mirror.ts'
+import type { Promotion } from '../../crds/types/mirror.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { findMirror, type MirrorTarget } from './mirror-target.ts'
 import { problemText, skippedGroupsText } from './status-text.ts'
@@ -45,8 +45,9 @@ export async function promote(context: PromoteContext, request: PromoteRequest):
   const gap = offsetGap === undefined ? {} : { offsetGap }
   const changes = new Map(requested.map(({ name: topic }) => [topic, { topic, mode, ...gap }]))
   if (changes.size > 0) await target.changePromotions(request.mirror, changes)
-  for (const { name, lag, state } of requested) {
-    const loss = mode === 'Forced' && state !== 'Promoting' ? `; offsets not copied: ${lag ?? 'unknown'}` : ''
+  for (const { name, lag, lastKnownLag, state } of requested) {
+    const lost = lag ?? (lastKnownLag === undefined ? 'unknown' : `unknown, last seen ${lastKnownLag}`)
+    const loss = mode === 'Forced' && state !== 'Promoting' ? `; offsets not copied: ${lost}` : ''
     print(`${name}: ${mode.toLowerCase()} promotion requested${loss}`)
   }
   if (hasNoGroups(mirror)) print(NO_GROUPS)
@@ -85,13 +86,11 @@ function hasNoGroups({ offsets }: MirrorView): boolean {
   return offsets === undefined || (offsets.copiedAt !== undefined && offsets.groups + offsets.skippedGroups === 0)
 }
 
-function checkPromotable({ name, state, problem, lag = 0 }: MirroredTopicView, request: PromoteRequest): void {
+function checkPromotable({ name, state, problem }: MirroredTopicView, request: PromoteRequest): void {
   const why = problem === undefined ? '' : ` (${problemText(problem)})`
   if (state === 'NotCopied') throw new UsageError(`${name} is not copied${why}`)
   if (state === 'Stopped' && request.mode === 'Planned')
     throw new UsageError(`the copy of ${name} has stopped${why}; --force promotes what it has`)
-  if (request.mode === 'Forced' && request.offsetGap === undefined && lag > DEFAULT_OFFSET_GAP)
-    throw new UsageError(`${name} lags by ${lag} offsets, more than the default gap: pass a larger --offset-gap`)
 }
 
 async function awaitPromoted(context: PromoteContext, request: PromoteRequest, waiting: Set<string>): Promise<void> {
@@ -148,7 +147,9 @@ function notRequested(name: string): CommandFailure {
 
 function stepOf({ blockedBy, blockedByMessage, problem }: MirroredTopicView, mirror: MirrorView): string {
   const cause =
-    blockedBy === 'GroupOffsets' ? mirror.offsets?.problem : blockedBy === 'Problem' && (problem ?? mirror.problem)
+    blockedBy === 'GroupOffsets'
+      ? mirror.offsets?.problem
+      : blockedBy === 'Problem' && (problem ?? mirror.problem ?? mirror.offsets?.problem)
   return `waiting: ${blockedByMessage ?? 'the promotion is about to begin'}${cause ? ` (${problemText(cause)})` : ''}`
 }
 

@@ -26,7 +26,7 @@ import { conditions, manifestConfigMap } from './parts.ts'
 import { integer, list, map, object, oneOf, optional, text, truth, type Schema } from './schema.ts'
 
 const PORT = '([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])'
-const HOST_AND_PORT = new RegExp(`^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\]):${PORT}$`)
+export const HOST_AND_PORT = new RegExp(`^([A-Za-z0-9._-]+|\\[[0-9A-Fa-f:.]+\\]):${PORT}$`)
 const MAX_PATTERNS = 1000
 const topicPattern = text(undefined, { pattern: /^[a-zA-Z0-9._*-]+$/, maxSize: MAX_TOPIC_NAME_LENGTH })
 
@@ -70,7 +70,7 @@ const promotion = object<Promotion>(
     ),
     offsetGap: optional(
       integer(
-        `With Forced: the offsets to skip before the first new record. It must exceed the lag. Default: ${DEFAULT_OFFSET_GAP}.`,
+        `With Forced: the offsets to skip before the first new record. It must exceed the lag. Default: ${DEFAULT_OFFSET_GAP}, or twice the last known lag if that is more.`,
         { min: 0, max: MAX_OFFSET_GAP },
       ),
     ),
@@ -168,6 +168,7 @@ const status = object<MirrorStatus>('The observed state of the Mirror.', {
         state: oneOf('Switch clients once it is Promoted.', MIRRORED_TOPIC_STATES),
         partitions: integer('The number of partitions here.'),
         ...progress,
+        lastKnownLag: optional(integer('While the lag is unknown: its last value.')),
         blockedBy: optional(
           oneOf('What a planned promotion waits for.', Object.keys(PROMOTION_BLOCKERS) as PromotionBlocker[]),
         ),

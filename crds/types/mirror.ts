@@ -18,7 +18,7 @@ export interface Promotion {
   readonly topic: string
   /** Default: Planned. */
   readonly mode?: 'Planned' | 'Forced'
-  /** For Forced: the offsets to skip before the first local record. Default: {@link DEFAULT_OFFSET_GAP}. */
+  /** For Forced: the offsets to skip before the first local record. Default: {@link DEFAULT_OFFSET_GAP}, or twice the lag if that is more. */
   readonly offsetGap?: number
 }
 
@@ -61,6 +61,8 @@ export interface MirroredTopicStatus {
   readonly partitions: number
   /** Absent while unknown, and from `Promoting` on. */
   readonly lag?: number
+  /** In place of an unknown lag. */
+  readonly lastKnownLag?: number
   readonly caughtUpAt?: string
   readonly lostOffsets?: number
   /** Also set if no promotion is requested. */
@@ -102,7 +104,12 @@ export interface MirroredFrom {
 }
 
 /** These end the copy of a partition for good. */
-export type StopReason = 'Diverged' | 'Stale'
+export type StopReason = keyof typeof STOP_MESSAGES
+
+export const STOP_MESSAGES = {
+  Diverged: 'the source no longer has the records that were copied, as after an unclean election',
+  Stale: 'the source may have removed tombstones or transaction markers before they were copied',
+} as const
 
 /** Part of a partition's entry (M1). The operator writes `following` and `sealing`; the leader writes the rest. */
 export interface PartitionMirror extends MirroredFrom {

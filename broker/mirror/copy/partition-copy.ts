@@ -2,7 +2,7 @@
  * The copy of one partition during one local leadership: decides what may be appended (M5, M7, M8). It only ever appends, and
  * moves the log start. A method that throws a SourceError has the copy resumed later, from `resume`.
  */
-import type { MirroredFrom, PartitionMirror, StopReason } from '../../../crds/types/mirror.ts'
+import { STOP_MESSAGES, type MirroredFrom, type PartitionMirror, type StopReason } from '../../../crds/types/mirror.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import type { Leadership, Partition } from '../../replication/partition.ts'
@@ -20,11 +20,6 @@ export interface SourceLog {
 }
 
 const MIN_RECORD_INTERVAL_MS = 10_000
-
-const STOP_MESSAGES: Readonly<Record<StopReason, string>> = {
-  Diverged: 'the source no longer has the records that were copied, as after an unclean election',
-  Stale: 'the source may have removed tombstones or transaction markers before they were copied',
-}
 
 export class PartitionCopy {
   readonly partition: Partition

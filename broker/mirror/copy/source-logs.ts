@@ -1,16 +1,14 @@
 /** Asks a leader of the source about its logs, before their copies resume. */
 import { ErrorCode } from '../../protocol/error-codes.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../../protocol/messages/02-list-offsets.ts'
 import {
   offsetForLeaderEpochRequest,
   offsetForLeaderEpochResponse,
 } from '../../protocol/messages/23-offset-for-leader-epoch.ts'
 import { partitionKey } from '../../../crds/types/partition-slice.ts'
-import { refusal, type SourceCluster } from '../source-cluster.ts'
+import { LIST_OFFSETS, refusal, type SourceCluster } from '../source-cluster.ts'
 import type { PartitionCopy } from './partition-copy.ts'
 import { malformed } from './source-batches.ts'
 
-const LIST_OFFSETS_API = { request: listOffsetsRequest, response: listOffsetsResponse, apiVersion: 7 }
 const EPOCH_END_API = { request: offsetForLeaderEpochRequest, response: offsetForLeaderEpochResponse, apiVersion: 4 }
 const EARLIEST = -2
 /** Until a new leader's high watermark has reached its epoch, this gets OFFSET_NOT_AVAILABLE (KIP-207). */
@@ -41,7 +39,7 @@ async function listOffsets(
   copies: readonly PartitionCopy[],
   timestamp: number,
 ): Promise<Map<string, { errorCode: number; offset: number }>> {
-  const { topics } = await source.send(nodeId, LIST_OFFSETS_API, {
+  const { topics } = await source.send(nodeId, LIST_OFFSETS, {
     replicaId: CONSUMER,
     topics: byTopic(copies).map(([name, ofTopic]) => ({
       name,

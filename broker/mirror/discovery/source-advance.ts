@@ -3,11 +3,9 @@ import type { MirrorProblem } from '../../../crds/types/mirror.ts'
 import type { MetadataCache } from '../../metadata/metadata-cache.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../../protocol/messages/02-list-offsets.ts'
-import { refusal, type SourceCluster } from '../source-cluster.ts'
+import { LIST_OFFSETS, refusal, type SourceCluster } from '../source-cluster.ts'
 import type { SourceTopic } from './topic-selection.ts'
 
-const LIST_OFFSETS = { request: listOffsetsRequest, response: listOffsetsResponse, apiVersion: 7 }
 const LATEST = -1n
 
 /** By topic name: `SourceAdvanced`, or why that could not be checked. */

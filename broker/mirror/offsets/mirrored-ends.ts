@@ -3,9 +3,8 @@ import { NO_LEADER, partitionKey, type PartitionEntry } from '../../../crds/type
 import type { TopicImage } from '../../metadata/metadata-cache.ts'
 import type { PeerPool } from '../../peers/peer-pool.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../../protocol/messages/02-list-offsets.ts'
+import { LIST_OFFSETS } from '../source-cluster.ts'
 
-const LIST_OFFSETS = { apiVersion: 7, request: listOffsetsRequest, response: listOffsetsResponse } as const
 const LATEST = -1
 
 export interface DescribedTopic extends TopicImage {

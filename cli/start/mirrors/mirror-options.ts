@@ -1,6 +1,6 @@
 /** `mirrors` and `mirrorHosts` of the config file: the specs of Mirrors, with files in place of a Secret. */
 import { MIRROR_HOST_PATTERN } from '../../../crds/rules/mirror-hosts.ts'
-import { mirrorSchema } from '../../../crds/schemas/mirror.ts'
+import { HOST_AND_PORT, mirrorSchema } from '../../../crds/schemas/mirror.ts'
 import { mirrorHosts } from '../../../crds/schemas/mirror-hosts.ts'
 import { object, optional, text } from '../../../crds/schemas/schema.ts'
 import type { MirrorSource, MirrorSpec } from '../../../crds/types/mirror.ts'
@@ -66,6 +66,10 @@ function parseMirror(item: unknown, at: string): ConfiguredMirror {
   if (name === undefined) throw new UsageError(`${at}.name is missing`)
   if ('secretName' in source || 'password' in source) {
     throw new UsageError(`${at}.source takes its secrets from files: caFile, passwordFile, certFile and keyFile`)
+  }
+  const servers = source['bootstrapServers']
+  if (Array.isArray(servers) && !servers.every((each) => HOST_AND_PORT.test(String(each)))) {
+    throw new UsageError(`${at}.source.bootstrapServers must each be HOST:PORT, like kafka.example.com:9093`)
   }
   const configs = isMap(config)
     ? Object.fromEntries(Object.entries(config).map(([key, value]) => [key, scalar(at, key, value)]))

@@ -100,9 +100,11 @@ describe('the Mirror controller', () => {
   it('holds a planned promotion until nothing blocks it', async () => {
     await edit({ promote: PLANNED })
     const problem = { reason: 'SourceUnreachable', message: 'down' } as const
+    const offsets = { partitions: [0], promotedTopicIds: [], groups: 0, skippedGroups: 0, skippedGroupNames: [] }
     const cases: [Partial<TopicCopyReport>, Partial<MirrorReport>, string][] = [
       [{ problem }, {}, 'Problem'],
       [{}, { discovery: { problem, problems: {} } }, 'Problem'],
+      [{}, { offsets: { ...offsets, problem } }, 'Problem'],
       [{}, { revision: 'earlier' }, 'NoReport'],
       [{}, { discovery: { revision: 'earlier', problems: {} } }, 'NoReport'],
       [{ partitions: 2, quietPartitions: 2 }, {}, 'NoReport'],
@@ -142,6 +144,19 @@ describe('the Mirror controller', () => {
     assert.deepEqual((await mirrors())[1], { ...ORIGIN, state: 'sealing', offsetGap: 10_000_000, stopped: 'Diverged' })
     for (const id of [0, 1]) await setMirror(id, { state: 'promoted' })
     assert.equal((await topicStatus()).state, 'Promoted')
+  })
+
+  it('widens the default gap for the lag that was known before the source went down', async () => {
+    for (const id of [0, 1]) await report(id, { lag: 20_000_000 })
+    assert.equal((await topicStatus()).lag, 40_000_000)
+    await report(0, { partitions: 0 })
+    for (let i = 0; i < 2; i++) {
+      const { lag, lastKnownLag } = await topicStatus()
+      assert.deepEqual([lag, lastKnownLag], [undefined, 40_000_000])
+    }
+    await edit({ promote: [{ topic: NAME, mode: 'Forced' }] })
+    await reconcile()
+    assert.equal((await mirrors())[0]?.offsetGap, 80_000_000)
   })
 
   it('completes a promotion that has begun, even without the Mirror', async () => {

@@ -2,14 +2,15 @@
 import {
   DEFAULT_OFFSET_GAP,
   isReadOnly,
+  MAX_OFFSET_GAP,
   revisionOf,
+  STOP_MESSAGES,
   type DiscoveryReport,
   type Mirror,
   type MirroredTopicStatus,
   type MirrorProblem,
   type MirrorReport,
   type PromotionBlocker,
-  type StopReason,
   type TopicCopyReport,
 } from '../../../crds/types/mirror.ts'
 import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
@@ -30,17 +31,14 @@ export interface MirrorFacts {
   readonly offsetPartitionCount: number
 }
 
-const STOP_MESSAGES: Readonly<Record<StopReason, string>> = {
-  Diverged: 'the source no longer has the records that were copied',
-  Stale: 'the source may have compacted away tombstones or markers before they were copied',
-}
-
 /** The promotion that the topic's `following` partitions are to begin now. */
 export function dueSeal(topic: CopiedTopic, facts: MirrorFacts): Seal | undefined {
   const promotion = facts.mirror.spec.promote?.find((each) => each.topic === topic.name)
   if (promotion === undefined) return undefined
-  if (promotion.mode === 'Forced') return { offsetGap: promotion.offsetGap ?? DEFAULT_OFFSET_GAP }
-  const { state, blockedBy } = topicProgress(topic, facts)
+  const { state, blockedBy, lastKnownLag = 0, lag = lastKnownLag } = topicProgress(topic, facts)
+  if (promotion.mode === 'Forced') {
+    return { offsetGap: promotion.offsetGap ?? Math.min(Math.max(DEFAULT_OFFSET_GAP, 2 * lag), MAX_OFFSET_GAP) }
+  }
   return state === 'Following' && blockedBy === undefined ? {} : undefined
 }
 
@@ -79,8 +77,12 @@ function followingProgress(
   const [caughtUpAt] = isComplete && times.length === copies.length ? times.sort() : []
   const lostOffsets = sum((copy) => copy.lostOffsets)
   const discovery = discoveryOf(facts)
+  const offsetsProblem = [...facts.reports.values()].find(({ offsets }) => offsets?.problem)?.offsets?.problem
+  // When it matters, the source is down, and the leaders may have restarted.
+  const before = facts.mirror.status?.topics?.find(({ name }) => name === topic.name)
+  const lastKnownLag = lag === undefined ? (before?.lag ?? before?.lastKnownLag) : undefined
   const checks: readonly (readonly [PromotionBlocker, boolean])[] = [
-    ['Problem', (problem ?? discovery?.problem) !== undefined],
+    ['Problem', (problem ?? discovery?.problem ?? offsetsProblem) !== undefined],
     ['PartitionsMissing', topic.entries.length < topic.wantedPartitions],
     // A report from before the request may lack the last records, or a new partition.
     ['NoReport', lag === undefined || !isCurrent || discovery?.revision !== revisionOf(facts.mirror)],
@@ -92,6 +94,7 @@ function followingProgress(
   return {
     state: stopped === undefined ? 'Following' : 'Stopped',
     ...(lag !== undefined && { lag }),
+    ...(lastKnownLag !== undefined && { lastKnownLag }),
     ...(caughtUpAt !== undefined && { caughtUpAt }),
     ...(lostOffsets > 0 && { lostOffsets }),
     ...(blockedBy !== undefined && { blockedBy }),
