@@ -43,7 +43,7 @@ class World {
   readonly replica = {
     ...{ log: this.log, isLeader: true, leaderEpoch: 1, isEndOffsetKnown: true, stats: { bytesOut: 0 } },
     ...{ addReader: () => undefined, removeReader: () => undefined },
-    get highWatermark() {
+    get highWatermark(): number {
       return this.log.highWatermark
     },
   }

@@ -126,7 +126,9 @@ describe('a secured cluster', () => {
     const worker = (await openPython())([`127.0.0.1:${port}`, 'jobs', 'jobs', ...settings, ...login], (line) =>
       ledger.add(line),
     )
-    cleanup.defer(async () => void (await worker.stop()))
+    cleanup.defer(async () => {
+      await worker.stop()
+    })
     await waitFor('an acceptance', 60_000, () => {
       assert.equal(worker.exited, undefined, worker.recentErrors())
       return ledger.acceptedCount > 0 || undefined

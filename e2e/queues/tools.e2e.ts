@@ -51,7 +51,9 @@ describe("Kafka's tools", () => {
     const consumer = world.tools.start('kafka-console-share-consumer', [...args, '--topic', 'active'], (line) =>
       lines.push(line),
     )
-    cleanup.defer(async () => void (await consumer.stop()))
+    cleanup.defer(async () => {
+      await consumer.stop()
+    })
     await waitFor('the records', 60_000, () => lines.includes('e') || undefined)
 
     assert.match(await shareGroups('--describe --group active --members'), /console-share-consumer 1 active:0/)

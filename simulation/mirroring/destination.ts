@@ -82,7 +82,8 @@ export class Destination {
       groups: ['mirrored-*'],
       promote: [...this.promotions.values()],
     }
-    for (const client = newClient(); ; await client.sleep(300)) {
+    const client = newClient()
+    for (;;) {
       try {
         await createIfAbsent(this.#store, { kind: 'Mirror', metadata: MIRROR, spec })
         await this.#store.patch('Mirror', MIRROR, [{ op: 'add', path: '/spec', value: spec }])
@@ -90,6 +91,7 @@ export class Destination {
       } catch (error) {
         if (!(error instanceof StoreError)) throw error
       }
+      await client.sleep(300)
     }
   }
 

@@ -15,7 +15,8 @@ export function deadLetterPlan(brokerCount: number): TopicPlan {
 /** The offset of each record's first letter, by `group partition offset`. */
 export async function readDeadLetters(client: SimClient): Promise<Map<string, number>> {
   const letters = new Map<string, number>()
-  for (let fetchOffset = 0; ; await client.sleep(100)) {
+  for (let fetchOffset = 0, attempt = 0; ; attempt++) {
+    if (attempt > 0) await client.sleep(100)
     const leader = (await client.topic(DEAD_LETTERS))?.leaders.get(0)
     if (leader === undefined) continue
     const topics = [{ topic: DEAD_LETTERS, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1_000_000 }] }]

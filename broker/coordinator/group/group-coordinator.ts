@@ -44,8 +44,14 @@ import type {
   WriteShareGroupStateResponseInput,
 } from '../../protocol/messages/85-write-share-group-state.ts'
 import type { DescribeShareGroupOffsetsRequest } from '../../protocol/messages/90-describe-share-group-offsets.ts'
-import type { AlterShareGroupOffsetsRequest } from '../../protocol/messages/91-alter-share-group-offsets.ts'
-import type { DeleteShareGroupOffsetsRequest } from '../../protocol/messages/92-delete-share-group-offsets.ts'
+import type {
+  AlterShareGroupOffsetsRequest,
+  AlterShareGroupOffsetsResponseInput,
+} from '../../protocol/messages/91-alter-share-group-offsets.ts'
+import type {
+  DeleteShareGroupOffsetsRequest,
+  DeleteShareGroupOffsetsResponseInput,
+} from '../../protocol/messages/92-delete-share-group-offsets.ts'
 import type { ReplicaManager } from '../../replication/replica-manager.ts'
 import { CoordinatorRuntime, type CoordinatorStats, type ShardCounts } from '../runtime/coordinator-runtime.ts'
 import type { CoordinatorResult, InitialRecords, TransactionMarker } from '../runtime/coordinator-shard.ts'
@@ -82,6 +88,12 @@ export interface GroupCoordinatorDependencies {
 
 /** A tombstone for an offset that cannot exist. A deposed coordinator cannot commit it, so it returns no stale offset (T13). */
 const READ_BARRIER: GroupRecord = { type: 'OffsetCommit', key: { group: '', topic: '', partition: 0 }, value: null }
+
+interface FailedGroup {
+  readonly groupId: string
+  readonly errorCode: ErrorCode
+  readonly errorMessage: string
+}
 
 export class GroupCoordinator implements GroupViews {
   readonly stats = newGroupStats()
@@ -225,7 +237,9 @@ export class GroupCoordinator implements GroupViews {
   }
 
   /** One description per group, in order. */
-  async describeShareOffsets(groups: DescribeShareGroupOffsetsRequest['groups']) {
+  async describeShareOffsets(
+    groups: DescribeShareGroupOffsetsRequest['groups'],
+  ): Promise<(shareOffsets.GroupOffsets | FailedGroup)[]> {
     const described = await mapInTurns(groups, (group) =>
       this.#describe([group.groupId], ({ share }, groupId) => ({
         groupId,
@@ -235,12 +249,12 @@ export class GroupCoordinator implements GroupViews {
     return described.flat()
   }
 
-  async alterShareOffsets(request: AlterShareGroupOffsetsRequest) {
+  async alterShareOffsets(request: AlterShareGroupOffsetsRequest): Promise<AlterShareGroupOffsetsResponseInput> {
     const write = this.#shareStatesOf(request.groupId)
     return this.withShares(() => shareOffsets.alterOffsets(write, this.#topics, request))
   }
 
-  async deleteShareOffsets(request: DeleteShareGroupOffsetsRequest) {
+  async deleteShareOffsets(request: DeleteShareGroupOffsetsRequest): Promise<DeleteShareGroupOffsetsResponseInput> {
     return shareOffsets.deleteOffsets(this.#shareStatesOf(request.groupId), this.#topics, request)
   }
 
@@ -383,7 +397,7 @@ export class GroupCoordinator implements GroupViews {
   async #describe<T extends object>(
     groupIds: readonly string[],
     describe: (shard: GroupShard, groupId: string) => T,
-  ): Promise<(T | { groupId: string; errorCode: ErrorCode; errorMessage: string })[]> {
+  ): Promise<(T | FailedGroup)[]> {
     return mapInTurns(groupIds, async (groupId) => {
       try {
         return await this.#read(groupId, (shard) => describe(shard, groupId))

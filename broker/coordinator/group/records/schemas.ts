@@ -15,6 +15,8 @@ import {
   string,
   struct,
   uuid,
+  type Field,
+  type Message,
   type Decoded,
 } from '../../../protocol/schema.ts'
 
@@ -77,8 +79,11 @@ export const groupMetadataValue = data({
 })
 export type GroupMetadataValue = Decoded<typeof groupMetadataValue>
 
-export const groupIdKey = (name: string) => data({ name, versions: '0', fields: { groupId: string('0') } })
-export const memberKey = (name: string) =>
+type StringField = Field<string, string>
+
+export const groupIdKey = (name: string): Message<{ groupId: StringField }> =>
+  data({ name, versions: '0', fields: { groupId: string('0') } })
+export const memberKey = (name: string): Message<{ groupId: StringField; memberId: StringField }> =>
   data({ name, versions: '0', fields: { groupId: string('0'), memberId: string('0') } })
 
 export const consumerGroupMetadataKey = groupIdKey('ConsumerGroupMetadataKey')

@@ -111,7 +111,7 @@ export class ShareGroup implements Group {
   }
 
   /** Without the topics that are gone. */
-  named(assignment: TargetAssignment) {
+  named(assignment: TargetAssignment): { topicId: string; topicName: string; partitions: readonly number[] }[] {
     return [...assignment].flatMap(([topicId, partitions]) => {
       const topicName = this.#topics.topicNameById(topicId)
       return topicName === undefined ? [] : [{ topicId, topicName, partitions }]

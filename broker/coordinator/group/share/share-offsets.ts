@@ -17,6 +17,15 @@ import type { GroupRecord } from '../records/group-record.ts'
 import { statesPerOperation, type OffsetReset, type ShareStates } from './share-states.ts'
 import { finishedCount, NO_START_OFFSET } from './stored-state.ts'
 
+export interface GroupOffsets {
+  readonly groupId: string
+  readonly topics: {
+    readonly topicName: string
+    readonly topicId: string
+    readonly partitions: Record<'partitionIndex' | 'startOffset' | 'leaderEpoch' | 'finishedCount', number>[]
+  }[]
+}
+
 /** Runs an operation on the group's shard, and resolves once it is committed. */
 export type WriteStates = <T>(operation: (states: ShareStates) => CoordinatorResult<GroupRecord, T>) => Promise<T>
 
@@ -28,7 +37,7 @@ export function describeOffsets(
   states: ShareStates,
   topics: TopicDirectory,
   request: DescribeShareGroupOffsetsRequest['groups'][number],
-) {
+): GroupOffsets['topics'] {
   const byTopic = states.of(request.groupId)
   const wanted =
     request.topics ??

@@ -100,7 +100,11 @@ export class ShareStates {
    * Gives a state to the partitions that have none, as many as one operation may. `ready` counts each topic up to the first that is left.
    * Beyond the coordinator's limit it throws if `isNewSubscription`, and otherwise leaves them without.
    */
-  initialize(group: ShareGroup, topics: readonly NamedTopic[], isNewSubscription: boolean) {
+  initialize(
+    group: ShareGroup,
+    topics: readonly NamedTopic[],
+    isNewSubscription: boolean,
+  ): { records: GroupRecord[]; ready: NamedTopic[]; isDone: boolean } {
     const missing = topics.flatMap((topic) => {
       const states = group.states.get(topic.topicId)
       const partitions = Array.from({ length: topic.partitionCount }, (_, partition) => partition)
