@@ -58,7 +58,7 @@ describe('the page of a share group', () => {
         const view = (await (
           await fetch(`${brokers.webUrlOf(brokerId)}/api/v1/group?id=workers`)
         ).json()) as ClusterGroup
-        return view.delivery?.deadLettered === 3 ? view : undefined
+        return view.delivery?.deadLettered === 3 && view.delivery.pendingDeadLetters === 0 ? view : undefined
       })
       assert.deepEqual([type, lag, delivery?.inFlight], ['share', 18, 6])
       assert.deepEqual(
