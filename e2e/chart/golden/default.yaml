@@ -750,6 +750,7 @@ spec:
         'cleanup.policy': '((compact|delete)( *, *(compact|delete))*)?',
         'compression.gzip.level': '-1|[1-9]',
         'compression.type': 'uncompressed|zstd|lz4|snappy|gzip|producer',
+        'errors.deadletterqueue.group.enable': '(?i)false',
         'follower.replication.throttled.replicas': '[*]|([0-9]+:[0-9]+( *, *[0-9]+:[0-9]+)*)?',
         'leader.replication.throttled.replicas': '[*]|([0-9]+:[0-9]+( *, *[0-9]+:[0-9]+)*)?',
         'message.timestamp.type': 'CreateTime|LogAppendTime',
