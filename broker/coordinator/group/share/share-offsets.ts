@@ -70,13 +70,12 @@ export async function alterOffsets(
 ): Promise<AlterShareGroupOffsetsResponseInput> {
   const resets: OffsetReset[] = []
   const byTopic = mergeBy(wanted, ({ topicName, partitions }) => [topicName, partitions])
-  const responses = Array.from(byTopic, ([topicName, all]) => {
-    const partitions = distinctBy([...all], ({ partitionIndex }) => partitionIndex)
+  const responses = Array.from(byTopic, ([topicName, partitions]) => {
     const topic = topics.topic(topicName)
     return {
       topicName,
       topicId: topic?.topicId,
-      partitions: partitions.map(({ partitionIndex, startOffset }) => {
+      partitions: Array.from(partitions, ({ partitionIndex, startOffset }) => {
         if (topic === undefined || partitionIndex < 0 || partitionIndex >= topic.partitionCount)
           return { partitionIndex, ...UNKNOWN }
         if (startOffset < NO_START_OFFSET || !Number.isSafeInteger(startOffset))
