@@ -121,6 +121,7 @@ describe('the data path of three brokers', function () {
     assert.ok(majorCollections > 0, 'the trace reports major collections')
     majorCollections = 0
     await transfer('counted', 170e6)
-    assert.ok(majorCollections <= 12, `${majorCollections} major collections`)
+    // V8's timing gives 11 to 14. Without the block pool there are over 50.
+    assert.ok(majorCollections <= 26, `${majorCollections} major collections`)
   })
 })
