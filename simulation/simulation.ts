@@ -408,7 +408,10 @@ class Run {
     if (hasFailed()) return
     let isCompared = false
     const compare = (): void => {
+      // A leader may still be killed while it seals a mirror, and its reads end with it.
+      const retry = this.#scheduler.schedule(LIVENESS_MS / 4, compare)
       probe.compareReplicas(this.#topics, (isSame) => {
+        retry.cancel()
         isCompared = isSame
         if (!isSame) this.#scheduler.schedule(500, compare)
       })
