@@ -77,7 +77,9 @@ export class Copy implements TopicPartition {
   /** The newest history of the source that has every batch that was read from the copy. */
   get history(): readonly SourceBatch[] | undefined {
     const { lostHistories, history } = this.source
-    return [...lostHistories, history].findLast((candidate) => this.#holdsAllSeen(candidate))
+    const from = (startOffset: number): readonly SourceBatch[] | undefined =>
+      [...lostHistories, history].findLast((candidate) => this.#holdsAllSeen(candidate, startOffset))
+    return from(0) ?? from(this.source.log.logStartOffset)
   }
 
   look(): void {
@@ -170,9 +172,9 @@ export class Copy implements TopicPartition {
   }
 
   /** What the source has deleted belongs to no history. */
-  #holdsAllSeen(history: readonly SourceBatch[]): boolean {
+  #holdsAllSeen(history: readonly SourceBatch[], startOffset = this.source.log.logStartOffset): boolean {
     const batches = new Set(history)
-    return [...this.#seen].every((batch) => batches.has(batch) || batch.endOffset <= this.source.log.logStartOffset)
+    return [...this.#seen].every((batch) => batches.has(batch) || batch.endOffset <= startOffset)
   }
 
   #fail(invariant: string, message: string): void {
