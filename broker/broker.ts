@@ -119,8 +119,8 @@ export interface BrokerDependencies {
   readonly onLeaseLost?: (reason: Error) => void
 }
 
-/** For topics whose Topic is gone, or can't be seen: it may have said that the data is to be kept. */
-const KEEP_ALL = { 'cleanup.policy': '' }
+/** For topics whose Topic is gone, or can't be seen: it may have said that the data is to be kept, and flushed. */
+const KEEP_ALL = { 'cleanup.policy': '', 'flush.messages': '1' }
 
 export class Broker {
   readonly configs: LiveConfig

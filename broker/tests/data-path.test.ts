@@ -301,6 +301,18 @@ describe('the data path of a broker', () => {
     )
   })
 
+  it("flushes every append while it cannot see a topic's configs, whatever its own default is", async () => {
+    cluster = await TestCluster.start({ config: { 'log.flush.interval.messages': '1000' } })
+    await cluster.createTopic('t', { configs: { 'flush.messages': '1' } })
+    await cluster.stopControllers()
+    const ref = { namespace: cluster.store.namespace, name: 't' }
+    await cluster.store.patch('Topic', ref, [{ op: 'add', path: '/metadata/finalizers', value: [] }])
+    await cluster.store.delete('Topic', ref)
+    const { metadata, logs } = cluster.broker
+    await metadata.waitFor(() => metadata.topicResource('t') === undefined)
+    assert.equal(logs.getLog('t', 0)?.config.flushMessages, 1)
+  })
+
   it('refuses transactional records without a transactional id', async () => {
     cluster = await TestCluster.start()
     await cluster.createTopic('t')
