@@ -200,7 +200,7 @@ export class PartitionCopy {
   #append(parts: readonly Buffer[]): number {
     const { log, leaderEpoch } = this.partition
     const records = parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts)
-    const outcome = log.appendAsFollower(records, leaderEpoch)
+    const outcome = log.appendAsFollower(records, leaderEpoch, true)
     if (!outcome.ok || outcome.info.sizeBytes < records.length) {
       throw malformed(`a batch that the log of ${this.partition.key} refuses, at offset ${log.nextOffset}`)
     }

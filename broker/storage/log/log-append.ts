@@ -52,7 +52,12 @@ export function appendAsLeader(log: LogCore, records: Buffer, options: AppendOpt
   return { ok: true, isDuplicate: duplicate !== undefined, info }
 }
 
-export function appendAsFollower(log: LogCore, records: Buffer, leaderEpoch: number): AppendOutcome {
+export function appendAsFollower(
+  log: LogCore,
+  records: Buffer,
+  leaderEpoch: number,
+  areCrcsChecked: boolean,
+): AppendOutcome {
   const refusal = refusalOf(log)
   if (refusal !== undefined) return refusal
   const nowMs = log.dependencies.clock.wallMs()
@@ -63,6 +68,7 @@ export function appendAsFollower(log: LogCore, records: Buffer, leaderEpoch: num
       logEndOffset: log.nextOffset,
       isEmpty: log.parts.segments.count === 1 && log.parts.segments.active.baseOffset === log.nextOffset,
       leaderEpoch,
+      areCrcsChecked,
     })
     for (; position < end; position += recordBatch.sizeInBytes(records, position)) {
       log.parts.producers.check(records, position, 'replication')

@@ -310,8 +310,8 @@ export class UnifiedLog {
   }
 
   /** Queues a copy of what the leader sent, offsets and epochs as they are. */
-  appendAsFollower(records: Buffer, leaderEpoch: number): AppendOutcome {
-    return appendAsFollower(this.#core, records, leaderEpoch)
+  appendAsFollower(records: Buffer, leaderEpoch: number, areCrcsChecked = false): AppendOutcome {
+    return appendAsFollower(this.#core, records, leaderEpoch, areCrcsChecked)
   }
 
   /**

@@ -363,6 +363,8 @@ function rebuild(batch: Buffer, plain: Buffer, target: CompressionType, config: 
 
 /** One append of a follower: what its leader sent. */
 export interface FollowerAppend {
+  /** By a mirror, before it decided anything by the batches. */
+  readonly areCrcsChecked?: boolean
   readonly topicPartition: string
   /** The follower's log end offset. */
   readonly logEndOffset: number
@@ -438,7 +440,7 @@ function checkFollowerBatch(records: Buffer, position: number, append: FollowerA
       `a batch of magic ${recordBatch.magic(records, position)} came from the leader of ${topicPartition}`,
     )
   }
-  if (!recordBatch.isValid(records, position)) {
+  if (append.areCrcsChecked !== true && !recordBatch.isValid(records, position)) {
     throw new RecordsError('CORRUPT_MESSAGE', `a batch with a wrong CRC came from the leader of ${topicPartition}`)
   }
   const count = recordBatch.recordsCount(records, position)
