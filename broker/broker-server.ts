@@ -23,6 +23,7 @@ import type { AccessControlOptions } from './security/access-control.ts'
 import { StallDetector } from './lifecycle/stall-detector.ts'
 import type { BrokerControl } from './web/broker-control.ts'
 import { ReadGate } from './web/api/read-gate.ts'
+import type { SchemaRegistrySettings } from './web/schemas/registry-settings.ts'
 import { isLoopback } from './web/security.ts'
 import { SECURE_WEB_ENDPOINT, WEB_ENDPOINT } from './web/web-endpoint.ts'
 import { WebServer } from './web/web-server.ts'
@@ -52,6 +53,8 @@ export interface BrokerServerOptions extends Omit<BrokerOptions, 'interBrokerLis
   readonly httpPort: number
   /** Further host names of the web port. */
   readonly webHosts?: readonly string[]
+  /** Absent: the console decodes no records. */
+  readonly schemaRegistry?: SchemaRegistrySettings | undefined
 }
 
 /** What a broker is given that is not all of its process. */
