@@ -1,9 +1,8 @@
 /** DescribeGroups, versions 0 to 6: the members of classic groups and what they own. */
 import { ApiKey } from '../protocol/api-keys.ts'
-import { ErrorCode } from '../protocol/error-codes.ts'
 import { describeGroupsRequest, describeGroupsResponse } from '../protocol/messages/15-describe-groups.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { ALL_GROUP_OPERATIONS, OPERATIONS_NOT_REQUESTED } from './support/authorized-operations.ts'
+import { withGroupOperations } from './support/authorized-operations.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 
 const FIRST_VERSION_WITH_MESSAGE = 6
@@ -16,13 +15,11 @@ export function describeGroupsHandler(broker: BrokerContext): ApiHandler {
     request: describeGroupsRequest,
     response: describeGroupsResponse,
     handle: async ({ groups, includeAuthorizedOperations }, { apiVersion }) => {
-      const authorizedOperations = includeAuthorizedOperations ? ALL_GROUP_OPERATIONS : OPERATIONS_NOT_REQUESTED
       const described = await broker.groups.describeClassicGroups(groups, apiVersion)
       const isTold = apiVersion >= FIRST_VERSION_WITH_MESSAGE
       return {
-        groups: described.map(({ errorMessage, ...group }) => ({
+        groups: withGroupOperations(described, includeAuthorizedOperations).map(({ errorMessage, ...group }) => ({
           ...group,
-          ...((group.errorCode ?? ErrorCode.NONE) === ErrorCode.NONE && { authorizedOperations }),
           ...(isTold && { errorMessage }),
         })),
       }

@@ -2,6 +2,8 @@
  * The bit fields of operations that a client may do (KIP-430). These are the sets that Kafka gives without an
  * authorizer; each API's rule narrows them.
  */
+import { ErrorCode } from '../../protocol/error-codes.ts'
+
 const READ = 3
 const WRITE = 4
 const CREATE = 5
@@ -25,6 +27,17 @@ export const ALL_CLUSTER_OPERATIONS = bits(
   ALTER_CONFIGS,
   IDEMPOTENT_WRITE,
 )
-export const ALL_GROUP_OPERATIONS = bits(READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS)
+const ALL_GROUP_OPERATIONS = bits(READ, DELETE, DESCRIBE, DESCRIBE_CONFIGS, ALTER_CONFIGS)
 /** The client did not ask. */
 export const OPERATIONS_NOT_REQUESTED = -2147483648
+
+/** Adds the field to each group that was described without an error. */
+export function withGroupOperations<Group extends { readonly errorCode?: number | undefined }>(
+  groups: readonly Group[],
+  isRequested: boolean,
+): Group[] {
+  const authorizedOperations = isRequested ? ALL_GROUP_OPERATIONS : OPERATIONS_NOT_REQUESTED
+  return groups.map((group) =>
+    (group.errorCode ?? ErrorCode.NONE) === ErrorCode.NONE ? { ...group, authorizedOperations } : group,
+  )
+}
