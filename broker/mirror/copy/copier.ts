@@ -67,7 +67,7 @@ export class Copier implements FetcherOwner {
     const full = { reason: 'DiskFull', message: `broker ${this.#context.brokerId} has too little disk space` } as const
     const states = [...this.#routes.values()].map(({ copy, problem }) => ({
       copy,
-      problem: copy.stopped?.problem ?? problem ?? (this.#context.hasSpace() ? undefined : full),
+      problem: copy.stopped ?? problem ?? (this.#context.hasSpace() ? undefined : full),
     }))
     return topicReports(states, this.#specChangedMs, this.#context.clock)
   }

@@ -2,7 +2,13 @@
  * The copy of one partition during one local leadership: decides what may be appended (M5, M7, M8). It only ever appends, and
  * moves the log start. A method that throws a SourceError has the copy resumed later, from `resume`.
  */
-import { STOP_MESSAGES, type MirroredFrom, type PartitionMirror, type StopReason } from '../../../crds/types/mirror.ts'
+import {
+  STOP_MESSAGES,
+  type MirroredFrom,
+  type MirrorProblem,
+  type PartitionMirror,
+  type StopReason,
+} from '../../../crds/types/mirror.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import type { Leadership, Partition } from '../../replication/partition.ts'
@@ -52,8 +58,8 @@ export class PartitionCopy {
   }
 
   /** Why the copy has ended for good, if it has. */
-  get stopped(): SourceError | undefined {
-    return this.#stopped && this.#error(this.#stopped)
+  get stopped(): MirrorProblem | undefined {
+    return this.#stopped && this.#problem(this.#stopped)
   }
 
   /** The source's leader epoch about whose end {@link resume} has to be told (KIP-320); -1 if none is known. */
@@ -214,10 +220,10 @@ export class PartitionCopy {
       { partition: key, reason, endOffset: log.nextOffset },
       'a mirrored partition has stopped',
     )
-    return this.#error(reason)
+    return new SourceError(reason, this.#problem(reason).message)
   }
 
-  #error(reason: StopReason): SourceError {
-    return new SourceError(reason, `${this.partition.key}: ${STOP_MESSAGES[reason]}`)
+  #problem(reason: StopReason): MirrorProblem {
+    return { reason, message: `${this.partition.key}: ${STOP_MESSAGES[reason]}` }
   }
 }
