@@ -8,3 +8,7 @@ export interface TimerHandle {
   /** O(1); no effect once fired or cancelled. */
   cancel(): void
 }
+
+export function sleep(timers: Timers, delayMs: number): Promise<void> {
+  return new Promise((resolve) => timers.schedule(delayMs, resolve))
+}

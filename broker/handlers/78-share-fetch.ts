@@ -2,6 +2,7 @@
  * ShareFetch, versions 1 and 2 (KIP-932). Version 2 adds `record_limit` (KIP-1206) and renewals (KIP-1222).
  * Records are acquired after the request's acknowledgements are committed, so that no lock runs during that wait.
  */
+import { sleep } from '../../common/timers.ts'
 import { defineApi, type ApiHandler, type RequestContext } from '../network/api-handler.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
@@ -114,7 +115,7 @@ function updateSession(shares: ShareManager, session: ShareSession, request: Sha
 
 /** As in Kafka, the wait keeps the client from asking again at once. */
 async function refuseLater({ timers }: BrokerContext, maxWaitMs: number): Promise<never> {
-  await new Promise<void>((resolve) => timers.schedule(Math.min(Math.max(0, maxWaitMs), 1000), resolve))
+  await sleep(timers, Math.min(Math.max(0, maxWaitMs), 1000))
   throw new KafkaError(ErrorCode.SHARE_SESSION_LIMIT_REACHED)
 }
 

@@ -6,7 +6,7 @@
  */
 import { FEATURES } from '../../crds/rules/features.ts'
 import type { Logger } from '../../common/logger.ts'
-import type { Timers } from '../../common/timers.ts'
+import { sleep, type Timers } from '../../common/timers.ts'
 import { brokerObjectName, type BrokerStatus } from '../../crds/types/broker.ts'
 import { type ObjectRef } from '../../crds/types/resource.ts'
 import { StoreError, type PatchOperation, type ResourceStore } from '../../store/resource-store.ts'
@@ -127,6 +127,6 @@ export async function throughOutages<T>(
       if (!isOutage || store.failure !== undefined || tries * OUTAGE_RETRY_MS > timeoutMs) throw error
       if (tries === 1) logger.warn({ err: error }, 'the metadata store is away; trying on')
     }
-    await new Promise<void>((resolve) => timers.schedule(OUTAGE_RETRY_MS, resolve))
+    await sleep(timers, OUTAGE_RETRY_MS)
   }
 }

@@ -8,7 +8,7 @@
  * last one too; and one that can't tell any more, as its rights are gone already, is known by its silence.
  */
 import type { Logger } from '../../common/logger.ts'
-import type { Timers } from '../../common/timers.ts'
+import { sleep, type Timers } from '../../common/timers.ts'
 import { brokerObjectName } from '../../crds/types/broker.ts'
 import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
@@ -64,7 +64,7 @@ export async function controlledShutdown(options: ControlledShutdownOptions): Pr
     const isMember = leftMs > timeoutMs - MAX_MEMBER_MS ? () => isNeededByLeaders(options) : () => false
     if (!(await metadata.waitFor(() => !leadsForOthers(options) && !isMember(), deadline))) continue
     const isHandedOver = ledBefore.some((key) => metadata.entry(key)?.leader !== brokerId)
-    if (isHandedOver) await new Promise<void>((resolve) => timers.schedule(REDIRECT_MS, resolve))
+    if (isHandedOver) await sleep(timers, REDIRECT_MS)
     return
   }
   logger.warn({ brokerId, timeoutMs }, 'the broker still leads partitions that others could lead; it stops')

@@ -1,4 +1,6 @@
 /** The source of one Mirror: its brokers, its metadata, and requests to it. Everything here fails with a SourceError. */
+import { sleep } from '../../common/timers.ts'
+import { authority } from '../../crds/rules/authority.ts'
 import type { Endpoint } from '../../crds/types/broker.ts'
 import type { Mirror } from '../../crds/types/mirror.ts'
 import type { PeerApi, PeerConnection, PeerNetwork } from '../peers/peer-network.ts'
@@ -109,11 +111,11 @@ export class SourceCluster {
   ): Promise<Decoded<Response>> {
     if (this.#isClosed) throw new SourceError('SourceUnreachable', 'the Mirror was changed or deleted')
     const { clock, timers } = this.#context
-    const address = addressOf(endpoint)
+    const address = authority(endpoint)
     const channel = this.#channels.get(address) ?? { connection: this.#network.connect(endpoint), throttledUntilMs: 0 }
     this.#channels.set(address, channel)
     const waitMs = channel.throttledUntilMs - clock.monotonicMs()
-    if (waitMs > 0) await new Promise<void>((resolve) => timers.schedule(waitMs, resolve))
+    if (waitMs > 0) await sleep(timers, waitMs)
     const response = await new Promise<Decoded<Response>>((resolve, reject) => {
       channel.connection.send(api, body, REQUEST_TIMEOUT_MS, (outcome) => {
         if (outcome.ok) resolve(outcome.response)
@@ -132,7 +134,7 @@ export class SourceCluster {
 
   #setBrokers(brokers: ReadonlyMap<number, Endpoint>): void {
     this.#brokers = brokers
-    const known = new Set([...this.#bootstrapServers, ...brokers.values()].map(addressOf))
+    const known = new Set([...this.#bootstrapServers, ...brokers.values()].map(authority))
     for (const [address, { connection }] of this.#channels) {
       if (known.has(address)) continue
       connection.close()
@@ -158,8 +160,4 @@ export function refusal(errorCode: number, subject: string): SourceError {
 function endpointOf(address: string): Endpoint {
   const colon = address.lastIndexOf(':')
   return { host: address.slice(0, colon).replace(/^\[(.*)\]$/, '$1'), port: Number(address.slice(colon + 1)) }
-}
-
-function addressOf({ host, port }: Endpoint): string {
-  return `${host}:${port}`
 }

@@ -5,7 +5,7 @@
  */
 import type { Disk } from '../../common/disk.ts'
 import type { Logger } from '../../common/logger.ts'
-import type { Timers } from '../../common/timers.ts'
+import { sleep, type Timers } from '../../common/timers.ts'
 import { clusterStateRef, type ClusterState } from '../../crds/types/cluster-state.ts'
 import { recoveryIdOf, wasRecovered } from '../../crds/rules/recovery.ts'
 import { refOf } from '../../crds/types/resource.ts'
@@ -59,7 +59,7 @@ export async function awaitMetadata(options: AwaitMetadataOptions): Promise<stri
   for (; ; isFirstPoll = false) {
     const clusterId = await throughOutages(store, timers, logger, poll)
     if (clusterId !== undefined) return clusterId
-    await new Promise<void>((resolve) => timers.schedule(POLL_MS, resolve))
+    await sleep(timers, POLL_MS)
   }
 }
 

@@ -1,7 +1,7 @@
 /** `ottla mirror promote`: requests promotions, and prints their steps until they are done. */
 import type { MirroredTopicView, MirrorView } from '../../broker/web/api/mirrors.ts'
 import type { Clock } from '../../common/clock.ts'
-import type { Timers } from '../../common/timers.ts'
+import { sleep, type Timers } from '../../common/timers.ts'
 import type { Promotion } from '../../crds/types/mirror.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { findMirror, type MirrorTarget } from './mirror-target.ts'
@@ -98,7 +98,7 @@ async function awaitPromoted(context: PromoteContext, request: PromoteRequest, w
   const startMs = clock.monotonicMs()
   const steps = new StepPrinter(context)
   for (;;) {
-    await new Promise<void>((resolve) => timers.schedule(POLL_INTERVAL_MS, resolve))
+    await sleep(timers, POLL_INTERVAL_MS)
     const mirror = await readWhileWaiting(context, request.mirror, steps)
     const elapsedMs = clock.monotonicMs() - startMs
     for (const topic of mirror === undefined ? [] : chosenTopics(mirror, { ...request, topics: [...waiting] })) {

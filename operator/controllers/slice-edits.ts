@@ -1,5 +1,5 @@
 import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
-import type { Timers } from '../../common/timers.ts'
+import { sleep, type Timers } from '../../common/timers.ts'
 import { entryPointer, NO_LEADER, type PartitionEntry, type PartitionSlice } from '../../crds/types/partition-slice.ts'
 import { StoreError, type PatchOperation, type ResourceStore } from '../../store/resource-store.ts'
 import type { BrokerFacts } from './broker-facts.ts'
@@ -105,7 +105,7 @@ export class SliceEdits {
     for (const [index, handover] of handovers.entries()) {
       if (pace === undefined || index >= pace.maxSlices) outcomes.set(handover[0], 'more')
       else {
-        if (index > 0) await new Promise<void>((resolve) => pace.timers.schedule(pauseMs, resolve))
+        if (index > 0) await sleep(pace.timers, pauseMs)
         await applyOne(handover)
       }
     }

@@ -1,5 +1,5 @@
 import type { Clock } from '../../common/clock.ts'
-import type { Timers } from '../../common/timers.ts'
+import { sleep, type Timers } from '../../common/timers.ts'
 import { WriteTimeout } from '../kubernetes/write-timeout.ts'
 import { StoreError } from '../resource-store.ts'
 
@@ -9,7 +9,7 @@ export function slowWrites(time: Clock & Timers, delayMs: () => number) {
   return async <T>(write: () => Promise<T>, timeoutMs = timeout.currentMs(time.monotonicMs())): Promise<T> => {
     const startMs = time.monotonicMs()
     const waitMs = Math.min(delayMs(), timeoutMs)
-    if (waitMs > 0) await new Promise<void>((resolve) => time.schedule(waitMs, resolve))
+    if (waitMs > 0) await sleep(time, waitMs)
     timeout.record(startMs, time.monotonicMs())
     if (waitMs === timeoutMs) throw new StoreError('UnknownOutcome', 'timed out')
     return await write()

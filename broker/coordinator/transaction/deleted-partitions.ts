@@ -1,6 +1,6 @@
 /** Decides from a consistent read whether a partition is gone, so that it needs no marker (T2). The cache may just be behind. */
 import type { Logger } from '../../../common/logger.ts'
-import type { Timers } from '../../../common/timers.ts'
+import { sleep, type Timers } from '../../../common/timers.ts'
 import { partitionKey } from '../../../crds/types/partition-slice.ts'
 import { topicsByName, TRANSACTION_STATE_TOPIC } from '../../../crds/types/topic.ts'
 import { StoreError, type ResourceStore } from '../../../store/resource-store.ts'
@@ -32,7 +32,7 @@ export class DeletedPartitions {
 
   async #read(): Promise<IsDeleted> {
     const { store, timers, logger } = this.#options
-    await new Promise<void>((resolve) => timers.schedule(READ_DELAY_MS, resolve))
+    await sleep(timers, READ_DELAY_MS)
     this.#nextRead = undefined
     try {
       const topics = topicsByName(await store.list('Topic'))

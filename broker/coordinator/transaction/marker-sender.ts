@@ -4,7 +4,7 @@
  * that can't commit doesn't delay other transactions.
  */
 import { backoffMs } from '../../../common/backoff.ts'
-import type { Timers } from '../../../common/timers.ts'
+import { sleep, type Timers } from '../../../common/timers.ts'
 import { ErrorCode, errorInfo } from '../../protocol/error-codes.ts'
 import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../../protocol/messages/27-write-txn-markers.ts'
 import { DeletedPartitions, type DeletedPartitionsOptions } from './deleted-partitions.ts'
@@ -94,7 +94,7 @@ export class MarkerSender {
       if (attempt % ATTEMPTS_PER_WARNING === 0)
         logger.warn(fields, 'a transaction marker is still not written; retrying')
       const delayMs = backoffMs(attempt - 1, FIRST_BACKOFF_MS, MAX_BACKOFF_MS)
-      await new Promise<void>((resolve) => timers.schedule(delayMs, resolve))
+      await sleep(timers, delayMs)
     }
   }
 

@@ -1,4 +1,5 @@
 /** Saves the committed offsets of each partition of `__consumer_offsets` to the bucket, and restores them (docs/design/recovery.md, V19 and V20). */
+import { sleep } from '../../../common/timers.ts'
 import { forEachConcurrently } from '../../../common/for-each-concurrently.ts'
 import { ownershipOf } from '../../../crds/types/cluster-state.ts'
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
@@ -154,7 +155,7 @@ async function survivingEnd(
     const topics = [{ topic, partitions: [{ partition, currentLeaderEpoch: entry.leaderEpoch, leaderEpoch }] }]
     const answer = (await peers.send(entry.leader, EPOCH_END, { replicaId: -1, topics }))?.topics[0]?.partitions[0]
     if (answer?.errorCode === ErrorCode.NONE) return Math.max(0, answer.endOffset)
-    await new Promise<void>((resolve) => timers.schedule(QUERY_RETRY_MS, resolve))
+    await sleep(timers, QUERY_RETRY_MS)
   }
   return undefined
 }

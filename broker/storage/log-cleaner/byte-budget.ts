@@ -1,7 +1,7 @@
 /** Holds work to a number of bytes a second, with short rests: what `log.cleaner.io.max.bytes.per.second` asks for. */
 import { TokenBucket } from '../../../common/token-bucket.ts'
 import type { Clock } from '../../../common/clock.ts'
-import type { Timers } from '../../../common/timers.ts'
+import { sleep, type Timers } from '../../../common/timers.ts'
 
 /** Rests shorter than this are not worth a timer: they are saved up. */
 const LEAST_REST_MS = 20
@@ -33,7 +33,7 @@ export class ByteBudget {
       const left = this.#bucket.left(1000 * bytesPerMs, MOST_CREDIT_MS * bytesPerMs, this.#clock.monotonicMs())
       const restMs = -left / bytesPerMs
       if (restMs < LEAST_REST_MS) return
-      await new Promise<void>((resolve) => this.#timers.schedule(Math.min(restMs, MOST_REST_MS), resolve))
+      await sleep(this.#timers, Math.min(restMs, MOST_REST_MS))
       checkAborted()
     }
   }
