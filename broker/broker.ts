@@ -115,6 +115,8 @@ export interface BrokerDependencies {
   readonly probe?: HealthProbe
   /** Where the heavy work of the log cleaner runs; default: a thread, which lives only while there is work. */
   readonly cleanerKernel?: KernelHost
+  /** Decorates each API's handler once, at the start: `ottla/testing` injects faults with it. */
+  readonly wrapHandler?: (handler: ApiHandler) => ApiHandler
   /** Ends the process: another one is this broker now, or the metadata was replaced. Default: an uncaught error. */
   readonly onLeaseLost?: (reason: Error) => void
 }
@@ -343,9 +345,9 @@ export class Broker {
       },
     })
     this.#ensureInternalTopic = (name) => ensureInternalTopic(context, name)
-    this.handlers = createHandlers(context).map((handler) =>
-      withConsoleQueries(handler, access !== undefined, dependencies.answerConsoleQuery),
-    )
+    this.handlers = createHandlers(context)
+      .map((handler) => withConsoleQueries(handler, access !== undefined, dependencies.answerConsoleQuery))
+      .map((handler) => dependencies.wrapHandler?.(handler) ?? handler)
     this.processor = new RequestProcessor(this.handlers, this.requests, clock, clientLogger, this.quotas)
   }
 
