@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: a0ed09c07420886b
+    ottla.dev/definition: 1b93d2c46ac306d1
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -609,6 +609,32 @@ spec:
                     type: string
                     pattern: ^(([a-z0-9_-]*\*[a-z0-9_-]*\.)?([a-z0-9_-]+\.)*[a-z][a-z0-9_-]*\.?|(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])(\.(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])){3}(\/(3[0-2]|[12]?[0-9]))?|\[[0-9a-f:]+\](\/(12[0-8]|1[01][0-9]|[1-9]?[0-9]))?):([1-9][0-9]{0,4}|\*)$
                     maxLength: 260
+                schemaRegistry:
+                  description: The schema registry that the console decodes records with. A change triggers a rolling restart; a change inside its Secrets does not.
+                  type: object
+                  required:
+                    - url
+                  properties:
+                    url:
+                      description: The URL of a Confluent-compatible API, with any path, and without credentials or a query.
+                      type: string
+                      pattern: ^https?:[/][/]([-\w.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?([/][-\w./]*)?$
+                      maxLength: 2048
+                    credentialsSecretName:
+                      description: A Secret with `username` and `password`, for HTTP Basic authentication. An http:// URL sends them unencrypted.
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      minLength: 1
+                      maxLength: 253
+                    caSecretName:
+                      description: "A Secret whose `ca.crt` verifies the registry's certificate. Default: the public CAs."
+                      type: string
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      minLength: 1
+                      maxLength: 253
+                  x-kubernetes-validations:
+                    - rule: "!has(self.caSecretName) || self.url.startsWith('https:')"
+                      message: caSecretName needs an https:// url
                 serviceAccountAnnotations:
                   description: Annotations for the brokers' ServiceAccount, such as `eks.amazonaws.com/role-arn`. A change triggers a rolling restart.
                   type: object

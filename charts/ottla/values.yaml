@@ -61,6 +61,8 @@ cluster:
   # To restore a lost cluster from it, add tieredStorage.restoreFrom: see docs/operate/backup.md.
   # For Mirrors, list the addresses that they may connect to: see docs/security/kubernetes.md.
   # mirrorHosts: ['b-*.kafka.example.com:9093']
+  # To decode records in the console, name a schema registry: see docs/use/console.md.
+  # schemaRegistry: { url: 'https://registry.example.com', credentialsSecretName: registry-login }
 
 crds:
   # Updates the CRDs before an upgrade, which Helm does not do. With false, apply the chart's crds/ yourself.

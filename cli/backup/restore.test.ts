@@ -18,6 +18,8 @@ const SECRETS = [
   'ottla-verifiers',
   'tls',
   'pull',
+  'registry-login',
+  'registry-ca',
   'env',
   'db',
   'own',
@@ -78,6 +80,7 @@ describe('backup and restore', () => {
       security: {},
       config: { secretName: 'unrelated' },
       listeners: [{ name: 'A', tls: { secretName: 'tls', clientCaSecretName: 'absent' } }],
+      schemaRegistry: { credentialsSecretName: 'registry-login', caSecretName: 'registry-ca' },
       template: { spec: { imagePullSecrets: [{ name: 'pull' }], containers: [{ name: 'unrelated', env }] } },
       topicNamespaces: [{ namespace: 'shop' }, { namespace: 'gone' }],
     }

@@ -17,7 +17,7 @@ export const BROKER_USAGE = `Usage: ottla broker --config FILE --data-dir FOLDER
 Runs one broker of a cluster on Kubernetes. The operator starts it in a pod of a StatefulSet, whose ordinal is the broker's
 id, with POD_NAME, POD_NAMESPACE and POD_UID in the environment. With OTTLA_CLUSTER_DOMAIN it advertises a fully qualified name.
 OTTLA_NODE_NAME names its node, so that the replicas of a partition are placed on different nodes.
-OTTLA_TIERED_STORAGE holds the settings of tiered storage as JSON.
+OTTLA_TIERED_STORAGE holds the settings of tiered storage as JSON, and OTTLA_SCHEMA_REGISTRY those of the console's schema registry.
 
   --config FILE      YAML: listeners, security, topicNamespaces and config; read again when it changes
   --data-dir FOLDER  where the logs are kept
@@ -33,6 +33,8 @@ export interface BrokerCommandOptions {
   readonly clusterDomain?: string
   /** OTTLA_TIERED_STORAGE, unchecked. */
   readonly tieredStorage?: string
+  /** OTTLA_SCHEMA_REGISTRY, unchecked. */
+  readonly schemaRegistry?: string
   readonly pod: { readonly name: string; readonly namespace: string; readonly uid: string; readonly node?: string }
 }
 
@@ -70,6 +72,7 @@ export function parseBrokerOptions(
   }
   const node = environment['OTTLA_NODE_NAME']
   const tieredStorage = environment['OTTLA_TIERED_STORAGE']
+  const schemaRegistry = environment['OTTLA_SCHEMA_REGISTRY']
   const pod = { name, namespace, uid, ...(node ? { node } : {}) }
   return {
     configFile,
@@ -79,6 +82,7 @@ export function parseBrokerOptions(
     pod,
     ...(clusterDomain && { clusterDomain }),
     ...(tieredStorage && { tieredStorage }),
+    ...(schemaRegistry && { schemaRegistry }),
   }
 }
 

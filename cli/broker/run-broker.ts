@@ -30,6 +30,7 @@ import {
 import { throughOutages } from '../../broker/lifecycle/broker-lifecycle.ts'
 import { DiskCanary } from '../../broker/lifecycle/disk-canary.ts'
 import type { ObjectStore } from '../../broker/storage/remote/object-store.ts'
+import type { SchemaRegistrySettings } from '../../broker/web/schemas/registry-settings.ts'
 import { WebServer } from '../../broker/web/web-server.ts'
 import { parseBrokerFile, type BrokerCommandOptions, type BrokerFile } from './broker-options.ts'
 import { takeDataDir } from '../shared/data-dir.ts'
@@ -85,6 +86,7 @@ export async function runBroker(
 
   const disk = new NodeDisk()
   const objectStore = await objectStoreOf(options, disk, timers)
+  const schemaRegistry = await schemaRegistryOf(options)
   const lock = await takeDataDir(disk, dataDir)
   closers.push(() => lock.release())
   const opened = await openStore(pod, file.topicNamespaces, logger)
@@ -108,6 +110,7 @@ export async function runBroker(
       sourceAccess: async (mirror, endpoint) =>
         await (await import('./mounted-credentials.ts')).mountedCredentials(MIRROR_DIR, mirror, endpoint),
       webHosts: serviceNames(pod, options.clusterDomain),
+      schemaRegistry,
       pod: { podUid: pod.uid, startedAt, ...(pod.node !== undefined && { node: pod.node }) },
     },
     {
@@ -147,6 +150,11 @@ async function objectStoreOf(
   if (tieredStorage === undefined) return undefined
   const { openObjectStore, parseTieredStorageVariable } = await import('../shared/tiered-storage.ts')
   return openObjectStore(parseTieredStorageVariable(tieredStorage), disk, timers)
+}
+
+async function schemaRegistryOf({ schemaRegistry }: RunOptions): Promise<SchemaRegistrySettings | undefined> {
+  if (schemaRegistry === undefined) return undefined
+  return (await import('../shared/schema-registry.ts')).parseSchemaRegistryVariable(schemaRegistry, process.env)
 }
 
 function listenersOf({ listeners, security }: BrokerFile, port: number, host: string): ServerListener[] {

@@ -12,6 +12,15 @@ import { asError } from '../../common/as-error.ts'
 import { UsageError } from './errors.ts'
 
 export const nonEmpty = text(undefined, { minSize: 1, maxSize: 4096 })
+export const httpUrl = text(undefined, {
+  maxSize: 2048,
+  rules: [
+    {
+      message: 'must be an http:// or https:// URL without credentials or a query',
+      holds: (url) => /^https?:\/\/[^\s@?#]+$/.test(url) && URL.canParse(url),
+    },
+  ],
+})
 export const port = integer(undefined, { min: 0, max: 65_535 })
 export const plaintext = oneOf('', PLAINTEXT_MODES)
 export const authorization = oneOf('', AUTHORIZATION_MODES)

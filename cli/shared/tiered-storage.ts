@@ -7,7 +7,7 @@ import type { ObjectStore } from '../../broker/storage/remote/object-store.ts'
 import type { S3Settings } from '../../broker/storage/remote/s3/s3-settings.ts'
 import { S3Store } from '../../broker/storage/remote/s3/s3-store.ts'
 import { UsageError } from './errors.ts'
-import { checked, nonEmpty } from './security-options.ts'
+import { checked, httpUrl, nonEmpty } from './security-options.ts'
 
 export type TieredStorage = { readonly s3: S3Settings } | { readonly directory: string }
 
@@ -26,13 +26,7 @@ const schema = object<{ s3: S3Settings }>('', {
       ),
     ),
     region: optional(textThat('must be a name such as eu-west-1', (name) => /^[a-z\d][a-z\d-]*$/i.test(name), 63)),
-    endpoint: optional(
-      textThat(
-        'must be an http:// or https:// URL without credentials or a query',
-        (url) => /^https?:\/\/[^\s@?#]+$/.test(url) && URL.canParse(url),
-        2048,
-      ),
-    ),
+    endpoint: optional(httpUrl),
     forcePathStyle: optional(truth('')),
     caFile: optional(nonEmpty),
     credentialsDir: optional(nonEmpty),

@@ -16,6 +16,7 @@ const YAML_KEYS = [
   'tieredStorage',
   'mirrors',
   'mirrorHosts',
+  'schemaRegistry',
 ]
 
 /** Errors: UsageError if the file cannot be read or parsed. */
@@ -52,8 +53,11 @@ async function readProperties(path: string, text: string, settings: Settings): P
 }
 
 function readYaml(path: string, document: Readonly<Record<string, unknown>>, settings: Settings): void {
-  const { config, security, listeners, users, tieredStorage, mirrors, mirrorHosts, ...options } = document
+  const { config, security, listeners, users, tieredStorage, mirrors, mirrorHosts, schemaRegistry, ...options } =
+    document
   settings.mirrorKeys = { path, mirrors, mirrorHosts }
+  if (schemaRegistry !== undefined)
+    settings.schemaRegistry = { value: schemaRegistry, origin: `${path}: schemaRegistry` }
   // A Cluster has it inside `tieredStorage`.
   const { restoreFrom, ...store } = isMap(tieredStorage) ? tieredStorage : {}
   const value = restoreFrom === undefined ? tieredStorage : store

@@ -135,6 +135,7 @@ export async function runStandalone(
           resolvePeer: (peer) => security?.resolvePeer(peer) ?? localPeerAddress(listeners, peer),
           security: security?.settingsOf(brokerId),
           sourceAccess: mirrors.access,
+          schemaRegistry: options.schemaRegistry,
         },
         { ...dependencies, store, objectStore: openStore?.(), ...brokerDependencies(folder) },
         shared,

@@ -54,6 +54,8 @@ export class Settings {
   mirrorKeys: MirrorKeys | undefined
   /** The unchecked `tieredStorage` of the YAML file. */
   tieredStorage: { readonly value: unknown; readonly origin: string } | undefined
+  /** The unchecked `schemaRegistry` of the YAML file. */
+  schemaRegistry: { readonly value: unknown; readonly origin: string } | undefined
   /** Whether the variables are those of Bitnami's image, whose defaults differ from Apache's and Confluent's. */
   isBitnami = false
 

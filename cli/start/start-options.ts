@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import type { InitialTopic } from '../../broker/lifecycle/create-initial-topics.ts'
+import type { SchemaRegistrySettings } from '../../broker/web/schemas/registry-settings.ts'
 import type { LogLevel } from '../../common/logger.ts'
 import { ignoredWarning, listProblems } from '../../config/static-config.ts'
 import { CLUSTER_ID_PATTERN } from '../../crds/types/cluster-state.ts'
@@ -29,6 +30,7 @@ export interface StartOptions extends Addresses {
   readonly warning?: string
   readonly security?: StartSecurity
   readonly tieredStorage?: TieredStorage
+  readonly schemaRegistry?: SchemaRegistrySettings
   /** Present with a YAML file. */
   readonly mirrorKeys?: MirrorKeys
   /** The id of a cluster in tiered storage. */
@@ -57,12 +59,16 @@ stops and starts each by itself.
                        (docs/operate/backup.md)
   --allow-empty-tiered-storage
                        start although tiered storage has lost this cluster's records
+  --schema-registry URL
+                       the registry whose schemas the console decodes records with; for a login, set
+                       OTTLA_SCHEMA_REGISTRY_USERNAME and OTTLA_SCHEMA_REGISTRY_PASSWORD; for a CA or a login in files, use
+                       schemaRegistry in the config file, or OTTLA_SCHEMA_REGISTRY (docs/start/standalone.md)
   --brokers N          how many brokers to run (default 1); with 3 or more, topics get 3 replicas, 2 of them in sync
                        at least for acks=all (default.replication.factor, min.insync.replicas)
   --set KEY=VALUE      a broker config by Kafka's name, such as log.retention.hours=24; may be repeated (or --override)
   --config FILE        same as FILE: Kafka's server.properties, or YAML with host, advertisedHost, port, httpPort,
-                       httpsPort, dataDir, tieredStorageDir, tieredStorage, restoreFrom, brokers, logLevel, config
-                       (a map), security, listeners and users (docs/security/authentication.md), and mirrors and
+                       httpsPort, dataDir, tieredStorageDir, tieredStorage, restoreFrom, schemaRegistry, brokers, logLevel,
+                       config (a map), security, listeners and users (docs/security/authentication.md), and mirrors and
                        mirrorHosts, which are reread when the file changes (docs/start/standalone.md)
   --container          act like Apache's, Confluent's and Bitnami's images: read KAFKA_* variables, listen on all
                        addresses, and keep data in /var/lib/kafka/data
@@ -96,6 +102,11 @@ export async function parseStartOptions(
     (settings.tieredStorage ?? settings.options.tieredStorageDir) &&
     (await import('./tiered-storage.ts')).resolveTieredStorage(settings, dataDir)
   const restoreFrom = resolveRestoreFrom(settings)
+  const registryUrl = flags.values['schema-registry']
+  const schemaRegistry =
+    registryUrl !== undefined || settings.schemaRegistry || environment['OTTLA_SCHEMA_REGISTRY']
+      ? await (await import('./schema-registry.ts')).resolveSchemaRegistry(settings, registryUrl, environment)
+      : undefined
   const { value = 'info', origin } = settings.options.logLevel ?? {}
   const logLevel = settings.attempt(() => parseLogLevel(value, origin)) ?? 'info'
   checkSingleNode(settings)
@@ -123,6 +134,7 @@ export async function parseStartOptions(
     topics,
     ...(security && { security }),
     ...(tieredStorage && { tieredStorage }),
+    ...(schemaRegistry && { schemaRegistry }),
     ...(mirrorKeys && { mirrorKeys }),
     ...(restoreFrom !== undefined && { restoreFrom }),
     ...(flags.values['allow-empty-tiered-storage'] === true && { allowsEmptyTieredStorage: true }),
@@ -153,6 +165,7 @@ function parseFlags(args: readonly string[]) {
         'tiered-storage-dir': { type: 'string' },
         'restore-from': { type: 'string' },
         'allow-empty-tiered-storage': { type: 'boolean' },
+        'schema-registry': { type: 'string' },
         brokers: { type: 'string' },
         set: { type: 'string', multiple: true },
         override: { type: 'string', multiple: true },

@@ -4,6 +4,8 @@ import type { ClusterS3, ClusterTieredStorage } from '../types/cluster-tiering.t
 import { secretName } from './cluster-security.ts'
 import { object, optional, text, truth, type Rule } from './schema.ts'
 
+export const HTTP_URL_PATTERN = /^https?:[/][/]([-\w.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?([/][-\w./]*)?$/
+
 /** No pattern admits `$`, which Kubernetes would expand in the brokers' environment. */
 const s3 = object<ClusterS3>('An S3-compatible bucket that supports conditional writes.', {
   bucket: text('The name of an existing bucket. Immutable once a broker has written to it.', {
@@ -26,7 +28,7 @@ const s3 = object<ClusterS3>('An S3-compatible bucket that supports conditional 
   endpoint: optional(
     text('The URL of the S3 API, without credentials or a query. Default: AWS.', {
       maxSize: 2048,
-      pattern: /^https?:[/][/]([-\w.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?([/][-\w./]*)?$/,
+      pattern: HTTP_URL_PATTERN,
     }),
   ),
   forcePathStyle: optional(truth('Puts the bucket in the path instead of the host name. Default: false.')),

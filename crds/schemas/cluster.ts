@@ -12,6 +12,7 @@ import type {
   TopicNamespace,
 } from '../types/cluster.ts'
 import { MAX_TOPIC_NAME_LENGTH } from '../types/topic.ts'
+import { clusterSchemaRegistry } from './cluster-schema-registry.ts'
 import { clusterSecurity, listenerAuthentication, listenerTls } from './cluster-security.ts'
 import { clusterTieredStorage } from './cluster-tiering.ts'
 import { mirrorHosts } from './mirror-hosts.ts'
@@ -225,6 +226,7 @@ const spec = object<ClusterSpec>('The desired state of the cluster.', {
   security: optional(clusterSecurity),
   tieredStorage: optional(clusterTieredStorage),
   mirrorHosts: optional(mirrorHosts),
+  schemaRegistry: optional(clusterSchemaRegistry),
   serviceAccountAnnotations: optional(
     texts(
       "Annotations for the brokers' ServiceAccount, such as `eks.amazonaws.com/role-arn`. A change triggers a rolling restart.",

@@ -1,3 +1,4 @@
+import type { ClusterSchemaRegistry } from './cluster-schema-registry.ts'
 import type { ClusterSecurity, ListenerTls } from './cluster-security.ts'
 import type { ClusterTieredStorage } from './cluster-tiering.ts'
 import type { NetworkPeer } from './network-peer.ts'
@@ -30,6 +31,7 @@ export interface ClusterSpec {
   readonly tieredStorage?: ClusterTieredStorage
   /** Patterns of the addresses that Mirrors may connect to. */
   readonly mirrorHosts?: readonly string[]
+  readonly schemaRegistry?: ClusterSchemaRegistry
   /** Of the brokers' ServiceAccount. */
   readonly serviceAccountAnnotations?: Readonly<Record<string, string>>
 }

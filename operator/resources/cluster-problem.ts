@@ -20,7 +20,8 @@ export function clusterProblem(cluster: Cluster): ClusterProblem | undefined {
     portProblem(cluster) ??
     grantProblem(cluster) ??
     securityProblem(cluster) ??
-    endpointProblem(cluster)
+    endpointProblem(cluster) ??
+    schemaRegistryProblem(cluster)
   )
 }
 
@@ -28,6 +29,11 @@ function endpointProblem({ spec }: Cluster): ClusterProblem | undefined {
   const endpoint = spec.tieredStorage?.s3.endpoint
   if (endpoint === undefined || URL.canParse(endpoint)) return undefined
   return { reason: 'InvalidTieredStorage', message: 'spec.tieredStorage.s3.endpoint has an invalid host or port' }
+}
+
+function schemaRegistryProblem({ spec }: Cluster): ClusterProblem | undefined {
+  if (spec.schemaRegistry === undefined || URL.canParse(spec.schemaRegistry.url)) return undefined
+  return { reason: 'InvalidSchemaRegistry', message: 'spec.schemaRegistry.url has an invalid host or port' }
 }
 
 function securityProblem(cluster: Cluster): ClusterProblem | undefined {

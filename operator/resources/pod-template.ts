@@ -20,6 +20,7 @@ import {
 } from './names.ts'
 import { quantityValue } from './quantity.ts'
 import { brokerPorts } from './ports.ts'
+import { schemaRegistryEnv, schemaRegistryMounts, schemaRegistryVolumes } from './schema-registry.ts'
 import { brokerSecretName } from './security/names.ts'
 import { tieringEnv, tieringMounts, tieringVolumes } from './tiered-storage.ts'
 
@@ -121,6 +122,7 @@ function podSpec(cluster: Cluster, image: string): Json<V1PodSpec> {
       { name: 'tmp', emptyDir: {} },
       ...tieringVolumes(cluster),
       ...mirrorVolumes(cluster),
+      ...schemaRegistryVolumes(cluster),
     ],
   }
 }
@@ -141,6 +143,7 @@ function container(cluster: Cluster, image: string): Json<V1Container> {
       ...(clusterDomain === undefined ? [] : [{ name: 'OTTLA_CLUSTER_DOMAIN', value: clusterDomain }]),
       ...heapOption(resources?.limits?.['memory']),
       ...tieringEnv(cluster),
+      ...schemaRegistryEnv(cluster),
     ],
     ports: ports.map((port) => ({ ...port, protocol: 'TCP' })),
     // The API also accepts numbers as quantities; the library's model has only strings.
@@ -164,6 +167,7 @@ function container(cluster: Cluster, image: string): Json<V1Container> {
       { name: 'tmp', mountPath: '/tmp' },
       ...tieringMounts(cluster),
       ...mirrorMounts(cluster),
+      ...schemaRegistryMounts(cluster),
     ],
   }
 }
