@@ -3,7 +3,7 @@ import tseslint from 'typescript-eslint'
 export default tseslint.config(
   { ignores: ['dist/', 'node_modules/', 'data/', '**/.cache/', 'e2e/**/*.mjs'] },
   {
-    files: ['**/*.ts', 'broker/web/page/*.js'],
+    files: ['**/*.{ts,cts}', 'broker/web/page/*.js'],
     extends: [...tseslint.configs.strictTypeChecked],
     languageOptions: { parserOptions: { projectService: true, tsconfigRootDir: import.meta.dirname } },
     rules: {

@@ -65,6 +65,11 @@ export interface SharedProcess {
   readonly control?: BrokerControl
 }
 
+export interface CloseOptions {
+  /** Hands no leadership over and waits for no client: for a cluster that is being deleted. */
+  readonly isImmediate?: boolean
+}
+
 /** The name of the default listener. */
 export const INTERNAL_LISTENER = 'PLAINTEXT'
 
@@ -251,14 +256,14 @@ export class BrokerServer {
   }
 
   /** Stops in order; safe at any time after construction. */
-  async close(): Promise<void> {
+  async close({ isImmediate = false }: CloseOptions = {}): Promise<void> {
     this.#state = 'stopping'
     this.#quantileTimer?.cancel()
     this.#security?.close()
     try {
-      await this.#broker.controlledShutdown()
+      if (!isImmediate) await this.#broker.controlledShutdown()
       const groupTimer = this.#dependencies.timers.schedule(GROUP_GRACE_MS, () => this.#broker.groups.close())
-      await this.#server.close(CLOSE_GRACE_MS)
+      await this.#server.close(isImmediate ? 0 : CLOSE_GRACE_MS)
       groupTimer.cancel()
       await this.#broker.close()
     } finally {

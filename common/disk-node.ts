@@ -17,11 +17,22 @@ const MAX_BUFFERS_PER_WRITE = 1024
 /** Each open file pins kernel memory. This covers the active segments of the most partitions that a broker is meant for. */
 const MAX_CACHED_FILES = 16_384
 
+type Sync = (fd: number, done: (error: Error | null) => void) => void
+
 export class NodeDisk implements Disk {
   readonly #counts = { reads: 0, openFiles: 0 }
   /** The other half is for sockets, and for bursts of writes. */
   readonly #maxOpenFiles = descriptorLimit() / 2
   readonly maxCachedFiles: number = Math.min(MAX_CACHED_FILES, Math.floor(this.#maxOpenFiles * 0.8))
+
+  readonly #datasync: Sync
+  readonly #syncs: boolean
+
+  /** `syncs: false` skips every fsync: only for data that does not outlive the process. */
+  constructor({ syncs = true }: { readonly syncs?: boolean } = {}) {
+    this.#syncs = syncs
+    this.#datasync = syncs ? (fd, done) => fs.fdatasync(fd, done) : (_fd, done) => setImmediate(done, null)
+  }
 
   get hasTooManyOpenFiles(): boolean {
     return this.#counts.openFiles > this.#maxOpenFiles
@@ -34,8 +45,9 @@ export class NodeDisk implements Disk {
   async open(file: string, mode: OpenMode): Promise<DiskFile> {
     const fd = await promised<number>((done) => fs.open(file, flagsOf(mode), 0o644, done))
     // Outside Linux, O_DSYNC is missing or leaves the bytes in the drive's cache.
-    if (mode === 'create-durable' && process.platform !== 'linux') return new NodeFile(fd, this.#counts, true)
-    return new NodeFile(mode === 'create-durable' ? await preferDirect(file, fd) : fd, this.#counts)
+    if (mode === 'create-durable' && process.platform !== 'linux')
+      return new NodeFile(fd, this.#counts, this.#datasync, true)
+    return new NodeFile(mode === 'create-durable' ? await preferDirect(file, fd) : fd, this.#counts, this.#datasync)
   }
 
   allocate(bytes: number): Buffer {
@@ -70,6 +82,7 @@ export class NodeDisk implements Disk {
   }
 
   async syncFolder(folder: string): Promise<void> {
+    if (!this.#syncs) return
     const fd = await promised<number>((done) => fs.open(folder, 'r', done))
     try {
       await promised((done) => fs.fsync(fd, done))
@@ -90,7 +103,7 @@ export class NodeDisk implements Disk {
     try {
       const bytes = typeof content === 'string' ? Buffer.from(content) : content
       await promised((done) => writeAll(fd, [bytes], 0, done))
-      await promised((done) => fs.fdatasync(fd, done))
+      await promised((done) => this.#datasync(fd, done))
     } finally {
       await promised((done) => fs.close(fd, done))
     }
@@ -148,11 +161,13 @@ function descriptorLimit(): number {
 
 class NodeFile implements DiskFile {
   readonly #fd: number
+  readonly #datasync: Sync
   readonly #syncsEachWrite: boolean
   readonly #counts: { reads: number; openFiles: number }
   #isStreamed = false
 
-  constructor(fd: number, counts: { reads: number; openFiles: number }, syncsEachWrite = false) {
+  constructor(fd: number, counts: { reads: number; openFiles: number }, datasync: Sync, syncsEachWrite = false) {
+    this.#datasync = datasync
     this.#syncsEachWrite = syncsEachWrite
     this.#fd = fd
     this.#counts = counts
@@ -181,7 +196,7 @@ class NodeFile implements DiskFile {
   }
 
   datasync(done: (error: Error | null) => void): void {
-    fs.fdatasync(this.#fd, done)
+    this.#datasync(this.#fd, done)
   }
 
   async size(): Promise<number> {

@@ -11,6 +11,8 @@ const tsc = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
 
 rmSync(join(root, 'dist'), { recursive: true, force: true })
 execFileSync(process.execPath, [tsc, '-p', 'tsconfig.build.json', '--noCheck'], { cwd: root, stdio: ['ignore', 2, 2] })
+// The declarations of `ottla/testing`.
+cpSync(join(root, 'cli', 'embedded', 'types.ts'), join(root, 'dist', 'cli', 'embedded', 'index.d.cts'))
 for (const name of readdirSync(join(root, page))) {
   if (!['.html', '.css', '.js', '.svg'].includes(extname(name))) continue
   cpSync(join(root, page, name), join(root, 'dist', page, name))

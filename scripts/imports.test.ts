@@ -68,6 +68,16 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'operator/resources',
     'operator/kubernetes',
   ],
+  'cli/embedded': [
+    ...BASE,
+    'broker/protocol',
+    'broker/network',
+    'broker/admin',
+    'broker/lifecycle',
+    'broker/broker.ts',
+    'broker/broker-server.ts',
+    'cli',
+  ],
 }
 
 const root = join(import.meta.dirname, '..')
@@ -81,7 +91,7 @@ function roomOf(path: string): string {
 }
 
 function sources(directories = 'common,config,crds,store,broker,operator,cli'): string[] {
-  return globSync(`{${directories}}/**/*.ts`, { cwd: root, exclude: ['**/node_modules', '**/.cache'] })
+  return globSync(`{${directories}}/**/*.{ts,cts}`, { cwd: root, exclude: ['**/node_modules', '**/.cache'] })
 }
 
 function productSources(): string[] {

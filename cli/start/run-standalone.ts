@@ -24,7 +24,6 @@ import { startControllers } from '../../operator/controllers/controller-manager.
 import { UsageError } from '../shared/errors.ts'
 import { makeDurableFolder, takeDataDir } from '../shared/data-dir.ts'
 import type { Closer } from '../shared/service.ts'
-import { asUsageError } from '../shared/start-errors.ts'
 import { listenersOfBroker, localPeerAddress, portOfBroker, type StartListener } from './listeners.ts'
 import { followMirrors } from './mirrors/follow-mirrors.ts'
 import { Standalone } from './standalone.ts'
@@ -40,6 +39,8 @@ export interface StandaloneDependencies {
   readonly logger: Logger
   /** Called at each start of the broker that has this directory. */
   readonly brokerDependencies: (folder: string) => Pick<BrokerDependencies, 'probe' | 'wrapHandler'>
+  /** Turns the error of one broker's restart into the one to report. */
+  readonly explain: (error: unknown) => unknown
 }
 
 export interface RunningStandalone {
@@ -52,7 +53,7 @@ export interface RunningStandalone {
 /** Resolves once the brokers serve. Pushes what undoes each step to `closers`, which the caller runs in reverse, also after an error. */
 export async function runStandalone(
   options: Omit<StartOptions, 'logLevel'>,
-  { disk, timers, logger, brokerDependencies }: StandaloneDependencies,
+  { disk, timers, logger, brokerDependencies, explain }: StandaloneDependencies,
   closers: Closer[],
 ): Promise<RunningStandalone> {
   const { host, advertisedHost, brokers: brokerCount } = options
@@ -141,10 +142,7 @@ export async function runStandalone(
         shared,
       )
     },
-    explain: (error) => {
-      const told = asUsageError(error, options)
-      return told instanceof Error ? told.message : String(told)
-    },
+    explain: (error) => asError(explain(error)).message,
     logger,
   })
   closers.push(() => brokers.close())

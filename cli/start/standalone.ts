@@ -11,7 +11,7 @@
 import type { RequestListener } from 'node:http'
 import type { Logger } from '../../common/logger.ts'
 import type { Broker } from '../../broker/broker.ts'
-import type { SharedProcess } from '../../broker/broker-server.ts'
+import type { CloseOptions, SharedProcess } from '../../broker/broker-server.ts'
 import { BrokerControlError, type BrokerControl, type ControlledBroker } from '../../broker/web/broker-control.ts'
 import { WebServer } from '../../broker/web/web-server.ts'
 
@@ -28,7 +28,7 @@ export interface StandaloneServer extends Ports {
   listen(): Promise<void>
   join(): Promise<void>
   serve(): void
-  close(): Promise<void>
+  close(options?: CloseOptions): Promise<void>
 }
 
 export interface StandaloneOptions {
@@ -105,9 +105,9 @@ export class Standalone implements BrokerControl {
   }
 
   /** Stops all; safe at any time. Rejects with what failed once nothing of any broker runs any more. */
-  async close(): Promise<void> {
+  async close(options?: CloseOptions): Promise<void> {
     this.#isClosing = true
-    const outcomes = await Promise.allSettled(this.#slots.map((slot) => this.#closeSlot(slot)))
+    const outcomes = await Promise.allSettled(this.#slots.map((slot) => this.#closeSlot(slot, options)))
     const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason as unknown] : []))
     if (errors.length > 1) throw new AggregateError(errors, `${errors.length} brokers could not be stopped in order`)
     if (errors.length > 0) throw errors[0]
@@ -208,16 +208,16 @@ export class Standalone implements BrokerControl {
     slot.ports = { listenerPorts: server.listenerPorts, httpPort: server.httpPort, httpsPort: server.httpsPort }
   }
 
-  async #closeServer(slot: Slot): Promise<void> {
+  async #closeServer(slot: Slot, options?: CloseOptions): Promise<void> {
     const { server } = slot
     slot.server = undefined
-    await server?.close()
+    await server?.close(options)
   }
 
-  async #closeSlot(slot: Slot): Promise<void> {
+  async #closeSlot(slot: Slot, options: CloseOptions | undefined): Promise<void> {
     await slot.change
     try {
-      await this.#closeServer(slot)
+      await this.#closeServer(slot, options)
     } finally {
       slot.state = 'stopped'
       await slot.web.close()

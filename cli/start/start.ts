@@ -38,7 +38,11 @@ async function run(options: StartOptions, logger: Logger, closers: Closer[]): Pr
   closers.push(() => timers.close())
   const { brokers, clientListeners } = await runStandalone(
     options,
-    { disk: new NodeDisk(), timers, logger, brokerDependencies: (folder) => ({ probe: new DiskCanary(folder) }) },
+    {
+      ...{ disk: new NodeDisk(), timers, logger },
+      brokerDependencies: (folder) => ({ probe: new DiskCanary(folder) }),
+      explain: (error) => asUsageError(error, options),
+    },
     closers,
   )
   const { ports } = brokers

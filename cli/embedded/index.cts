@@ -1,0 +1,125 @@
+/**
+ * The entry of `ottla/testing`, and its only code that runs in the application's thread.
+ *
+ * The brokers run in a worker thread. There, fake timers, module mocks, the environment and a blocked event loop of the test do
+ * not reach them, and their output and uncaught errors do not reach the test. All clusters share the thread, since loading the
+ * code takes longer than starting one. Without clusters it does not keep the process alive, and it soon ends.
+ *
+ * This file is CommonJS and loads only Node's modules, so that Jest can `require` it. It uses no timer: they may be fake.
+ */
+import type { Call, ClusterContext, Method, Reply } from './messages.ts'
+import type * as Api from './types.ts'
+
+const { mkdtempSync, rmSync } = process.getBuiltinModule('node:fs')
+const { tmpdir } = process.getBuiltinModule('node:os')
+const { join } = process.getBuiltinModule('node:path')
+const { Worker } = process.getBuiltinModule('node:worker_threads')
+
+let current: BrokerThread | undefined
+
+class BrokerThread {
+  readonly #worker = new Worker(join(__dirname, __filename.endsWith('.cts') ? 'worker.ts' : 'worker.js'), {
+    name: 'ottla',
+    env: {},
+    execArgv: [],
+    // Keeps them from the process's own. Only Node's warnings are written there.
+    stdout: true,
+    stderr: true,
+  })
+  readonly #pending = new Map<number, { resolve: (value: unknown) => void; reject: (error: Error) => void }>()
+  #nextId = 0
+  #clusterCount = 0
+  #failure: Error | undefined
+
+  constructor() {
+    let cause: Error | undefined
+    this.#worker.on('message', (reply: Reply) => this.#receive(reply))
+    this.#worker.on('error', (error: Error) => (cause = error))
+    this.#worker.on('exit', (code) => {
+      if (current === this) current = undefined
+      this.#failure = new Error(`the brokers have crashed: ${cause?.message ?? `exit code ${code}`}`, { cause })
+      for (const { reject } of this.#pending.values()) reject(this.#failure)
+      this.#pending.clear()
+    })
+  }
+
+  retain(): void {
+    this.#clusterCount++
+    this.#worker.ref()
+  }
+
+  release(): void {
+    if (--this.#clusterCount === 0) this.#worker.unref()
+  }
+
+  async call<T>(cluster: ClusterContext, method: Method, ...args: unknown[]): Promise<T> {
+    const id = this.#nextId++
+    try {
+      if (this.#failure !== undefined) throw this.#failure
+      this.#worker.postMessage({ id, cluster, method, args } satisfies Call)
+      return (await new Promise<unknown>((resolve, reject) => this.#pending.set(id, { resolve, reject }))) as T
+    } catch (cause) {
+      // A new error has the caller in its stack, and is an `instanceof Error` in Jest's sandbox.
+      throw new Error(`${method === 'start' ? 'startCluster' : method}: ${(cause as Error).message}`, { cause })
+    }
+  }
+
+  #receive(reply: Reply): void {
+    if (reply === 'idle') {
+      if (this.#clusterCount > 0) return
+      if (current === this) current = undefined
+      void this.#worker.terminate()
+      return
+    }
+    const pending = this.#pending.get(reply.id)
+    this.#pending.delete(reply.id)
+    if ('error' in reply) pending?.reject(reply.error)
+    else pending?.resolve(reply.value)
+  }
+}
+
+async function start(options?: Api.ClusterOptions): Promise<Api.Cluster> {
+  const dataDir = mkdtempSync(join(tmpdir(), 'ottla-'))
+  const context: ClusterContext = { dataDir, lostAcks: new Int32Array(new SharedArrayBuffer(4)) }
+  let thread: BrokerThread | undefined
+  const cleanUp = (): void => {
+    thread?.release()
+    rmSync(dataDir, { recursive: true, force: true })
+  }
+  try {
+    thread = current ??= new BrokerThread()
+    thread.retain()
+    return clusterOf(thread, context, await thread.call(context, 'start', options), cleanUp)
+  } catch (error) {
+    cleanUp()
+    throw error
+  }
+}
+
+function clusterOf(
+  thread: BrokerThread,
+  context: ClusterContext,
+  bootstrapServers: string[],
+  cleanUp: () => void,
+): Api.Cluster {
+  let closed: Promise<void> | undefined
+  const call = <T,>(method: Method, ...args: unknown[]): Promise<T> =>
+    closed ? Promise.reject(new Error(`${method}: the cluster is closed`)) : thread.call(context, method, ...args)
+  const close = (): Promise<void> => (closed ??= call<undefined>('close').finally(cleanUp))
+  return {
+    bootstrapServers,
+    get lostAcks() {
+      return Atomics.load(context.lostAcks, 0)
+    },
+    stopBroker: (brokerId) => call('stopBroker', brokerId),
+    startBroker: (brokerId) => call('startBroker', brokerId),
+    leaderOf: (topic, partition) => call('leaderOf', topic, partition),
+    moveLeader: (topic, partition, toBrokerId) => call('moveLeader', topic, partition, toBrokerId),
+    loseNextAck: () => call('loseNextAck'),
+    close,
+    [Symbol.asyncDispose]: close,
+  }
+}
+
+export declare const startCluster: typeof Api.startCluster
+module.exports = { startCluster: start }
