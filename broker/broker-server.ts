@@ -23,6 +23,7 @@ import type { AccessControlOptions } from './security/access-control.ts'
 import { StallDetector } from './lifecycle/stall-detector.ts'
 import type { BrokerControl } from './web/broker-control.ts'
 import { ReadGate } from './web/api/read-gate.ts'
+import type { RecordDecoder } from './web/schemas/record-decoder.ts'
 import type { SchemaRegistrySettings } from './web/schemas/registry-settings.ts'
 import { isLoopback } from './web/security.ts'
 import { SECURE_WEB_ENDPOINT, WEB_ENDPOINT } from './web/web-endpoint.ts'
@@ -104,6 +105,7 @@ export class BrokerServer {
   readonly #web: WebServer
   readonly #webApp: () => Promise<RequestListener>
   #secureWeb: WebServer | undefined
+  #decoder: RecordDecoder | undefined
   readonly #isWebOwn: boolean
   readonly #stalls: StallDetector
   #security: BrokerSecurity | undefined
@@ -114,7 +116,7 @@ export class BrokerServer {
   #httpsPort: number | undefined
 
   constructor(options: BrokerServerOptions, dependencies: Omit<BrokerDependencies, 'peers'>, shared?: SharedProcess) {
-    const { config } = options
+    const { config, schemaRegistry } = options
     const { clock, timers } = dependencies
     const logger = dependencies.logger.child({ broker: options.brokerId })
     this.#options = options
@@ -172,6 +174,7 @@ export class BrokerServer {
       hosts: [options.host, options.advertisedHost, ...(options.webHosts ?? [])],
       peers: this.#consolePeers,
       readGate: new ReadGate(),
+      decoder: schemaRegistry && (() => this.#loadDecoder(schemaRegistry)),
       isLocalOnly: options.pod === undefined && isLoopback(options.host),
       broker,
       security: broker.access && {
@@ -184,6 +187,7 @@ export class BrokerServer {
       certificates: () => this.#security?.certificates,
       memory,
       clock,
+      timers,
       logger: broker.clientLogger,
       isStarting: () => this.#state === 'starting',
       notReadyReason: () => this.#notReadyReason(),
@@ -260,6 +264,7 @@ export class BrokerServer {
     this.#state = 'stopping'
     this.#quantileTimer?.cancel()
     this.#security?.close()
+    this.#decoder?.close()
     try {
       if (!isImmediate) await this.#broker.controlledShutdown()
       const groupTimer = this.#dependencies.timers.schedule(GROUP_GRACE_MS, () => this.#broker.groups.close())
@@ -288,6 +293,14 @@ export class BrokerServer {
       credentials: access.credentials,
       report: (event) => access.audit.login(event),
     })
+  }
+
+  async #loadDecoder(settings: SchemaRegistrySettings): Promise<RecordDecoder> {
+    const { RecordDecoder } = await import('./web/schemas/record-decoder.ts')
+    const { clock, timers } = this.#dependencies
+    this.#decoder ??= new RecordDecoder(settings, { clock, timers, logger: this.#broker.clientLogger })
+    if (this.#state === 'stopping') this.#decoder.close()
+    return this.#decoder
   }
 
   async #listenSecurely(): Promise<number | undefined> {

@@ -3,6 +3,7 @@
  * shows, so that the memory which the records lie in can be used again.
  */
 import { isUtf8 } from 'node:buffer'
+import type { Decoded } from './schemas/wire-format.ts'
 
 export interface BytesView {
   /** `text`: UTF-8 without control characters. */
@@ -12,6 +13,8 @@ export interface BytesView {
   /** Bytes in all. */
   readonly sizeBytes: number
   readonly isCut: boolean
+  /** Of a key or value with a schema id, if decoding was asked for. */
+  readonly decoded?: Decoded
 }
 
 /** Binary data is looked at to recognise it, not to be read. */
@@ -41,7 +44,7 @@ export function cutText(text: string, maxLength: number): string {
 }
 
 /** The largest end of at most `maxBytes` that doesn't split a character of valid UTF-8. */
-function characterBoundary(bytes: Buffer, maxBytes: number): number {
+export function characterBoundary(bytes: Buffer, maxBytes: number): number {
   if (bytes.length <= maxBytes) return bytes.length
   let end = Math.max(0, maxBytes)
   while (end > 0 && ((bytes[end] ?? 0) & 0xc0) === 0x80) end--

@@ -18,6 +18,7 @@ import { RecordsError } from '../protocol/records/records-error.ts'
 import type { ReadResult } from '../storage/log/log-types.ts'
 import type { AbortedTxn } from '../storage/segment/transaction-index.ts'
 import { bytesView, cutText, type BytesView } from './bytes-view.ts'
+import { KeptRecords, type KeepOptions } from './kept-records.ts'
 
 export interface RecordView {
   readonly partition: number
@@ -54,18 +55,13 @@ export interface ReadableRecords {
   producerEntry(producerId: number): { readonly currentTxnFirstOffset: number } | undefined
 }
 
-export interface ReadRecordsLimits {
-  readonly maxRecords: number
+export interface ReadRecordsLimits extends KeepOptions {
   /** Read from the log, for all records together; a batch that is larger is left out. */
   readonly maxBytes: number
   /** Of one batch without its compression. */
   readonly maxDecompressedBytes: number
   /** What may still be decompressed, over all batches of a request: counted down. */
   readonly decompression: { leftBytes: number }
-  /** Shown of a key or value. */
-  readonly maxValueBytes: number
-  /** Keeps only records whose key or value contains these bytes. */
-  readonly search?: Buffer
 }
 
 export interface PartitionRecords {
@@ -201,14 +197,14 @@ async function scanRecords(
   limits: ReadRecordsLimits,
   kept: 'first' | 'newest',
 ): Promise<Scan> {
-  const records: RecordView[] = []
+  const records = new KeptRecords<RecordView>(kept, limits)
   const notes: string[] = []
   let bytesLeft = limits.maxBytes
   let offset = startOffset
   let end: Scan['end'] = 'complete'
   let turnEndMs = performance.now() + TURN_MS
   while (offset < endOffset) {
-    if (kept === 'first' && records.length >= limits.maxRecords) break
+    if (records.isComplete) break
     const result = await read(log, offset, endOffset, bytesLeft)
     if (!result.ok) {
       const source = result.isRemote === true ? ' from tiered storage' : ''
@@ -219,17 +215,17 @@ async function scanRecords(
         end = 'failed'
         continue
       }
-      return { records, notes, nextOffset: offset, end: 'failed' }
+      return { records: await records.all(), notes, nextOffset: offset, end: 'failed' }
     }
     try {
       for (const buffer of result.buffers) {
         for (const position of recordBatch.batchPositions(buffer)) {
-          if (kept === 'first' && records.length >= limits.maxRecords) break
+          if (records.isComplete) break
           const transaction = recordBatch.isTransactional(buffer, position)
             ? await outcomeOf(log, buffer, position, result.remoteAborts)
             : undefined
           const range = { partition, startOffset: offset, endOffset, transaction }
-          const problem = addRecords(buffer, position, range, limits, kept, records)
+          const problem = await addRecords(buffer, position, range, limits, records)
           if (problem !== undefined) notes.push(problem)
           // Each batch that costs time leaves the event loop to others.
           if (performance.now() < turnEndMs) continue
@@ -246,12 +242,12 @@ async function scanRecords(
       if (bytesLeft === limits.maxBytes) {
         notes.push(`The batch at offset ${offset} of partition ${partition} is ${limit}, and is not shown.`)
       }
-      return { records, notes, nextOffset: offset, end: 'too-much' }
+      return { records: await records.all(), notes, nextOffset: offset, end: 'too-much' }
     }
     bytesLeft -= result.sizeBytes
     offset = result.nextOffset
   }
-  return { records, notes, nextOffset: offset, end }
+  return { records: await records.all(), notes, nextOffset: offset, end }
 }
 
 async function outcomeOf(
@@ -272,7 +268,7 @@ async function outcomeOf(
 }
 
 /** Adds the records of one batch; returns a sentence where it can't be looked into. */
-function addRecords(
+async function addRecords(
   buffer: Buffer,
   position: number,
   range: {
@@ -282,23 +278,18 @@ function addRecords(
     readonly transaction: RecordView['transaction']
   },
   limits: ReadRecordsLimits,
-  kept: 'first' | 'newest',
-  records: RecordView[],
-): string | undefined {
+  records: KeptRecords<RecordView>,
+): Promise<string | undefined> {
   if (recordBatch.isControlBatch(buffer, position)) return undefined
   const { partition, startOffset, endOffset, transaction } = range
-  const { maxRecords, maxValueBytes, search } = limits
+  const { maxValueBytes } = limits
   try {
     const compression = compressionTypeOf(recordBatch.compressionId(buffer, position))
     const timestampType = recordBatch.isLogAppendTime(buffer, position) ? 'LogAppendTime' : 'CreateTime'
     const cursor = cursorOf(buffer, position, sectionOf(buffer, position, compression, limits))
-    while (cursor.next()) {
-      if (cursor.offset < startOffset || cursor.offset >= endOffset) continue
-      if (kept === 'first' && records.length >= maxRecords) break
-      if (search !== undefined && cursor.key()?.includes(search) !== true && cursor.value()?.includes(search) !== true)
-        continue
+    const viewOf = (): RecordView => {
       const headers = cursor.headerCount === 0 ? [] : cursor.headers(MAX_HEADERS)
-      records.push({
+      return {
         partition,
         offset: cursor.offset,
         timestampMs: cursor.timestamp,
@@ -313,10 +304,13 @@ function addRecords(
         compression,
         sizeBytes: cursor.sizeInBytes,
         ...(transaction !== undefined && { transaction }),
-      })
-      if (records.length > 2 * maxRecords) records.splice(0, records.length - maxRecords)
+      }
     }
-    if (records.length > maxRecords) records.splice(0, records.length - maxRecords)
+    while (!records.isComplete && cursor.next()) {
+      if (cursor.offset < startOffset || cursor.offset >= endOffset) continue
+      records.offer(cursor.key(), cursor.value(), viewOf)
+      if (records.mustDecode) await records.decode()
+    }
     return undefined
   } catch (error) {
     if (!(error instanceof RecordsError)) throw error

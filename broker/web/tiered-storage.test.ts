@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
-import { systemClock, type Clock } from '../../common/clock.ts'
+import { systemClock } from '../../common/clock.ts'
+import { ManualTime } from '../../common/testing/manual-time.ts'
 import { waitFor } from '../../common/testing/wait.ts'
 import { tieringMetrics } from '../metrics/tiering-metrics.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
@@ -28,12 +29,19 @@ describe('the web port with tiered storage', function () {
   let cluster: TestCluster
   let objectStore: MemoryObjectStore
   let log: UnifiedLog
+  const time = new ManualTime()
 
   const until = (condition: () => boolean): Promise<true> =>
     waitFor(condition.toString(), 30_000, () => condition() || undefined, 2)
-  const sources = (clock = systemClock): ApiSources =>
-    ({ brokerId: 0, broker: cluster.broker, clock, readGate: new ReadGate() }) as ApiSources
-  const records = (query: string, clock?: Clock) => readRecords(sources(clock), 't', new URLSearchParams(query))
+  const sources = (): ApiSources =>
+    ({
+      brokerId: 0,
+      broker: cluster.broker,
+      clock: time,
+      timers: time,
+      readGate: new ReadGate(),
+    }) as unknown as ApiSources
+  const records = (query: string) => readRecords(sources(), 't', new URLSearchParams(query))
   const offsets = async (query: string): Promise<number[]> => {
     const view = await records(query)
     assert.deepEqual(view.notes, [])
@@ -111,8 +119,9 @@ describe('the web port with tiered storage', function () {
   it('stops waiting for a bucket that hangs', async () => {
     const hang = Promise.withResolvers<undefined>()
     objectStore.before = () => hang.promise
-    let nowMs = 0
-    const { notes } = await records('partition=0&offset=0', { ...systemClock, monotonicMs: () => (nowMs += 7990) })
+    const reading = records('partition=0&offset=0')
+    await time.advance(8000)
+    const { notes } = await reading
     hang.resolve(undefined)
     assert.deepEqual(notes, [
       'Reading stopped at partition 0 after 8 s. Its offsets below 10 are in tiered storage, which may be slow or unavailable.',

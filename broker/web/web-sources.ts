@@ -1,6 +1,7 @@
 import type { PeerPool } from '../peers/peer-pool.ts'
 import type { Clock } from '../../common/clock.ts'
 import type { Logger } from '../../common/logger.ts'
+import type { Timers } from '../../common/timers.ts'
 import type { GroupViews } from '../coordinator/group/group-view.ts'
 import type { Broker } from '../broker.ts'
 import type { MemoryBudget } from '../network/memory-budget.ts'
@@ -11,6 +12,7 @@ import type { Authenticator } from '../security/authentication/authenticator.ts'
 import type { Access } from '../security/authorization/access.ts'
 import type { ReadGate } from './api/read-gate.ts'
 import type { BrokerControl } from './broker-control.ts'
+import type { RecordDecoder } from './schemas/record-decoder.ts'
 
 export interface WebSecurity {
   readonly access: AccessControl
@@ -29,6 +31,8 @@ export interface WebSources {
   readonly broker: Broker
   readonly peers: PeerPool
   readonly readGate: ReadGate
+  /** Loads the decoder. Absent without a schema registry. */
+  readonly decoder?: (() => Promise<RecordDecoder>) | undefined
   /** `ottla start` on a loopback address: the console may write without security. */
   readonly isLocalOnly: boolean
   readonly security?: WebSecurity | undefined
@@ -40,6 +44,7 @@ export interface WebSources {
   /** Of the brokers of this process, where there are several. */
   readonly control?: BrokerControl
   readonly clock: Clock
+  readonly timers: Timers
   readonly logger: Logger
   /** Nothing is known of topics yet. */
   readonly isStarting: () => boolean

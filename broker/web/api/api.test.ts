@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { PeerPool } from '../../peers/peer-pool.ts'
 import { systemClock } from '../../../common/clock.ts'
 import { silentLogger } from '../../../common/logger.ts'
+import { ManualTime } from '../../../common/testing/manual-time.ts'
 import type { GroupView } from '../../coordinator/group/group-view.ts'
 import { produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts'
 import { encodeBatch, type EncodeBatchOptions } from '../../protocol/records/encode-batch.ts'
@@ -40,6 +41,7 @@ describe('the API of the web port', () => {
     broker: cluster.broker,
     groups: fakeGroups(groups),
     clock: systemClock,
+    timers: new ManualTime(),
     logger: silentLogger,
     peers: new PeerPool({
       peers: cluster.network,

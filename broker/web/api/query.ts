@@ -18,6 +18,14 @@ export function integerParam<Fallback>(
   return value
 }
 
+/** False where it is absent. Throws ApiError for anything else than `true` or `false`. */
+export function booleanParam(query: URLSearchParams, name: string): boolean {
+  const text = query.get(name) ?? ''
+  if (!['', 'true', 'false'].includes(text))
+    throw invalidArgument(`${name} must be true or false, not '${text.slice(0, 100)}'`)
+  return text === 'true'
+}
+
 export interface NamePage {
   /** How many names match, on all pages. */
   readonly total: number

@@ -5,14 +5,16 @@
  * to a size, so that a value that is larger must be asked for by itself.
  */
 import { setImmediate as nextTurn } from 'node:timers/promises'
+import { within } from '../../../common/within.ts'
 import type { Partition } from '../../replication/partition.ts'
 import { ObjectStoreError } from '../../storage/remote/object-store.ts'
 import { readNewestRecords, readRecordsFrom, searchRecords, type RecordView } from '../read-records.ts'
+import type { RequestDecoder } from '../schemas/wire-format.ts'
 import type { ApiSources } from '../web-sources.ts'
 import { ApiError, invalidArgument } from './api-error.ts'
 import { authorize } from './authorize.ts'
 import { leaderReplica } from './leader-replica.ts'
-import { integerParam } from './query.ts'
+import { booleanParam, integerParam } from './query.ts'
 import { findTopic } from './topics.ts'
 
 export interface RecordsView {
@@ -76,8 +78,13 @@ export async function readRecords(
   if (offset !== undefined && timestamp !== undefined) throw invalidArgument('Give an offset or a time, not both.')
   const search = query.get('search') ?? ''
   if (search.length > MAX_SEARCH_LENGTH) throw invalidArgument(`search is limited to ${MAX_SEARCH_LENGTH} characters.`)
-  const read = async ({ log, partition: index }: Partition, count: number): Promise<RecordsView> => {
-    const share = { ...limits, maxBytes: Math.floor(limits.maxBytes / count) }
+  const wantsDecoding = booleanParam(query, 'decode')
+  const read = async (
+    { log, partition: index }: Partition,
+    count: number,
+    decoder?: RequestDecoder,
+  ): Promise<RecordsView> => {
+    const share = { ...limits, decoder, maxBytes: Math.floor(limits.maxBytes / count) }
     const start =
       timestamp === undefined ? offset : ((await log.offsetForTimestamp(timestamp))?.offset ?? log.highWatermark)
     if (search !== '') {
@@ -91,9 +98,13 @@ export async function readRecords(
     const { replicas, notes } = chooseReplicas(sources, topicName, indexes)
     let records: readonly RecordView[] = []
     const deadlineMs = sources.clock.monotonicMs() + MAX_READ_MS
+    const decoder = wantsDecoding ? (await sources.decoder?.())?.forRequest(sources.access) : undefined
     for (const replica of replicas) {
-      const reading = read(replica, replicas.length).catch((error: unknown) => noteStoreFailure(replica, error))
-      const found = await within(deadlineMs - sources.clock.monotonicMs(), reading)
+      const reading = read(replica, replicas.length, decoder).catch((error: unknown) =>
+        noteStoreFailure(replica, error),
+      )
+      // If the time runs out, the read ends by itself.
+      const found = await within(sources.timers, Math.max(0, deadlineMs - sources.clock.monotonicMs()), reading)
       if (found === undefined) {
         notes.unshift(timeoutNote(replica, replica !== replicas.at(-1)))
         break
@@ -103,7 +114,7 @@ export async function readRecords(
       records = mergeRecords([{ records, notes: [] }, found], query).records
       await nextTurn()
     }
-    return mergeRecords([{ records, notes }], query)
+    return mergeRecords([{ records, notes: [...(decoder?.notes() ?? []), ...notes] }], query)
   })
 }
 
@@ -111,13 +122,6 @@ export async function readRecords(
 function noteStoreFailure({ partition }: Partition, error: unknown): RecordsView {
   if (!(error instanceof ObjectStoreError)) throw error
   return { records: [], notes: [`Partition ${partition} can't be read from tiered storage: ${error.message}.`] }
-}
-
-/** Undefined if the time runs out. The read then ends by itself. */
-function within(timeoutMs: number, reading: Promise<RecordsView>): Promise<RecordsView | undefined> {
-  const late = Promise.withResolvers<undefined>()
-  const timer = setTimeout(() => late.resolve(undefined), Math.max(0, timeoutMs))
-  return Promise.race([reading, late.promise]).finally(() => clearTimeout(timer))
 }
 
 function timeoutNote({ partition, log }: Partition, hasOthers: boolean): string {

@@ -36,7 +36,7 @@ export function getTopic(name, params, signal) {
  * @returns {Promise<import('../api/records.ts').RecordsView>}
  */
 export function getRecords(topic, params, signal) {
-  return getJson(['topics', topic, 'records'], params, signal)
+  return getJson(['topics', topic, 'records'], { ...params, decode: 'true' }, signal)
 }
 
 /** @param {string} groupId @param {AbortSignal} signal @returns {Promise<import('../cluster/views.ts').ClusterGroup>} */

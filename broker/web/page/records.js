@@ -18,6 +18,7 @@ const COLUMNS = ['Offset', 'Partition', 'Time', 'Key', 'Value', 'Headers', 'Size
 const narrow = matchMedia('(max-width: 48rem)')
 const MAJOR_COLUMNS = ['Offset', 'Key', 'Value']
 const LIMITS = [20, 50, 100, 500]
+const FORMAT_NAMES = { avro: 'Avro', protobuf: 'Protobuf', json: 'JSON Schema' }
 
 /** @param {string} topicName @param {URLSearchParams} params @returns {import('./topic.js').Panel} */
 export function recordsPanel(topicName, params) {
@@ -105,7 +106,9 @@ export function recordsPanel(topicName, params) {
     const next = new Map()
     let position = body.firstElementChild
     for (const record of records) {
-      const key = `${record.partition}-${record.offset}-${record.timestampMs}-${record.transaction ?? ''}`
+      // A record is drawn again when its schema has become available.
+      const decoding = [record.key, record.value].map((bytes) => decodedText(bytes) !== undefined).join()
+      const key = `${record.partition}-${record.offset}-${record.timestampMs}-${record.transaction ?? ''}-${decoding}`
       const row = rows.get(key) ?? new RecordRow(topicName, record)
       next.set(key, row)
       for (const element of row.elements) {
@@ -227,7 +230,9 @@ class RecordRow {
       formatBytes(sizeBytes),
       compression === 'none' ? 'not compressed' : compression,
     ]
-    const canShowMore = [key, value].some((part) => part?.isCut === true && part.type === 'text')
+    const canShowMore = [key, value].some(
+      (part) => (decodedText(part) ?? (part?.type === 'text' ? part : undefined))?.isCut,
+    )
     const more = h('button', { type: 'button', click: () => void this.#loadWhole(more) }, 'Show up to 1 MiB')
     replace(
       this.#detail,
@@ -236,8 +241,8 @@ class RecordRow {
         { colspan: detailSpan() },
         h('p', { class: 'about' }, about.join(' · ')),
         headers.length > 0 && part('Headers', headerList(record)),
-        part('Key', content(key)),
-        part('Value', content(value)),
+        part('Key', decodedContent(key)),
+        part('Value', decodedContent(value)),
         canShowMore && more,
       ),
     )
@@ -272,6 +277,31 @@ function part(title, shown) {
   return h('section', { class: 'part' }, h('h3', {}, title), shown)
 }
 
+/** @param {Bytes | null} bytes */
+function decodedText(bytes) {
+  const decoded = bytes?.decoded
+  return decoded !== undefined && 'json' in decoded ? { shown: decoded.json, isCut: decoded.isCut } : undefined
+}
+
+/** A key or value by its schema, if it names one. @param {Bytes | null} bytes */
+function decodedContent(bytes) {
+  const decoded = bytes?.decoded
+  if (decoded === undefined) return content(bytes)
+  if ('error' in decoded) {
+    const reason = `Not decoded (schema ${decoded.schemaId}): ${decoded.error}.`
+    return h('div', {}, h('p', { class: 'note' }, reason), content(bytes))
+  }
+  const { format, schemaId, json, isCut } = decoded
+  return h(
+    'div',
+    {},
+    h('p', { class: 'note schema' }, `${FORMAT_NAMES[format]}, schema ${schemaId}`),
+    text({ shown: json, isCut }),
+    isCut && h('p', { class: 'note' }, `Cut: the first ${formatBytes(new TextEncoder().encode(json).length)} of JSON.`),
+    h('details', {}, h('summary', { class: 'note' }, 'Raw bytes'), content(bytes)),
+  )
+}
+
 /** A key or value as a whole. @param {Bytes | null} bytes */
 function content(bytes) {
   if (bytes === null) return h('p', { class: 'none' }, 'null')
@@ -283,7 +313,7 @@ function content(bytes) {
   return h('div', {}, shown, h('p', { class: 'note' }, note))
 }
 
-/** @param {Bytes} bytes */
+/** @param {Pick<Bytes, 'shown' | 'isCut'>} bytes */
 function text({ shown, isCut }) {
   const tokens = jsonTokens(shown, isCut)
   if (tokens === undefined) return h('pre', {}, shown)
@@ -299,7 +329,8 @@ function text({ shown, isCut }) {
 function preview(bytes) {
   if (bytes === null) return h('span', { class: 'none' }, 'null')
   if (bytes.sizeBytes === 0) return h('span', { class: 'none' }, 'empty')
-  if (bytes.type === 'text') return h('span', { class: 'mono' }, oneLine(bytes.shown, PREVIEW_LENGTH))
+  const readable = bytes.type === 'text' ? bytes : decodedText(bytes)
+  if (readable !== undefined) return h('span', { class: 'mono' }, oneLine(readable.shown, PREVIEW_LENGTH))
   const hex = bytes.shown.slice(0, 48).replace(/../g, '$& ').trimEnd()
   return h('span', { class: 'mono binary' }, bytes.sizeBytes > 24 ? `${hex} …` : hex)
 }

@@ -1,0 +1,113 @@
+/**
+ * The records that a scan keeps: the first or the newest that match. With a decoder, records wait in a queue of limited
+ * size, because a call to the decoder for each would be too slow.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import type { BytesView } from './bytes-view.ts'
+import { framed, type Framed, type RequestDecoder } from './schemas/wire-format.ts'
+
+export interface KeepOptions {
+  readonly maxRecords: number
+  /** Shown of a key or value. */
+  readonly maxValueBytes: number
+  /** Keeps only records whose key or value contains these bytes, raw or decoded. */
+  readonly search?: Buffer
+  readonly decoder?: RequestDecoder | undefined
+}
+
+interface Shown {
+  readonly key: BytesView | null
+  readonly value: BytesView | null
+  readonly sizeBytes: number
+}
+
+interface Queued<View> {
+  readonly view: View
+  readonly key: Framed | undefined
+  readonly value: Framed | undefined
+  /** Without decoding. */
+  readonly isMatch: boolean
+}
+
+const MAX_QUEUED_RECORDS = 500
+const MAX_QUEUED_BYTES = 1024 * 1024
+
+export class KeptRecords<View extends Shown> {
+  readonly #kept: 'first' | 'newest'
+  readonly #options: KeepOptions
+  readonly #views: View[] = []
+  #queue: Queued<View>[] = []
+  #queuedBytes = 0
+  #queuedMatches = 0
+
+  constructor(kept: 'first' | 'newest', options: KeepOptions) {
+    this.#kept = kept
+    this.#options = options
+  }
+
+  /** No later record would be kept. */
+  get isComplete(): boolean {
+    return this.#kept === 'first' && this.#views.length + this.#queuedMatches >= this.#options.maxRecords
+  }
+
+  /** Call {@link decode} before the next offer. */
+  get mustDecode(): boolean {
+    return this.#queue.length >= MAX_QUEUED_RECORDS || this.#queuedBytes >= MAX_QUEUED_BYTES
+  }
+
+  /** `viewOf` is called at once, if at all. */
+  offer(keyBytes: Buffer | null, valueBytes: Buffer | null, viewOf: () => View): void {
+    const { search, decoder } = this.#options
+    const isMatch = search === undefined || keyBytes?.includes(search) === true || valueBytes?.includes(search) === true
+    const key = decoder && framed(keyBytes)
+    const value = decoder && framed(valueBytes)
+    const isFramed = (key ?? value) !== undefined
+    if (!isMatch && !isFramed) return
+    const view = viewOf()
+    if (!isFramed && this.#queue.length === 0) {
+      this.#keep(view)
+      return
+    }
+    this.#queue.push({ view, key, value, isMatch })
+    this.#queuedBytes += view.sizeBytes
+    if (isMatch) this.#queuedMatches++
+  }
+
+  /** Empties the queue. */
+  async decode(): Promise<void> {
+    const { search, decoder, maxRecords, maxValueBytes } = this.#options
+    const queue = this.#queue
+    if (decoder === undefined || queue.length === 0) return
+    this.#queue = []
+    this.#queuedBytes = this.#queuedMatches = 0
+    const undecided = queue.filter(({ isMatch }) => !isMatch).flatMap(partsOf)
+    const found = await decoder.search(undecided, search?.toString() ?? '')
+    const matches = queue.filter((record) => record.isMatch || partsOf(record).some((part) => found.has(part)))
+    const shown =
+      this.#kept === 'first' ? matches.slice(0, maxRecords - this.#views.length) : matches.slice(-maxRecords)
+    const results = await decoder.decode(shown.flatMap(partsOf), maxValueBytes)
+    const withResult = (bytes: BytesView | null, part: Framed | undefined): BytesView | null => {
+      const decoded = part && results.get(part)
+      return bytes !== null && decoded !== undefined ? { ...bytes, decoded } : bytes
+    }
+    for (const { view, key, value } of shown)
+      this.#keep({ ...view, key: withResult(view.key, key), value: withResult(view.value, value) })
+    // Failures come from a cache, without a turn of the event loop.
+    await nextTurn()
+  }
+
+  /** In the order of their offers. */
+  async all(): Promise<View[]> {
+    await this.decode()
+    return this.#views.slice(-this.#options.maxRecords)
+  }
+
+  #keep(view: View): void {
+    const { maxRecords } = this.#options
+    if (this.#views.push(view) > 2 * maxRecords) this.#views.splice(0, this.#views.length - maxRecords)
+  }
+}
+
+function partsOf({ key, value }: Queued<unknown>): Framed[] {
+  return [key, value].filter((part) => part !== undefined)
+}

@@ -1,0 +1,102 @@
+/** Decodes the keys and values of one request, as its user. Loaded with the first request that asks for it. */
+import { within } from '../../../common/within.ts'
+import type { Access } from '../../security/authorization/access.ts'
+import type { Outcome, Wanted } from './decode-jobs.ts'
+import { DecoderProcess, OUT_OF_TIME, type DecoderDependencies } from './decoder-process.ts'
+import { RegistryClient, type Registry } from './registry-client.ts'
+import type { SchemaRegistrySettings } from './registry-settings.ts'
+import { lookupBudget, SchemaStore, type StoredSchema } from './schema-store.ts'
+import type { Failure, SchemaFormat } from './schema.ts'
+import { MAX_PAYLOAD_BYTES, type Decoded, type Framed, type RequestDecoder } from './wire-format.ts'
+
+/** Less than the time to read records, so that those that are not decoded are still shown. */
+const MAX_DECODE_MS = 6000
+
+const TOO_LARGE: Failure = { error: `Data of more than ${MAX_PAYLOAD_BYTES} bytes is not decoded` }
+const FORBIDDEN: Failure = { error: 'This needs an ACL that allows Read on a topic that the schema is registered for' }
+
+type Result = Outcome & { readonly format?: SchemaFormat }
+
+export class RecordDecoder {
+  readonly #dependencies: DecoderDependencies
+  readonly #registry: Registry
+  readonly #store: SchemaStore
+  readonly #process: DecoderProcess
+
+  constructor(registry: SchemaRegistrySettings | Registry, dependencies: DecoderDependencies) {
+    this.#dependencies = dependencies
+    this.#registry = 'url' in registry ? new RegistryClient(registry, dependencies.timers) : registry
+    this.#store = new SchemaStore(this.#registry, dependencies.clock, dependencies.timers)
+    this.#process = new DecoderProcess(dependencies)
+  }
+
+  forRequest(access: Pick<Access, 'sees'> | undefined): RequestDecoder {
+    const { clock, timers } = this.#dependencies
+    const deadlineMs = clock.monotonicMs() + MAX_DECODE_MS
+    const budget = lookupBudget()
+    let unsearched: { count: number; readonly reason: string } | undefined
+
+    /**
+     * The broker's login may read every schema. Without this check, a producer could write another team's schema id into
+     * its own topic and read that schema's names. Whoever may alter the cluster could grant themselves any ACL.
+     */
+    const schemaOf = async (id: number): Promise<StoredSchema | Failure> => {
+      if (clock.monotonicMs() >= deadlineMs) return OUT_OF_TIME
+      if (access !== undefined && !access.sees('Alter', 'Cluster')) {
+        const found = await this.#store.subjects(id, budget)
+        if ('error' in found) return found
+        if (!found.subjects.some((subject) => access.sees('Read', 'Topic', topicOf(subject)))) return FORBIDDEN
+      }
+      return this.#store.schema(id, budget)
+    }
+
+    const run = async (parts: readonly Framed[], wanted: Wanted): Promise<Map<Framed, Result>> => {
+      const results = new Map<Framed, Result>(parts.map((part) => [part, TOO_LARGE]))
+      const decodable = parts.filter(({ payload }) => payload !== undefined)
+      // Frequent ids first: bytes that only look like an id must not use up the lookups.
+      const groups = [...Map.groupBy(decodable, ({ schemaId }) => schemaId)].sort(([, a], [, b]) => b.length - a.length)
+      for (const [id, group] of groups) {
+        const stored = await schemaOf(id)
+        if ('error' in stored) {
+          for (const part of group) results.set(part, stored)
+          continue
+        }
+        const payloads = group.flatMap(({ payload }) => payload ?? [])
+        const decoding = this.#process.decode(stored, payloads, wanted, deadlineMs)
+        const outcomes = await within(timers, Math.max(0, deadlineMs - clock.monotonicMs()), decoding)
+        for (const [index, part] of group.entries())
+          results.set(part, { format: stored.schema.format, ...(outcomes?.[index] ?? OUT_OF_TIME) })
+      }
+      return results
+    }
+
+    return {
+      decode: async (parts, maxBytes) => {
+        const results = await run(parts, { maxBytes })
+        return new Map([...results].map(([part, result]) => [part, { schemaId: part.schemaId, ...result } as Decoded]))
+      },
+      search: async (parts, search) => {
+        const matches = new Set<Framed>()
+        for (const [part, result] of await run(parts, { search })) {
+          if ('error' in result) (unsearched ??= { count: 0, reason: result.error }).count++
+          else if ('isMatch' in result && result.isMatch) matches.add(part)
+        }
+        return matches
+      },
+      notes: () =>
+        unsearched === undefined
+          ? []
+          : [`Only the raw bytes of ${unsearched.count} of the keys and values were searched. ${unsearched.reason}.`],
+    }
+  }
+
+  close(): void {
+    this.#registry.close()
+    this.#process.close()
+  }
+}
+
+/** Subjects are named `TOPIC-key`, `TOPIC-value`, `TOPIC-RECORD` or `RECORD`. The last stands for a topic of that name. */
+function topicOf(subject: string): string {
+  return subject.includes('-') ? subject.slice(0, subject.lastIndexOf('-')) : subject
+}
