@@ -564,7 +564,11 @@ export class Broker {
       report: () =>
         this.#incarnation === undefined
           ? undefined
-          : { ...this.replication.reachability(), isDiskFull: this.logs.isBelowFloor },
+          : {
+              ...this.replication.reachability(),
+              isDiskFull: this.logs.isBelowFloor,
+              volume: { ...this.logs.volume, floorBytes: this.#options.config.get('ottla.disk.free.bytes.min') },
+            },
       heartbeatIntervalMs: config.get('broker.heartbeat.interval.ms'),
       sessionTimeoutMs: config.get('broker.session.timeout.ms'),
       onLost: onLeaseLost ?? throwUncaught,

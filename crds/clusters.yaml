@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 1b93d2c46ac306d1
+    ottla.dev/definition: 6b6ee738f1bfc827
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -66,6 +66,13 @@ spec:
                       x-kubernetes-validations:
                         - rule: isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))
                           message: must be a quantity, such as 100Gi
+                    maxSize:
+                      description: 'The operator expands a volume before it fills, up to this size. Default: volumes grow only with size.'
+                      type: string
+                      maxLength: 32
+                      x-kubernetes-validations:
+                        - rule: isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))
+                          message: must be a quantity, such as 100Gi
                     storageClassName:
                       description: 'Default: the default StorageClass. Immutable.'
                       type: string
@@ -80,6 +87,8 @@ spec:
                   x-kubernetes-validations:
                     - rule: has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
                       message: storageClassName is immutable
+                    - rule: '!has(self.maxSize) || !isQuantity(self.maxSize) || !isQuantity(self.size) || !quantity(self.maxSize).isLessThan(quantity(self.size))'
+                      message: maxSize must be at least size
                 listeners:
                   description: Listeners besides the plaintext one on port 9092.
                   type: array
@@ -943,6 +952,11 @@ spec:
                 versionSummary:
                   description: 'The versions that the brokers run, for display: `old -> new` during a rollout.'
                   type: string
+                volumeSizes:
+                  description: 'With spec.storage.maxSize, by broker id: the largest capacity so far, up to maxSize. A replaced volume is expanded to it.'
+                  type: object
+                  additionalProperties:
+                    type: string
                 lastValidConfig:
                   description: The configs that apply while spec.config is invalid.
                   type: object

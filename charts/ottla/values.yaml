@@ -56,6 +56,8 @@ cluster:
   namespace: kafka
   storage:
     size: 10Gi
+    # To expand volumes before they fill, set a limit: see docs/operate/scaling.md.
+    # maxSize: 100Gi
   # For tiered storage, name a bucket: see docs/use/tiered-storage.md.
   # tieredStorage: { s3: { bucket: my-bucket } }
   # To restore a lost cluster from it, add tieredStorage.restoreFrom: see docs/operate/backup.md.

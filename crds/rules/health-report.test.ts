@@ -14,6 +14,22 @@ describe('a health report', () => {
     assert.equal(healthReportOf(leaseWith(text), 'b'), undefined)
   })
 
+  it('has the usage of the volume only if that is plausible', () => {
+    const read = (volume: unknown): unknown =>
+      healthReportOf(leaseWith(JSON.stringify({ incarnation: 'a', ...report, volume })), 'a')
+    const volume = { freeBytes: 0, totalBytes: 10, floorBytes: 0 }
+    assert.deepEqual(read(volume), { ...report, volume })
+    for (const bad of [
+      null,
+      7,
+      {},
+      { ...volume, totalBytes: 0 },
+      { ...volume, freeBytes: -1 },
+      { ...volume, floorBytes: '1' },
+    ])
+      assert.deepEqual(read(bad), report)
+  })
+
   it('is ignored if truncated, mistyped or too long', () => {
     const prefixes = Array.from({ length: text.length }, (_, end) => text.slice(0, end))
     const mistyped = ['null', '7', '[]', text.replace('[2]', '["2"]'), text.replace('true', '1')]

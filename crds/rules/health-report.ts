@@ -10,6 +10,16 @@ export interface HealthReport {
   readonly unreachable: readonly number[]
   /** Free space is below `ottla.disk.free.bytes.min`. */
   readonly isDiskFull: boolean
+  /** Absent from older brokers. */
+  readonly volume?: VolumeUsage
+}
+
+/** The file system of the data volume. */
+export interface VolumeUsage {
+  readonly freeBytes: number
+  readonly totalBytes: number
+  /** `ottla.disk.free.bytes.min`. */
+  readonly floorBytes: number
 }
 
 export const HEALTH_REPORT_ANNOTATION = 'ottla.dev/health'
@@ -33,9 +43,15 @@ export function healthReportOf(lease: Lease | undefined, incarnation: string): H
     throw error
   }
   if (fields?.['incarnation'] !== incarnation) return undefined
-  const { reachable, unreachable, isDiskFull } = fields
+  const { reachable, unreachable, isDiskFull, volume } = fields
   const isValid = isIdList(reachable) && isIdList(unreachable) && typeof isDiskFull === 'boolean'
-  return isValid ? { reachable, unreachable, isDiskFull } : undefined
+  return isValid ? { reachable, unreachable, isDiskFull, ...(isUsage(volume) && { volume }) } : undefined
+}
+
+function isUsage(value: unknown): value is VolumeUsage {
+  const { freeBytes, totalBytes, floorBytes } = (value ?? {}) as Readonly<Record<string, unknown>>
+  const isSize = (bytes: unknown): boolean => typeof bytes === 'number' && Number.isFinite(bytes) && bytes >= 0
+  return [freeBytes, totalBytes, floorBytes].every(isSize) && totalBytes !== 0
 }
 
 function isIdList(value: unknown): value is readonly number[] {

@@ -26,20 +26,28 @@ const NAMESPACE = { minSize: 1, maxSize: 63, pattern: /^[a-z0-9]([-a-z0-9]*[a-z0
 
 const texts = (description: string) => map(description, text(undefined, { maxSize: 10_000 }), { maxSize: 100 })
 
+const QUANTITY = {
+  maxSize: 32,
+  rules: [
+    {
+      cel: "isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))",
+      message: 'must be a quantity, such as 100Gi',
+    },
+  ],
+}
+
 const storage = object<ClusterStorage>(
   'The volume of each broker.',
   {
     size: text(
       'The volume size, such as 100Gi. Existing volumes expand if their StorageClass allows it, and never shrink. New ones get this size.',
-      {
-        maxSize: 32,
-        rules: [
-          {
-            cel: "isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))",
-            message: 'must be a quantity, such as 100Gi',
-          },
-        ],
-      },
+      QUANTITY,
+    ),
+    maxSize: optional(
+      text(
+        'The operator expands a volume before it fills, up to this size. Default: volumes grow only with size.',
+        QUANTITY,
+      ),
     ),
     storageClassName: optional(text('Default: the default StorageClass. Immutable.', { maxSize: 253 })),
     deletionPolicy: optional(
@@ -51,6 +59,10 @@ const storage = object<ClusterStorage>(
       {
         cel: 'has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)',
         message: 'storageClassName is immutable',
+      },
+      {
+        cel: '!has(self.maxSize) || !isQuantity(self.maxSize) || !isQuantity(self.size) || !quantity(self.maxSize).isLessThan(quantity(self.size))',
+        message: 'maxSize must be at least size',
       },
     ],
   },
@@ -268,6 +280,12 @@ const status = object<ClusterStatus>('The observed state of the cluster.', {
   selector: optional(text('The label selector for broker pods.')),
   version: optional(text('The Ottla version, once all brokers run it.')),
   versionSummary: optional(text('The versions that the brokers run, for display: `old -> new` during a rollout.')),
+  volumeSizes: optional(
+    map(
+      'With spec.storage.maxSize, by broker id: the largest capacity so far, up to maxSize. A replaced volume is expanded to it.',
+      text(),
+    ),
+  ),
   lastValidConfig: optional(map('The configs that apply while spec.config is invalid.', text(), { isAtomic: true })),
   tieredStorageInUse: optional(truth('Whether a broker has written to the bucket, which fixes its name and prefix.')),
   clusterId: optional(text('The Kafka cluster id.')),

@@ -56,6 +56,8 @@ export interface ClusterNetworkPolicy {
 export interface ClusterStorage {
   /** A quantity, such as `100Gi`. Existing volumes only grow. */
   readonly size: string
+  /** A quantity. The operator expands a volume that fills, up to this. */
+  readonly maxSize?: string
   readonly storageClassName?: string
   /** What becomes of the volumes when the Cluster is deleted; default `Retain`. */
   readonly deletionPolicy?: 'Retain' | 'Delete'
@@ -132,6 +134,8 @@ export interface ClusterStatus {
   readonly versionSummary?: string
   /** What applies while `spec.config` is invalid. */
   readonly lastValidConfig?: Readonly<Record<string, string>>
+  /** With `spec.storage.maxSize`, by broker id: the size that a new volume of the broker is expanded to. */
+  readonly volumeSizes?: Readonly<Record<string, string>>
   /** A broker has written to the bucket. Never cleared. */
   readonly tieredStorageInUse?: boolean
   /** Kafka's cluster id. */

@@ -48,6 +48,7 @@ const CASES: readonly Case[] = [
   incident('OttlaBrokerLeaseExpired', 'ApiUnreachable', 2),
   incident('OttlaDiskFull', 'DiskFull', 1),
   incident('OttlaVolumeNotExpanded', 'VolumeResizeFailed', 30),
+  incident('OttlaVolumeCannotGrow', 'VolumeAtMaxSize', 5),
   raised('OttlaOfflinePartitions', 'kafka_controller_kafkacontroller_offlinepartitionscount', 1),
   raised('OttlaUnderMinIsr', 'kafka_server_replicamanager_underminisrpartitioncount', 1),
   raised('OttlaHangingTransaction', 'kafka_server_replicamanager_partitionswithlatetransactionscount', 1),

@@ -21,3 +21,9 @@ export function quantityValue(quantity: number | string): number | undefined {
   const value = digits === '' ? Number.NaN : Number(power === undefined ? digits : `${digits}e${power}`)
   return factor === undefined || Number.isNaN(value) ? undefined : value * factor
 }
+
+/** Bytes as a quantity, in the largest binary unit that is exact. */
+export function quantityText(bytes: number): string {
+  const [suffix, factor] = Object.entries(BINARY).findLast(([, each]) => bytes >= each && bytes % each === 0) ?? ['', 1]
+  return `${bytes / factor}${suffix}`
+}

@@ -424,6 +424,19 @@ groups:
             Its expansion failed or is stuck. See kubectl describe pvc -n {{ $labels.namespace }} data-{{ $labels.broker_pod }}.
           runbook: docs/operate/monitoring.md#ottlavolumenotexpanded
 
+      - alert: OttlaVolumeCannotGrow
+        expr: >-
+          max by (namespace, broker_pod, broker_node, reason) (
+            ottla_operator_broker_incident{reason=~"VolumeAtMaxSize|VolumeExpansionRefused|FileSystemNotExpanded"}
+          ) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The volume of {{ $labels.broker_pod }} needs to grow and cannot ({{ $labels.reason }})'
+          description: >-
+            See the VolumesExpandable condition: kubectl describe cluster.ottla.dev -n {{ $labels.namespace }}.
+          runbook: docs/operate/monitoring.md#ottlavolumecannotgrow
+
       - alert: OttlaCollocatedReplicas
         expr: max by (namespace) (ottla_operator_collocated_partitions) > 0
         for: 30m

@@ -50,6 +50,7 @@ import { warnOfSharedNodes } from './shared-nodes.ts'
 import { namespacesBeyondReach, removeGrants, withinReach } from '../topics/topic-grants.ts'
 import { tieredStorageReady } from './tiered-storage.ts'
 import { deleteUnboundClaims } from './unused-claims.ts'
+import { VolumeExpander } from './volume-expander.ts'
 import { protectVolumes } from './volume-protection.ts'
 import { makeWay, resizeVolumes, withFeasibleClaims } from './volumes.ts'
 
@@ -64,7 +65,7 @@ import { makeWay, resizeVolumes, withFeasibleClaims } from './volumes.ts'
  *  5. One step of a rolling restart, if pods are due (`planner/rolling.ts`).
  *  6. What brokers and pods are told: racks, addresses, that their config has changed.
  * A spec that can't be carried out stops steps 3 to 5 and leaves everything that runs as it is. Certificates are still renewed,
- * and Mirrors still get their hosts and Secrets.
+ * volumes still grow, and Mirrors still get their hosts and Secrets.
  */
 export interface ClusterControllerOptions {
   readonly api: ApiClient
@@ -95,6 +96,7 @@ export class ClusterController {
   readonly #addresses: BrokerAddresses
   readonly #newClaims: NewClaims
   readonly #warnings: LastingWarnings
+  readonly #expander: VolumeExpander
   #incidents: readonly Incident[] = []
   #collocatedPartitions: number | undefined
   #clientAccess: ClientAccess | undefined
@@ -102,6 +104,7 @@ export class ClusterController {
   constructor(options: ClusterControllerOptions) {
     this.#options = options
     this.#size = new BrokerSize(options.api, options.store, options.clock)
+    this.#expander = new VolumeExpander(options)
     this.#newClaims = new NewClaims(options.api)
     this.#warnings = new LastingWarnings(options.events, options.clock)
     this.#addresses = new BrokerAddresses(options.api, options.store, options.clock)
@@ -153,12 +156,23 @@ export class ClusterController {
     await this.#ensureSize(state, steps.size)
     const listeners = isRefused ? cluster.status?.listeners : await this.#addresses.bootstrapServers(view)
     if (steps.secrets !== undefined) this.#clientAccess = clientAccess(cluster, steps.secrets, listeners)
+    const growth = await this.#expander.reconcile(view)
     const incidents = await this.#reportIncidents(view)
+    this.#incidents = [...incidents, ...(growth?.incidents ?? [])]
     const collocation = findCollocation(view.entries, new BrokerFacts([...view.brokers.values()]).placement())
     this.#collocatedPartitions = collocation.collocated.length
     const { clusterId } = state.spec
     const tieredStorage = await tieredStorageReady(api, view, state)
-    await this.#writeStatus(cluster, { view, incidents, collocation, tieredStorage, clusterId, listeners, ...steps })
+    await this.#writeStatus(cluster, {
+      view,
+      incidents,
+      growth,
+      collocation,
+      tieredStorage,
+      clusterId,
+      listeners,
+      ...steps,
+    })
     this.#warnings.report(cluster)
     await protectVolumes(api, cluster)
     if (isRefused) await this.#renewCertificates(view, state)
@@ -169,11 +183,11 @@ export class ClusterController {
 
   async #reportIncidents(view: ClusterView): Promise<readonly Incident[]> {
     const { api, events } = this.#options
-    this.#incidents = await findIncidents(api, view)
-    for (const { kind, reason, message } of this.#incidents) {
+    const incidents = await findIncidents(api, view)
+    for (const { kind, reason, message } of incidents) {
       events.tell(view.cluster, { type: kind === 'pending' ? 'Normal' : 'Warning', reason, message })
     }
-    return this.#incidents
+    return incidents
   }
 
   #tellOfReach(cluster: Cluster): void {

@@ -19,6 +19,7 @@ import { orphanedData } from './orphaned-data.ts'
 import { tooManyPartitions } from './partition-count.ts'
 import { collocatedReplicas } from './shared-nodes.ts'
 import { TIERED_STORAGE_READY } from './tiered-storage.ts'
+import { VOLUMES_EXPANDABLE, type VolumeGrowth } from './volume-expander.ts'
 import { rotationCondition } from '../security/authority-secret.ts'
 import type { BrokerSecrets } from '../security/broker-secrets.ts'
 
@@ -44,13 +45,15 @@ export interface ClusterFindings {
   readonly listenerProblems?: readonly ClusterProblem[]
   /** Undefined without `spec.tieredStorage`. */
   readonly tieredStorage?: Told | undefined
+  /** Undefined without `spec.storage.maxSize`. */
+  readonly growth?: VolumeGrowth | undefined
   readonly clusterId: string | undefined
   readonly listeners: ClusterStatus['listeners']
 }
 
 /** The status that a Cluster should have; the very object that it has when nothing differs. Pure. */
 export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock: Clock): ClusterStatus {
-  const { view, clusterId, listeners, listenerProblems, secrets, collocation, tieredStorage } = findings
+  const { view, clusterId, listeners, listenerProblems, secrets, collocation, tieredStorage, growth } = findings
   const { generation } = cluster.metadata
   const told: readonly (readonly [string, Told])[] = [
     ['Ready', readiness(cluster, findings)],
@@ -62,9 +65,12 @@ export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock
     ['TooManyPartitions', tooManyPartitions(view?.entries ?? [])],
     ...(collocation ? [['CollocatedReplicas', collocatedReplicas(cluster, collocation)] as const] : []),
     ...(tieredStorage ? [[TIERED_STORAGE_READY, tieredStorage] as const] : []),
+    ...(growth ? [[VOLUMES_EXPANDABLE, growth.condition] as const] : []),
   ]
   let conditions: readonly Condition[] | undefined = cluster.status?.conditions?.filter(
-    ({ type }) => type !== TIERED_STORAGE_READY || tieredStorage !== undefined,
+    ({ type }) =>
+      (type !== TIERED_STORAGE_READY || tieredStorage !== undefined) &&
+      (type !== VOLUMES_EXPANDABLE || growth !== undefined),
   )
   const isBucketUsed =
     tieredStorage !== undefined &&
@@ -75,8 +81,10 @@ export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock
     if (before !== undefined && canonicalText({ ...before, ...next }) === canonicalText(before)) continue
     conditions = withCondition(conditions, next, clock)
   }
+  const { volumeSizes, ...kept } = cluster.status ?? {}
   const status: ClusterStatus = {
-    ...cluster.status,
+    ...kept,
+    ...(growth !== undefined && { volumeSizes: growth.sizes }),
     observedGeneration: generation,
     lastValidConfig: lastValidConfig(cluster),
     ...(conditions !== undefined && { conditions }),

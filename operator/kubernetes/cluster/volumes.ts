@@ -14,6 +14,8 @@ import { isUnbound, requestOf } from './unused-claims.ts'
 
 /** On a PVC: the size that the operator requested. A size that a user requested there is never lowered. */
 const REQUESTED_ANNOTATION = 'ottla.dev/requested-size'
+/** On a PVC: the size of its last automatic expansion. Older operators do not know it, and so never lower that request. */
+export const EXPANDED_ANNOTATION = 'ottla.dev/expanded-size'
 const MIB = 2 ** 20
 
 /**
@@ -26,12 +28,17 @@ export async function resizeVolumes(
   cluster: Cluster,
   found: readonly (VolumeClaim | undefined)[],
 ): Promise<ClusterProblem | undefined> {
-  const { size } = cluster.spec.storage
+  const { size, maxSize } = cluster.spec.storage
   const claims = found.filter((claim) => claim !== undefined).filter((claim) => !isUnbound(claim))
   let kept: VolumeClaim | undefined
   for (const claim of claims.filter((each) => isLess(size, requestOf(each)))) {
-    const lowered = loweredRequest(claim, size)
-    if (lowered === undefined || (await requestSize(api, claim, lowered)) !== undefined) kept ??= claim
+    const expanded = claim.metadata.annotations?.[EXPANDED_ANNOTATION]
+    // An automatic step stands, unless maxSize was lowered below it.
+    const step = isLess(maxSize, expanded) ? maxSize : expanded
+    const lowered = loweredRequest(claim, step !== undefined && isLess(size, step) ? step : size)
+    if (lowered !== undefined && (await requestSize(api, claim, lowered)) === undefined) continue
+    const isExpected = [expanded, maxSize].some((limit) => limit !== undefined && !isLess(limit, requestOf(claim)))
+    if (!isExpected) kept ??= claim
   }
   if (kept !== undefined) tellOfLarger(events, cluster, kept)
   const smaller = claims.filter((claim) => isLess(requestOf(claim), size))
@@ -44,8 +51,9 @@ function loweredRequest(claim: VolumeClaim, size: string): string | undefined {
   const request = requestOf(claim)
   const capacity = claim.status?.capacity?.['storage'] ?? ''
   const capacityBytes = quantityValue(capacity)
-  const isOurs =
-    quantityValue(claim.metadata.annotations?.[REQUESTED_ANNOTATION] ?? '') === quantityValue(request ?? '')
+  const isOurs = [REQUESTED_ANNOTATION, EXPANDED_ANNOTATION].some(
+    (name) => quantityValue(claim.metadata.annotations?.[name] ?? '') === quantityValue(request ?? ''),
+  )
   if (!isOurs || capacityBytes === undefined) return undefined
   const lowest = isLess(capacity, size) ? size : `${Math.floor(capacityBytes / MIB) + 1}Mi`
   return isLess(lowest, request) ? lowest : undefined
