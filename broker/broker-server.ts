@@ -298,7 +298,8 @@ export class BrokerServer {
   async #loadDecoder(settings: SchemaRegistrySettings): Promise<RecordDecoder> {
     const { RecordDecoder } = await import('./web/schemas/record-decoder.ts')
     const { clock, timers } = this.#dependencies
-    this.#decoder ??= new RecordDecoder(settings, { clock, timers, logger: this.#broker.clientLogger })
+    const heapBytes = budgetSizesOf(this.#options.config).decoderHeapBytes
+    this.#decoder ??= new RecordDecoder(settings, { clock, timers, heapBytes, logger: this.#broker.clientLogger })
     if (this.#state === 'stopping') this.#decoder.close()
     return this.#decoder
   }

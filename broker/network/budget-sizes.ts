@@ -20,6 +20,8 @@ export interface BudgetSizes {
   readonly maxDecompressedBytes: number
   /** Two, so that a slow batch leaves one free; up to four if memory allows. Each starts only when the others are busy. */
   readonly validationThreads: number
+  /** The heap of the console's decoder process. */
+  readonly decoderHeapBytes: number
   /** Transactional ids. Unlike the rest, they are on the heap. */
   readonly transactionStateBytes: number
 }
@@ -37,6 +39,7 @@ export function budgetSizesOf(config: BrokerConfig): BudgetSizes {
     tailCacheBytes: share(1 / 32, DEFAULT_SETTINGS.tailCacheBytes),
     indexCacheBytes: share(1 / 32, DEFAULT_SETTINGS.indexCacheBytes),
     remoteCacheBytes: share(1 / 16, 128 * 1024 * 1024),
+    decoderHeapBytes: Math.max(16 * 1024 * 1024, share(1 / 16, 64 * 1024 * 1024)),
     transactionStateBytes: config.get('ottla.transaction.state.bytes.max') || share(1 / 8, 256 * 1024 * 1024),
     validationThreads: Math.max(2, share(1 / 8 / DEFAULT_MAX_DECOMPRESSED_BYTES, Math.min(4, availableParallelism()))),
     maxDecompressedBytes: share(1 / 8, DEFAULT_MAX_DECOMPRESSED_BYTES),

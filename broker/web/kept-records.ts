@@ -61,10 +61,10 @@ export class KeptRecords<View extends Shown> {
     const isMatch = search === undefined || keyBytes?.includes(search) === true || valueBytes?.includes(search) === true
     const key = decoder && framed(keyBytes)
     const value = decoder && framed(valueBytes)
-    const isFramed = (key ?? value) !== undefined
-    if (!isMatch && !isFramed) return
+    const framedCount = Number(key !== undefined) + Number(value !== undefined)
+    if (!isMatch && (framedCount === 0 || decoder?.skipsSearch(framedCount) === true)) return
     const view = viewOf()
-    if (!isFramed && this.#queue.length === 0) {
+    if (framedCount === 0 && this.#queue.length === 0) {
       this.#keep(view)
       return
     }

@@ -1,8 +1,8 @@
 /** What the decoder process does with each job. */
-import { isUtf8 } from 'node:buffer'
 import { asError } from '../../../common/as-error.ts'
 import { characterBoundary, cutText } from '../bytes-view.ts'
 import { avroDecoder } from './avro.ts'
+import { compactJson } from './json.ts'
 import { protobufDecoder } from './protobuf.ts'
 import type { Decode, Failure, Schema } from './schema.ts'
 
@@ -58,18 +58,4 @@ function attempt<Result>(what: string, work: () => Result): Result | Failure {
   } catch (error) {
     return { error: `${what}: ${cutText(asError(error).message, MAX_REASON_LENGTH)}` }
   }
-}
-
-/**
- * JSON Schema records are JSON already, and are not validated: the schema's `$ref`s and patterns are never evaluated.
- * Spaces and needless escapes go, so that a search finds `ü` where the producer wrote `\u00fc`. Numbers stay as written.
- */
-function compactJson(payload: Buffer): string {
-  if (!isUtf8(payload)) throw new Error('it is not UTF-8')
-  const text = payload.toString()
-  JSON.parse(text)
-  return text.replace(/"[^"\\]*(?:\\.[^"\\]*)*"|\s+/g, (token) => {
-    if (!token.startsWith('"')) return ''
-    return token.includes('\\') ? JSON.stringify(JSON.parse(token)) : token
-  })
 }

@@ -29,23 +29,22 @@ export interface DecoderDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
+  readonly heapBytes: number
   readonly startChild?: () => DecoderChild
 }
 
-const HEAP_MIB = 64
 const START_MS = 20_000
 const JOB_MS = 2000
 const IDLE_MS = 30_000
 /** Of schema text in one child. It is replaced then, so that they do not fill its heap. */
-const MAX_LOADED_LENGTH = 1024 * 1024
+const MAX_LOADED_LENGTH = 512 * 1024
 const POISON_MS = 10 * 60_000
 const MAX_POISONS = 1000
 
 export const OUT_OF_TIME: Failure = { error: 'The time for decoding in this request ran out' }
 const NOT_STARTED: Failure = { error: 'The decoder process did not start' }
-const LIMITS = `${JOB_MS / 1000} s or ${HEAP_MIB} MiB`
-const POISON_SCHEMA: Failure = { error: `Parsing the schema takes more than ${LIMITS}` }
-const POISON_RECORD: Failure = { error: `Decoding takes more than ${LIMITS}` }
+const POISON_SCHEMA: Failure = { error: 'Parsing the schema takes too much time or memory' }
+const POISON_RECORD: Failure = { error: 'Decoding takes too much time or memory' }
 
 export class DecoderProcess {
   readonly #dependencies: DecoderDependencies
@@ -122,7 +121,7 @@ export class DecoderProcess {
     if (this.#loaded.values().reduce((sum, each) => sum + each, length) > MAX_LOADED_LENGTH) this.#stop()
     if (this.#isClosed) return NOT_STARTED
     if (this.#child === undefined) {
-      this.#child = this.#dependencies.startChild?.() ?? forkChild(this.#dependencies.logger)
+      this.#child = this.#dependencies.startChild?.() ?? forkChild(this.#dependencies)
       if ((await this.#request(START_MS)) === undefined) return NOT_STARTED
     }
     if (
@@ -151,10 +150,10 @@ export class DecoderProcess {
   }
 }
 
-function forkChild(logger: Logger): DecoderChild {
+function forkChild({ heapBytes, logger }: DecoderDependencies): DecoderChild {
   const child: ChildProcess = fork(siblingModule('decoder-main', import.meta.url), {
     execArgv: [
-      `--max-old-space-size=${HEAP_MIB}`,
+      `--max-old-space-size=${Math.floor(heapBytes / 2 ** 20)}`,
       '--max-semi-space-size=2',
       '--disallow-code-generation-from-strings',
     ],

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { silentLogger } from '../../../common/logger.ts'
 import { ManualTime } from '../../../common/testing/manual-time.ts'
+import { waitFor } from '../../../common/testing/wait.ts'
 import { encodeBatch } from '../../protocol/records/encode-batch.ts'
 import type { Access } from '../../security/authorization/access.ts'
 import { TestCluster } from '../../testing/test-cluster.ts'
-import { waitFor } from '../../../common/testing/wait.ts'
 import { ReadGate } from '../api/read-gate.ts'
 import { readRecords, type RecordsView } from '../api/records.ts'
 import { answerQuery } from '../cluster/operations.ts'
@@ -44,6 +44,8 @@ describe('decoding records', () => {
     },
     close: () => undefined,
   }
+
+  const dependencies = () => ({ clock: time, timers: time, logger: silentLogger, heapBytes: 16 * 2 ** 20 })
 
   function startChild(): DecoderChild {
     const jobs = new DecodeJobs()
@@ -92,12 +94,12 @@ describe('decoding records', () => {
       ],
       ['subjects/b/versions/4', { schema: 'syntax = "proto3"; message B { int32 n = 1; }', references: [reference] }],
     ])
-    decoder = new RecordDecoder(registry, { clock: time, timers: time, logger: silentLogger, startChild })
+    decoder = new RecordDecoder(registry, { ...dependencies(), startChild })
   })
   afterEach(() => decoder.close())
 
   it('decodes each format in a real child process', async () => {
-    decoder = new RecordDecoder(registry, { clock: time, timers: time, logger: silentLogger })
+    decoder = new RecordDecoder(registry, dependencies())
     const values = [
       frame(AVRO_LONG, [3]),
       frame(AVRO_LONG, [0x80]),
@@ -115,6 +117,13 @@ describe('decoding records', () => {
     assert.deepEqual(requests, ['schemas/ids/1', 'schemas/ids/2', 'schemas/ids/3', 'subjects/b/versions/4'])
   })
 
+  it('survives a record that fills the heap of a real child process', async () => {
+    decoder = new RecordDecoder(registry, dependencies())
+    // A million occurrences of one message field.
+    const poison = Buffer.concat([frame(PROTOBUF, [0]), Buffer.alloc(2e6, Buffer.from([10, 0]))])
+    assert.deepEqual(await decode([poison, frame(AVRO_LONG, [2])]), ['Decoding takes too much time or memory', '1'])
+  })
+
   it('ends an idle child, and replaces one that has died', async () => {
     await decode([frame(AVRO_LONG, [2])])
     await time.advance(30_000)
@@ -129,13 +138,13 @@ describe('decoding records', () => {
   it('gives up on a poison record or schema once, and decodes the others', async () => {
     hangsOn = ({ payloads }) => payloads.some(([byte]) => byte === 4)
     const values = [2, 4, 6].map((byte) => frame(AVRO_LONG, [byte]))
-    const expected = ['1', 'Decoding takes more than 2 s or 64 MiB', '3']
+    const expected = ['1', 'Decoding takes too much time or memory', '3']
     assert.deepEqual(await afterMs(4000, decode(values)), expected)
     assert.deepEqual(await decode(values), expected)
     hangsOn = ({ schema }) => schema?.format === 'protobuf'
     const mixed = [frame(PROTOBUF, [0]), frame(AVRO_LONG, [2])]
-    assert.deepEqual(await afterMs(2000, decode(mixed)), ['Parsing the schema takes more than 2 s or 64 MiB', '1'])
-    assert.deepEqual(await decode(mixed), ['Parsing the schema takes more than 2 s or 64 MiB', '1'])
+    assert.deepEqual(await afterMs(2000, decode(mixed)), ['Parsing the schema takes too much time or memory', '1'])
+    assert.deepEqual(await decode(mixed), ['Parsing the schema takes too much time or memory', '1'])
   })
 
   it('limits and caches the lookups for bytes that only look like ids', async () => {
@@ -246,6 +255,19 @@ describe('decoding records', () => {
           { schemaId: 2, format: 'json', json: '["Z', isCut: true },
         ],
       )
+    })
+
+    it('goes on with the raw bytes when the time for decoding has run out', async () => {
+      hangsOn = () => {
+        void time.freeze(5000)
+        return true
+      }
+      const { records, notes } = await read('decode=true&search=rich-1198')
+      assert.deepEqual(
+        records.map(({ offset, value }) => [offset, value?.decoded]),
+        [[1198, { schemaId: 2, error: 'The time for decoding in this request ran out' }]],
+      )
+      assert.match(notes.join(), /^Only the raw bytes of 2386 of .* ran out\.$/)
     })
 
     it('searches decoded and raw bytes in order, and says what it could not decode', async () => {

@@ -10,7 +10,7 @@ import type { Failure, SchemaFormat } from './schema.ts'
 import { MAX_PAYLOAD_BYTES, type Decoded, type Framed, type RequestDecoder } from './wire-format.ts'
 
 /** Less than the time to read records, so that those that are not decoded are still shown. */
-const MAX_DECODE_MS = 6000
+const MAX_DECODE_MS = 5000
 
 const TOO_LARGE: Failure = { error: `Data of more than ${MAX_PAYLOAD_BYTES} bytes is not decoded` }
 const FORBIDDEN: Failure = { error: 'This needs an ACL that allows Read on a topic that the schema is registered for' }
@@ -34,14 +34,18 @@ export class RecordDecoder {
     const { clock, timers } = this.#dependencies
     const deadlineMs = clock.monotonicMs() + MAX_DECODE_MS
     const budget = lookupBudget()
-    let unsearched: { count: number; readonly reason: string } | undefined
+    let unsearched: { readonly count: number; readonly reason: string } | undefined
+    const noteUnsearched = (count: number, { error }: Failure): void => {
+      unsearched = { count: count + (unsearched?.count ?? 0), reason: error }
+    }
+    const isLate = (): boolean => clock.monotonicMs() >= deadlineMs
 
     /**
      * The broker's login may read every schema. Without this check, a producer could write another team's schema id into
      * its own topic and read that schema's names. Whoever may alter the cluster could grant themselves any ACL.
      */
     const schemaOf = async (id: number): Promise<StoredSchema | Failure> => {
-      if (clock.monotonicMs() >= deadlineMs) return OUT_OF_TIME
+      if (isLate()) return OUT_OF_TIME
       if (access !== undefined && !access.sees('Alter', 'Cluster')) {
         const found = await this.#store.subjects(id, budget)
         if ('error' in found) return found
@@ -78,10 +82,15 @@ export class RecordDecoder {
       search: async (parts, search) => {
         const matches = new Set<Framed>()
         for (const [part, result] of await run(parts, { search })) {
-          if ('error' in result) (unsearched ??= { count: 0, reason: result.error }).count++
+          if ('error' in result) noteUnsearched(1, result)
           else if ('isMatch' in result && result.isMatch) matches.add(part)
         }
         return matches
+      },
+      skipsSearch: (count) => {
+        if (!isLate()) return false
+        noteUnsearched(count, OUT_OF_TIME)
+        return true
       },
       notes: () =>
         unsearched === undefined

@@ -21,6 +21,8 @@ export interface RequestDecoder {
   decode(parts: readonly Framed[], maxBytes: number): Promise<ReadonlyMap<Framed, Decoded>>
   /** The parts whose JSON contains `search`. */
   search(parts: readonly Framed[], search: string): Promise<ReadonlySet<Framed>>
+  /** Whether the time has run out, in which case `count` more parts are noted as not searched. */
+  skipsSearch(count: number): boolean
   /** What the searches have missed. */
   notes(): string[]
 }
