@@ -92,6 +92,11 @@ describe('Avro as JSON', () => {
     assert.throws(() => decoderOf(['a.Made']), /'a.Made' is not defined/)
   })
 
+  it('allows comments and a byte order mark in a schema', () => {
+    const text = '\ufeff// a\n{"type":"enum", /* "b" */ "name":"E","symbols":["//\\"/*"]}'
+    assert.equal(avroDecoder({ format: 'avro', text, references: [] })(Buffer.alloc(1)), '"//\\"/*"')
+  })
+
   it('treats names as text', () => {
     const fields = [
       { name: '__proto__', type: { type: 'map', values: 'int' } },

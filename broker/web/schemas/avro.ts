@@ -15,8 +15,8 @@ type Definition = Readonly<Record<string, unknown>>
 
 export function avroDecoder({ text, references }: Schema): Decode {
   const types = new AvroTypes()
-  for (const reference of references) types.compile(JSON.parse(reference.text), '')
-  const definition: unknown = JSON.parse(text)
+  for (const reference of references) types.compile(parseSchema(reference.text), '')
+  const definition = parseSchema(text)
   // Serializers write these without a length.
   if (definition === 'bytes' || (isDefinition(definition) && definition['type'] === 'bytes'))
     return isDefinition(definition) ? bytesFormat(definition) : hexJson
@@ -28,6 +28,11 @@ export function avroDecoder({ text, references }: Schema): Decode {
     if (input.leftBytes > 0) throw new Error(`${input.leftBytes} bytes follow its end`)
     return out.toString()
   }
+}
+
+/** Java's parser allows comments, and a registry may return the text as it was registered. */
+function parseSchema(text: string): unknown {
+  return JSON.parse(text.replace(/("[^"\\]*(?:\\.[^"\\]*)*")|\/\/.*|\/\*[^]*?\*\/|^\ufeff/g, '$1'))
 }
 
 class AvroTypes {

@@ -1,7 +1,8 @@
-/** Parses .proto text. An import is one of the schema's references or built in: its name never becomes a path or a URL. */
+/** Parses a Protobuf schema. An import is one of the schema's references or built in: its name never becomes a path or a URL. */
 import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import protobuf, { type Root, type Type } from 'protobufjs'
+import { addDescriptor, isDescriptor } from './protobuf-descriptor.ts'
 import type { Schema } from './schema.ts'
 
 /** The well-known types that protobufjs ships only as files. */
@@ -28,7 +29,7 @@ export function parseProtobuf({ text, references }: Schema): readonly Type[] {
   const root = new protobuf.Root()
   const imports = new Set(references.map(({ name }) => name))
   const parse = (source: string): string | undefined => {
-    const parsed = protobuf.parse(source, root, { keepCase: true })
+    const parsed = isDescriptor(source) ? addDescriptor(source, root) : protobuf.parse(source, root, { keepCase: true })
     for (const name of [...(parsed.imports ?? []), ...(parsed.weakImports ?? [])]) imports.add(name)
     return parsed.package
   }

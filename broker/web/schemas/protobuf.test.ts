@@ -54,6 +54,31 @@ describe('Protobuf as JSON', () => {
     for (const hex of ['0204', '01', '0201']) assert.throws(() => shown(hex), /name no message/)
   })
 
+  it("reads the descriptor and a record of Confluent's Python serializer", () => {
+    const descriptor = [
+      'ChBzaG9wL29yZGVyLnByb3RvEgRzaG9wGh9nb29nbGUvcHJvdG9idWYvdGltZXN0YW1wLnByb3RvGhBzaG9wL21vbmV5LnByb3RvIhYKCE9y',
+      'ZGVyS2V5EgoKAmlkGAEgASgDIoUDCgVPcmRlchIKCgJpZBgBIAEoAxIOCgZzZXJpYWwYAiABKAQSDAoEbm90ZRgDIAEoCRIaCgV0b3RhbBgE',
+      'IAEoCzILLnNob3AuTW9uZXkSLQoJcGxhY2VkX2F0GAUgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIgCgVzdGF0ZRgGIAEoDjIR',
+      'LnNob3AuT3JkZXIuU3RhdGUSHwoFbGluZXMYByADKAsyEC5zaG9wLk9yZGVyLkxpbmUSJwoGcG9pbnRzGAggAygLMhcuc2hvcC5PcmRlci5Q',
+      'b2ludHNFbnRyeRIOCgRjaXR5GAkgASgJSAASEAoGbG9ja2VyGAogASgMSAAaIgoETGluZRILCgNza3UYASABKAkSDQoFY291bnQYAiABKA0a',
+      'LQoLUG9pbnRzRW50cnkSCwoDa2V5GAEgASgJEg0KBXZhbHVlGAIgASgDOgI4ASIaCgVTdGF0ZRIHCgNORVcQABIICgRQQUlEEAFCCgoIZGVs',
+      'aXZlcnliBnByb3RvMw==',
+    ].join('')
+    const read = decoderOf(descriptor, {
+      'shop/money.proto': proto3('message Money { string currency = 1; sint64 cents = 2; }'),
+    })
+    const hex =
+      '020208ffffffffffffffff7f10ffffffffffffffffff0122100a0343484610ffffffffffffffffff012a0c08a5ebdcca061080eba5c302' +
+      '30013a070a03412d31100242110a06737072696e671081808080808080104a075ac3bc72696368'
+    assert.equal(
+      read(Buffer.from(hex, 'hex')),
+      '{"id":9223372036854775807,"serial":18446744073709551615,"total":{"currency":"CHF","cents":-9223372036854775808},' +
+        '"placed_at":"2026-01-02T03:04:05.678Z","state":"PAID","lines":[{"sku":"A-1","count":2}],' +
+        '"points":{"spring":9007199254740993},"city":"Zürich"}',
+    )
+    assert.equal(read(Buffer.from('02024a01415201ff', 'hex')), '{"locker":"ff"}')
+  })
+
   it("shows Google's well-known types and Confluent's decimals", () => {
     const imports = ['timestamp', 'duration', 'wrappers', 'struct', 'any'].map(
       (name) => `import "google/protobuf/${name}.proto";`,
