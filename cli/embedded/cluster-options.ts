@@ -27,7 +27,11 @@ export function checkOptions(options: unknown = {}): CheckedOptions {
   if (brokers !== 1 && brokers !== 3) throw invalid('brokers', '1 or 3', brokers)
   if (!Array.isArray(topics)) throw invalid('topics', 'an array', topics)
   const checked = checkStaticConfig({ ...TEST_DEFAULTS, ...configOf('config', config) })
-  const problems = checked.problems.map(({ message }) => message)
+  // `ottla start` warns of those that it ignores, but a library has nowhere to.
+  const problems = [
+    ...checked.problems.map(({ message }) => message),
+    ...checked.ignored.map(({ name, reason }) => `${name} would have no effect: ${reason}`),
+  ]
   if (problems.length > 0) throw new UsageError(listProblems(problems, '; '))
   return { brokers, topics: Array.from(topics, topicOf), config: checked.config }
 }

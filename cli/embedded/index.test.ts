@@ -93,6 +93,7 @@ describe('ottla/testing', function () {
       [{ topic: ['orders'] }, /unknown key 'topic' in the options/],
       [{ topics: [{ name: 'orders', partitions: 0 }] }, /topics\[0\].partitions must be a positive integer, not 0/],
       [{ config: { 'num.partition': 2 } }, /num\.partition/],
+      [{ config: { 'log.dirs': '/data' } }, /log\.dirs would have no effect/],
       [{ topics: [{ name: 'orders', replicationFactor: 3 }] }, /cannot create the topic 'orders': .*replication/i],
     ]
     for (const [options, message] of refused) await assert.rejects(startCluster(options as ClusterOptions), message)
