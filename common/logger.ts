@@ -1,4 +1,5 @@
-import { pino, type DestinationStream } from 'pino'
+import { createRequire } from 'node:module'
+import type Pino from 'pino'
 
 /**
  * Structured logging: one JSON object a line on standard error. Record contents, credentials and other secrets are
@@ -16,7 +17,9 @@ export interface Logger {
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error' | 'silent'
 
 /** Logs to `destination` (default: standard error, synchronously, so that nothing is lost when the process ends). */
-export function createLogger(level: LogLevel, destination?: DestinationStream): Logger {
+export function createLogger(level: LogLevel, destination?: Pino.DestinationStream): Logger {
+  // Loaded here, since `ottla/testing` never logs.
+  const pino = createRequire(import.meta.url)('pino') as typeof Pino
   return pino(
     {
       level,

@@ -1,7 +1,7 @@
 // Compiles the sources into a fresh dist/ and copies the web page's static files beside them. Types are checked by
 // `npm run typecheck`, not here. Runs on Node 20 or newer.
 import { execFileSync } from 'node:child_process'
-import { cpSync, readdirSync, rmSync } from 'node:fs'
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { extname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -11,6 +11,9 @@ const tsc = join(root, 'node_modules', 'typescript', 'bin', 'tsc')
 
 rmSync(join(root, 'dist'), { recursive: true, force: true })
 execFileSync(process.execPath, [tsc, '-p', 'tsconfig.build.json', '--noCheck'], { cwd: root, stdio: ['ignore', 2, 2] })
+// The compiler copies package.json, for the version. Node would parse its `exports` again for each module that it loads.
+const manifest = join(root, 'dist', 'package.json')
+writeFileSync(manifest, JSON.stringify({ ...JSON.parse(readFileSync(manifest, 'utf8')), exports: undefined }, null, 2))
 // The declarations of `ottla/testing`.
 cpSync(join(root, 'cli', 'embedded', 'types.ts'), join(root, 'dist', 'cli', 'embedded', 'index.d.cts'))
 for (const name of readdirSync(join(root, page))) {

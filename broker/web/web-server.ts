@@ -4,9 +4,12 @@
  * The port is taken at the start; what answers on it is loaded with the first request, or by {@link WebServer.load}, since most
  * of the time that a broker needs to start would go there. It can be replaced: the port may outlive its broker.
  */
-import { createServer, type RequestListener, type Server } from 'node:http'
+import type { RequestListener, Server } from 'node:http'
 import type { Socket } from 'node:net'
 import type { Logger } from '../../common/logger.ts'
+
+// An import would read every export of the module, and `WebSocket` loads undici, which slows the start.
+const { createServer } = process.getBuiltinModule('node:http')
 
 /** A connection that takes or sends nothing for so long is closed, also in the middle of an answer. */
 const IDLE_TIMEOUT_MS = 30_000
