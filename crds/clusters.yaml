@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 6b6ee738f1bfc827
+    ottla.dev/definition: 5175a90e82587fe0
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -112,12 +112,16 @@ spec:
                           - rule: "!(self.upperAscii() in ['PLAINTEXT', 'HTTP'])"
                             message: the brokers have a port of this name
                       type:
-                        description: Internal adds a port to the existing Services. The other types add a Service for each broker and one for bootstrap.
+                        description: Internal adds a port to the existing Services. The other types add a Service for each broker and one for bootstrap. TLSRoute, Ingress and Route also add an object of that kind for each Service, which routes by TLS server name.
                         type: string
                         enum:
                           - Internal
+                          - ClusterIP
                           - NodePort
                           - LoadBalancer
+                          - TLSRoute
+                          - Ingress
+                          - Route
                       port:
                         description: 'The container port. Default: assigned from 9094 in list order.'
                         type: integer
@@ -175,17 +179,17 @@ spec:
                         description: 'Permits SASL mechanisms in `authentication` without `tls` (SASL_PLAINTEXT). Records, PLAIN passwords and tokens then cross the network unencrypted. Default: false.'
                         type: boolean
                       advertisedHost:
-                        description: 'The host advertised to clients. {ordinal} expands to the broker id and {node} to its node name. Default: the address of the node or load balancer.'
+                        description: "The host advertised to clients. {ordinal} expands to the broker id and {node} to its node name. It is also the host of the broker's route. Default: the address of the node, load balancer or Service, or the host that OpenShift assigns."
                         type: string
                         pattern: ^([-A-Za-z0-9.:]|\{ordinal\}|\{node\})+$
                         minLength: 1
                         maxLength: 253
                       advertisedPort:
-                        description: "The port advertised to clients. A number is a base to which each broker adds its id. A string is used as is, with {ordinal} expanded. Default: the Service's port."
+                        description: "The port advertised to clients. A number is a base to which each broker adds its id. A string is used as is, with {ordinal} expanded. Default: the Service's port. With routes, a number is the port of all brokers and of bootstrap, and the default is 443."
                         x-kubernetes-int-or-string: true
                         maxLength: 32
                       annotations:
-                        description: Annotations for the listener's Services, such as load balancer settings.
+                        description: Annotations for the listener's Services, such as load balancer settings. With routes, for those instead.
                         type: object
                         maxProperties: 100
                         additionalProperties:
@@ -204,6 +208,18 @@ spec:
                               maxLength: 10000
                           nodePort:
                             description: 'A fixed node port. Default: Kubernetes assigns one.'
+                            type: integer
+                            format: int64
+                            minimum: 1
+                            maximum: 65535
+                          advertisedHost:
+                            description: The host that clients use for this Service, and the host of its route.
+                            type: string
+                            pattern: ^[-A-Za-z0-9.:]+$
+                            minLength: 1
+                            maxLength: 253
+                          advertisedPort:
+                            description: The port that clients use for this Service.
                             type: integer
                             format: int64
                             minimum: 1
@@ -239,6 +255,18 @@ spec:
                               format: int64
                               minimum: 1
                               maximum: 65535
+                            advertisedHost:
+                              description: The host that clients use for this Service, and the host of its route.
+                              type: string
+                              pattern: ^[-A-Za-z0-9.:]+$
+                              minLength: 1
+                              maxLength: 253
+                            advertisedPort:
+                              description: The port that clients use for this Service.
+                              type: integer
+                              format: int64
+                              minimum: 1
+                              maximum: 65535
                       externalTrafficPolicy:
                         description: As in a Service. Local preserves the client's address.
                         type: string
@@ -258,6 +286,52 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 49
+                      parentRefs:
+                        description: The Gateways that the routes attach to. TLSRoute only, and required.
+                        type: array
+                        minItems: 1
+                        maxItems: 32
+                        items:
+                          type: object
+                          required:
+                            - name
+                          properties:
+                            group:
+                              description: 'Default: gateway.networking.k8s.io.'
+                              type: string
+                              maxLength: 253
+                            kind:
+                              description: 'Default: Gateway.'
+                              type: string
+                              minLength: 1
+                              maxLength: 63
+                            namespace:
+                              description: "Default: the Cluster's namespace."
+                              type: string
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              minLength: 1
+                              maxLength: 63
+                            name:
+                              description: The name of the Gateway.
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                            sectionName:
+                              description: Selects one of the Gateway's listeners by name.
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                            port:
+                              description: Selects the Gateway's listeners by port.
+                              type: integer
+                              format: int64
+                              minimum: 1
+                              maximum: 65535
+                      ingressClassName:
+                        description: 'Ingress only. Default: the default IngressClass.'
+                        type: string
+                        minLength: 1
+                        maxLength: 253
                       networkPolicyPeers:
                         description: "Who may reach this listener's port, besides brokers. Unset: every source. Empty: none."
                         type: array
@@ -987,6 +1061,15 @@ spec:
                       bootstrapServers:
                         description: The value for `bootstrap.servers`.
                         type: string
+                routeKinds:
+                  description: The kinds of routes that the operator manages for the listeners.
+                  type: array
+                  items:
+                    type: string
+                    enum:
+                      - TLSRoute
+                      - Ingress
+                      - Route
           x-kubernetes-validations:
             - rule: self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$') && size(self.metadata.name) <= 52
               message: the name of a Cluster begins with a letter, has no dots, and at most 52 characters

@@ -48,6 +48,7 @@ export function valuesSchema(clusterSpec: JsonSchema): JsonSchema {
       operator: fields({
         replicas: count,
         manageSecrets: truth,
+        manageRoutes: truth,
         apiWriteTimeoutMs: { type: 'integer', minimum: 1000, maximum: 60_000 },
         resources: open,
         priorityClassName: text,

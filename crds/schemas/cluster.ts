@@ -6,11 +6,13 @@ import type {
   ClusterStorage,
   ContainerResources,
   ExternalListener,
+  GatewayRef,
   PlacementRepair,
   PodTemplate,
   ServiceOverride,
   TopicNamespace,
 } from '../types/cluster.ts'
+import { ROUTED_TYPES } from '../types/cluster.ts'
 import { MAX_TOPIC_NAME_LENGTH } from '../types/topic.ts'
 import { clusterSchemaRegistry } from './cluster-schema-registry.ts'
 import { clusterSecurity, listenerAuthentication, listenerTls } from './cluster-security.ts'
@@ -71,7 +73,24 @@ const storage = object<ClusterStorage>(
 const serviceOverride = {
   annotations: optional(texts("Merged over the listener's annotations, such as a DNS name or a fixed address.")),
   nodePort: optional(integer('A fixed node port. Default: Kubernetes assigns one.', { min: 1, max: 65_535 })),
+  advertisedHost: optional(
+    text('The host that clients use for this Service, and the host of its route.', {
+      minSize: 1,
+      maxSize: 253,
+      pattern: /^[-A-Za-z0-9.:]+$/,
+    }),
+  ),
+  advertisedPort: optional(integer('The port that clients use for this Service.', { min: 1, max: 65_535 })),
 }
+
+const gatewayRef = object<GatewayRef>('', {
+  group: optional(text('Default: gateway.networking.k8s.io.', { maxSize: 253 })),
+  kind: optional(text('Default: Gateway.', { minSize: 1, maxSize: 63 })),
+  namespace: optional(text("Default: the Cluster's namespace.", NAMESPACE)),
+  name: text('The name of the Gateway.', { minSize: 1, maxSize: 253 }),
+  sectionName: optional(text("Selects one of the Gateway's listeners by name.", { minSize: 1, maxSize: 253 })),
+  port: optional(integer("Selects the Gateway's listeners by port.", { min: 1, max: 65_535 })),
+})
 
 const FIXED_PROTOCOL = {
   cel: 'has(self.tls) == has(oldSelf.tls) && has(self.authentication) == has(oldSelf.authentication)',
@@ -90,8 +109,8 @@ const listener = object<ExternalListener>(
       ],
     }),
     type: oneOf(
-      'Internal adds a port to the existing Services. The other types add a Service for each broker and one for bootstrap.',
-      ['Internal', 'NodePort', 'LoadBalancer'],
+      'Internal adds a port to the existing Services. The other types add a Service for each broker and one for bootstrap. TLSRoute, Ingress and Route also add an object of that kind for each Service, which routes by TLS server name.',
+      ['Internal', 'ClusterIP', 'NodePort', 'LoadBalancer', ...ROUTED_TYPES],
     ),
     port: optional(
       integer('The container port. Default: assigned from 9094 in list order.', {
@@ -109,17 +128,19 @@ const listener = object<ExternalListener>(
     ),
     advertisedHost: optional(
       text(
-        'The host advertised to clients. {ordinal} expands to the broker id and {node} to its node name. Default: the address of the node or load balancer.',
+        "The host advertised to clients. {ordinal} expands to the broker id and {node} to its node name. It is also the host of the broker's route. Default: the address of the node, load balancer or Service, or the host that OpenShift assigns.",
         { minSize: 1, maxSize: 253, pattern: /^([-A-Za-z0-9.:]|\{ordinal\}|\{node\})+$/ },
       ),
     ),
     advertisedPort: optional(
       integerOrText(
-        "The port advertised to clients. A number is a base to which each broker adds its id. A string is used as is, with {ordinal} expanded. Default: the Service's port.",
+        "The port advertised to clients. A number is a base to which each broker adds its id. A string is used as is, with {ordinal} expanded. Default: the Service's port. With routes, a number is the port of all brokers and of bootstrap, and the default is 443.",
         { maxSize: 32 },
       ),
     ),
-    annotations: optional(texts("Annotations for the listener's Services, such as load balancer settings.")),
+    annotations: optional(
+      texts("Annotations for the listener's Services, such as load balancer settings. With routes, for those instead."),
+    ),
     bootstrap: optional(object<ServiceOverride>('Settings for the bootstrap Service.', serviceOverride)),
     brokers: optional(
       list(
@@ -140,6 +161,13 @@ const listener = object<ExternalListener>(
     loadBalancerSourceRanges: optional(
       cidrs('The client address ranges that load balancers admit. LoadBalancer only.'),
     ),
+    parentRefs: optional(
+      list('The Gateways that the routes attach to. TLSRoute only, and required.', gatewayRef, {
+        minSize: 1,
+        maxSize: 32,
+      }),
+    ),
+    ingressClassName: optional(text('Ingress only. Default: the default IngressClass.', { minSize: 1, maxSize: 253 })),
     networkPolicyPeers: optional(networkPeers("Who may reach this listener's port, besides brokers.")),
   },
   { rules: [FIXED_PROTOCOL] },
@@ -298,6 +326,9 @@ const status = object<ClusterStatus>('The observed state of the cluster.', {
       }),
       { uniqueBy: 'name' },
     ),
+  ),
+  routeKinds: optional(
+    list('The kinds of routes that the operator manages for the listeners.', oneOf('', ROUTED_TYPES)),
   ),
 })
 

@@ -63,9 +63,13 @@ export interface ClusterStorage {
   readonly deletionPolicy?: 'Retain' | 'Delete'
 }
 
+/** The listener types that route by TLS server name. Each is named after the kind of its objects. */
+export const ROUTED_TYPES = ['TLSRoute', 'Ingress', 'Route'] as const
+export type RouteKind = (typeof ROUTED_TYPES)[number]
+
 export interface ExternalListener {
   readonly name: string
-  readonly type: 'Internal' | 'NodePort' | 'LoadBalancer'
+  readonly type: 'Internal' | 'ClusterIP' | 'NodePort' | 'LoadBalancer' | RouteKind
   readonly tls?: ListenerTls
   readonly authentication?: readonly AuthenticationMethod[]
   /** Permits `authentication` without `tls`. */
@@ -76,20 +80,34 @@ export interface ExternalListener {
   readonly advertisedHost?: string
   /** A number: that of broker 0, the others count on from it; a text: a template with `{ordinal}`. Default: the Service's. */
   readonly advertisedPort?: number | string
-  /** Of the Services. */
+  /** Of the routes; of the Services if there are none. */
   readonly annotations?: Readonly<Record<string, string>>
   readonly bootstrap?: ServiceOverride
   readonly brokers?: readonly BrokerServiceOverride[]
   readonly externalTrafficPolicy?: 'Cluster' | 'Local'
   readonly loadBalancerClass?: string
   readonly loadBalancerSourceRanges?: readonly string[]
+  readonly parentRefs?: readonly GatewayRef[]
+  readonly ingressClassName?: string
   readonly networkPolicyPeers?: readonly NetworkPeer[]
+}
+
+/** The Gateway API's ParentReference. */
+export interface GatewayRef {
+  readonly group?: string
+  readonly kind?: string
+  readonly namespace?: string
+  readonly name: string
+  readonly sectionName?: string
+  readonly port?: number
 }
 
 /** Settings for one of a listener's Services. */
 export interface ServiceOverride {
   readonly annotations?: Readonly<Record<string, string>>
   readonly nodePort?: number
+  readonly advertisedHost?: string
+  readonly advertisedPort?: number
 }
 
 export interface BrokerServiceOverride extends ServiceOverride {
@@ -141,6 +159,8 @@ export interface ClusterStatus {
   /** Kafka's cluster id. */
   readonly clusterId?: string
   readonly listeners?: readonly { readonly name: string; readonly bootstrapServers: string }[]
+  /** The kinds of which the Cluster may have routes. */
+  readonly routeKinds?: readonly RouteKind[]
 }
 
 /** Of the stores' kinds it is none: only the operator reads it, on Kubernetes. */

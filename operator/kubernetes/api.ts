@@ -48,7 +48,7 @@ export const EVENT: ApiKind<LiveObject> = { apiVersion: 'events.k8s.io/v1', kind
 /** The kind of an object that the operator makes. */
 export function kindOf({ apiVersion, kind }: KubernetesObject): ApiKind<LiveObject> {
   const name = kind.toLowerCase()
-  return { apiVersion, kind, plural: name.endsWith('y') ? `${name.slice(0, -1)}ies` : `${name}s` }
+  return { apiVersion, kind, plural: `${name.replace(/s$/, 'se').replace(/y$/, 'ie')}s` }
 }
 
 /** Of the API server, which then evicts nothing, however long it is tried. */

@@ -3,6 +3,7 @@ import { checkStaticConfig, listProblems } from '../../config/static-config.ts'
 import { REPLICATION_LISTENER, REPLICATION_PORT } from '../../crds/types/security-settings.ts'
 import { advertisedPortOf, isPort, listenersOf } from './listeners.ts'
 import { HTTP_PORT, KAFKA_PORT, listenerSlug } from './names.ts'
+import { routeProblem } from './route-problem.ts'
 import { HTTPS_PORT } from './security/names.ts'
 import { securitySpecProblem } from './security/spec-problem.ts'
 
@@ -18,6 +19,7 @@ export function clusterProblem(cluster: Cluster): ClusterProblem | undefined {
     configProblem(cluster) ??
     listenerProblem(cluster) ??
     portProblem(cluster) ??
+    routeProblem(cluster) ??
     grantProblem(cluster) ??
     securityProblem(cluster) ??
     endpointProblem(cluster) ??
@@ -90,7 +92,9 @@ function listenerProblem(cluster: Cluster): ClusterProblem | undefined {
 
 function portProblem({ spec }: Cluster): ClusterProblem | undefined {
   for (const listener of spec.listeners ?? []) {
-    const wrong = [0, spec.brokers - 1].find((ordinal) => !isPort(advertisedPortOf(listener, ordinal) ?? 1))
+    const wrong = [0, spec.brokers - 1].find(
+      (ordinal) => !isPort(advertisedPortOf({ ...listener, brokers: [] }, ordinal) ?? 1),
+    )
     if (wrong === undefined) continue
     const message = `spec.listeners: ${listener.name}: advertisedPort: ${listener.advertisedPort} gives broker ${wrong} no port from 1 to 65535`
     return { reason: 'InvalidPort', message }

@@ -1,7 +1,7 @@
 import type { V1Service, V1ServiceSpec } from '@kubernetes/client-node'
 import type { Cluster } from '../../crds/types/cluster.ts'
 import type { Json, KubernetesObject } from './kubernetes-object.ts'
-import { externalListenersOf, type PlacedListener } from './listeners.ts'
+import { annotationsOf, externalListenersOf, isRouted, overrideOf, type PlacedListener } from './listeners.ts'
 import {
   BOOTSTRAP_LABEL,
   brokersServiceName,
@@ -49,17 +49,16 @@ function external(
   ordinal: number | undefined,
 ): KubernetesObject<V1Service> {
   const { name, type, port, externalTrafficPolicy, loadBalancerClass, loadBalancerSourceRanges } = listener
-  const own = ordinal === undefined ? listener.bootstrap : listener.brokers?.find(({ broker }) => broker === ordinal)
-  const nodePort = own?.nodePort
+  const nodePort = overrideOf(listener, ordinal)?.nodePort
   const spec = {
-    type,
+    type: isRouted(listener) ? 'ClusterIP' : type,
     ports: [{ name: 'kafka', port, targetPort: port, protocol: 'TCP', ...(nodePort !== undefined && { nodePort }) }],
     ...(externalTrafficPolicy !== undefined && { externalTrafficPolicy }),
     ...(loadBalancerClass !== undefined && { loadBalancerClass }),
     ...(loadBalancerSourceRanges !== undefined && { loadBalancerSourceRanges }),
   }
   return service(cluster, externalServiceName(cluster, name, ordinal), spec, {
-    annotations: { ...listener.annotations, ...own?.annotations },
+    annotations: isRouted(listener) ? {} : annotationsOf(listener, ordinal),
     selector: ordinal === undefined ? BOOTSTRAP_SELECTOR : podSelector(cluster, ordinal),
   })
 }

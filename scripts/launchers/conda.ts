@@ -5,7 +5,13 @@ import { cachedDirectory } from './cache.ts'
 import { MissingRequirementError } from './requirements.ts'
 
 /** Self-contained programs only: the cache moves a directory after it is filled. */
-const VERSIONS = { actionlint: '1.7.12', shellcheck: '0.11.0', seaweedfs: '4.18', syft: '1.44.0', traefik: '3.7.1' } as const
+const VERSIONS = {
+  actionlint: '1.7.12',
+  shellcheck: '0.11.0',
+  seaweedfs: '4.18',
+  syft: '1.44.0',
+  traefik: '3.7.1',
+} as const
 
 /** Returns the path of a program from conda-forge, which is installed into the cache on first use. */
 export async function condaProgram(name: keyof typeof VERSIONS, program: string = name): Promise<string> {

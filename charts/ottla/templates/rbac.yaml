@@ -62,6 +62,37 @@ rules:
   - apiGroups: ['', events.k8s.io]
     resources: [events]
     verbs: [create, patch]
+  # Always granted, because the upgrade that removes the last routed listener also removes the rules below.
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [tlsroutes]
+    verbs: [list, delete]
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses]
+    verbs: [list, delete]
+  - apiGroups: [route.openshift.io]
+    resources: [routes]
+    verbs: [list, delete]
+{{- $types := list }}
+{{- range .Values.cluster.listeners }}{{ $types = append $types .type }}{{ end }}
+{{- if or .Values.operator.manageRoutes (has "TLSRoute" $types) }}
+  - apiGroups: [gateway.networking.k8s.io]
+    resources: [tlsroutes]
+    verbs: [get, create, patch]
+{{- end }}
+{{- if or .Values.operator.manageRoutes (has "Ingress" $types) }}
+  - apiGroups: [networking.k8s.io]
+    resources: [ingresses]
+    verbs: [get, create, patch]
+{{- end }}
+{{- if or .Values.operator.manageRoutes (has "Route" $types) }}
+  - apiGroups: [route.openshift.io]
+    resources: [routes]
+    verbs: [get, create, patch]
+  # OpenShift requires these to set and to change a Route's host.
+  - apiGroups: [route.openshift.io]
+    resources: [routes/custom-host]
+    verbs: [create, update]
+{{- end }}
 {{- if or .Values.operator.manageSecrets (kindIs "map" .Values.cluster.security) .Values.cluster.mirrorHosts }}
   - apiGroups: ['']
     resources: [secrets]

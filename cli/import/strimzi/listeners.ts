@@ -1,5 +1,6 @@
 /** A secured listener is never converted to an open one. */
 import type { ClusterSecurity } from '../../../crds/types/cluster-security.ts'
+import { ROUTED_TYPES, type ExternalListener } from '../../../crds/types/cluster.ts'
 import { KAFKA_PORT } from '../../../operator/resources/names.ts'
 import type { SourceField } from '../source-field.ts'
 import { copyFields, unlessEmpty } from './resource.ts'
@@ -7,9 +8,14 @@ import { convertProtocol, type ListenerProtocol } from './security.ts'
 
 /** For a TLS listener on the plaintext port. */
 const MOVED_TLS_PORT = 19_092
-const SERVICE_TYPES = new Map([
+const ADVERTISED_HOST_WINS = 'not converted: the route gets the advertised host, which clients send as the server name'
+const SERVICE_TYPES = new Map<string, ExternalListener['type']>([
+  ['cluster-ip', 'ClusterIP'],
   ['nodeport', 'NodePort'],
   ['loadbalancer', 'LoadBalancer'],
+  ['tlsroute', 'TLSRoute'],
+  ['ingress', 'Ingress'],
+  ['route', 'Route'],
 ])
 
 /** Returns the fields of the Cluster's spec that follow from `spec.kafka.listeners`. */
@@ -22,15 +28,16 @@ export function convertListeners(source: SourceField, authorization: ClusterSecu
     const protocol = convertProtocol(listener)
     if (protocol === undefined) {
       listener.skip('not converted: only scram-sha-512 and tls authentication over TLS are supported')
+    } else if (isRouted(serviceType) && protocol.tls === undefined) {
+      listener.skip('not converted: a route must pass TLS through to the brokers, which needs tls: true')
     } else if (serviceType !== undefined)
-      listeners.push({ ...commonFields(listener, serviceType, protocol), ...serviceFields(listener) })
+      listeners.push({ ...commonFields(listener, serviceType, protocol), ...serviceFields(listener, serviceType) })
     else if (type === 'internal' && protocol.tls !== undefined)
       listeners.push(commonFields(listener, 'Internal', protocol))
     else if (type === 'internal' && internal === undefined) internal = listener
-    else
-      listener.skip(
-        'not converted: only nodeport, loadbalancer, internal TLS and the first plain internal listener have an equivalent',
-      )
+    else if (type === 'internal')
+      listener.skip('not converted: only the first plain internal listener has an equivalent')
+    else listener.skip('not converted: unknown type')
   }
   const hasTls = listeners.some(({ tls }) => tls !== undefined)
   const isClosed = hasTls && internal === undefined && listeners.every(({ tls }) => tls !== undefined)
@@ -55,26 +62,75 @@ function commonFields(listener: SourceField, type: string, protocol: ListenerPro
   return { name: listener.at('name').string(), type, port, ...protocol, networkPolicyPeers: peersOf(listener) }
 }
 
-function serviceFields(listener: SourceField): object {
+function isRouted(type: string | undefined): boolean {
+  return ROUTED_TYPES.some((each) => each === type)
+}
+
+function serviceFields(listener: SourceField, type: ExternalListener['type']): object {
   const configuration = listener.at('configuration')
+  const hasNodePorts = type === 'NodePort' || type === 'LoadBalancer'
+  const override = (source: SourceField): object =>
+    copyFields(source, ...(hasNodePorts ? ['nodePort'] : []), 'annotations')
+  const advertisedTemplate = hostTemplate(configuration.at('advertisedHostTemplate'))
+  const routeTemplate = isRouted(type) ? hostTemplate(configuration.at('hostTemplate')) : undefined
   const brokers = configuration
     .at('brokers')
     .items()
-    .map((each) => copyFields(each, 'broker', 'nodePort', 'annotations'))
+    .map((each) => {
+      const routeHost = isRouted(type) ? each.at('host').string() : undefined
+      // Strimzi advertises a route's host only if nothing else is set.
+      const advertisedHost =
+        each.at('advertisedHost').string() ?? (advertisedTemplate === undefined ? routeHost : undefined)
+      if (routeHost !== undefined && routeHost !== advertisedHost) each.at('host').note(ADVERTISED_HOST_WINS)
+      return { ...copyFields(each, 'broker', 'advertisedPort'), advertisedHost, ...override(each) }
+    })
   if (brokers.length > 0) configuration.at('brokers').note('check the broker ids: Ottla numbers its brokers from 0')
+  const advertisedHost = advertisedTemplate ?? routeTemplate
+  if (routeTemplate !== undefined && routeTemplate !== advertisedHost)
+    configuration.at('hostTemplate').note(ADVERTISED_HOST_WINS)
+  const bootstrapHost = isRouted(type) ? configuration.at('bootstrap', 'host').string() : undefined
+  if (isRouted(type)) noteRouteHosts(listener, type, bootstrapHost, advertisedHost)
   return {
-    bootstrap: unlessEmpty(copyFields(configuration.at('bootstrap'), 'nodePort', 'annotations')),
+    bootstrap: unlessEmpty({ advertisedHost: bootstrapHost, ...override(configuration.at('bootstrap')) }),
     brokers: unlessEmpty(brokers),
-    advertisedHost: advertisedHost(configuration.at('advertisedHostTemplate')),
-    loadBalancerClass: configuration.at('class').string(),
-    ...copyFields(configuration, 'externalTrafficPolicy', 'loadBalancerSourceRanges'),
+    advertisedHost,
+    advertisedPort: portTemplate(configuration.at('advertisedPortTemplate'), type),
+    ...(type === 'TLSRoute' && copyFields(configuration, 'parentRefs')),
+    ...(type === 'Ingress' && { ingressClassName: configuration.at('class').string() }),
+    ...(hasNodePorts && {
+      loadBalancerClass: configuration.at('class').string(),
+      ...copyFields(configuration, 'externalTrafficPolicy', 'loadBalancerSourceRanges'),
+    }),
   }
 }
 
-function advertisedHost(template: SourceField): string | undefined {
+function noteRouteHosts(listener: SourceField, type: string, bootstrapHost?: string, template?: string): void {
+  listener.note(
+    bootstrapHost === undefined && type === 'Route'
+      ? 'OpenShift assigns new hosts, which clients must use: see status.listeners'
+      : "WARNING: these hosts conflict with Strimzi's routes. Change them while both clusters run",
+  )
+  if (template === undefined && type !== 'Route')
+    listener.note(
+      "every broker needs a host: set advertisedHost, such as 'kafka-{ordinal}.example.com', before you scale",
+    )
+}
+
+function hostTemplate(template: SourceField): string | undefined {
   const host = template.string()
   if (host?.includes('{nodePodName}') !== true) return host?.replaceAll('{nodeId}', '{ordinal}')
   template.note('not converted: {nodePodName} has no equivalent')
+  return undefined
+}
+
+/** Of Strimzi's formulas, a constant has an equivalent, and without routes a constant plus the broker id. */
+function portTemplate(template: SourceField, type: string): number | string | undefined {
+  const formula = template.string()?.replaceAll(' ', '')
+  if (formula === undefined || /^\d+$/.test(formula)) return formula
+  const [, before, after] = /^(\d+)\+\{nodeId\}$|^\{nodeId\}\+(\d+)$/.exec(formula) ?? []
+  const base = before ?? after
+  if (base !== undefined && !isRouted(type)) return Number(base)
+  template.note('not converted: set advertisedPort for each of the brokers')
   return undefined
 }
 

@@ -7,10 +7,13 @@ import { refOf } from '../../../crds/types/resource.ts'
 import { StoreError, type PatchOperation, type ResourceStore } from '../../../store/resource-store.ts'
 import { canonicalText } from '../../resources/hash.ts'
 import {
+  advertisedHostOf,
   advertisedPortOf,
   externalListenersOf,
   isPort,
+  isRouted,
   listenersOf,
+  serviceOrdinals,
   type PlacedListener,
 } from '../../resources/listeners.ts'
 import { KAFKA_PORT } from '../../resources/names.ts'
@@ -18,6 +21,7 @@ import { externalServiceName } from '../../resources/services.ts'
 import { NODE, SERVICE, type Node, type Pod, type Service } from '../api.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { mayAdvertise, type BrokerSecrets } from '../security/broker-secrets.ts'
+import type { ListenerRoutes } from './listener-routes.ts'
 
 const ZONE_LABEL = 'topology.kubernetes.io/zone'
 /** Labels and addresses of nodes hardly ever change; but clouds give a node that they replace the same name. */
@@ -31,12 +35,14 @@ export class BrokerAddresses {
   readonly #api: ApiClient
   readonly #store: ResourceStore
   readonly #clock: Clock
+  readonly #routes: ListenerRoutes
   readonly #nodes = new Map<string, { readonly node: Node; readonly readAtMs: number }>()
 
-  constructor(api: ApiClient, store: ResourceStore, clock: Clock) {
+  constructor(api: ApiClient, store: ResourceStore, clock: Clock, routes: ListenerRoutes) {
     this.#api = api
     this.#store = store
     this.#clock = clock
+    this.#routes = routes
   }
 
   /** `isRefused`: the spec is not carried out, and neither changes a listener nor takes it away. Errors: StoreError. */
@@ -51,9 +57,12 @@ export class BrokerAddresses {
         const known = broker.spec.endpoints?.[listener.name]
         const endpoint =
           isRefused && known !== undefined
-            ? onNode(listener, known, node)
+            ? onNode(listener, brokerId, known, node)
             : ((await this.#endpoints(cluster, listener, brokerId, [node]))[0] ?? known)
-        const isHeld = endpoint && secrets && !mayAdvertise(secrets, broker, listener, endpoint.host)
+        // Until a new broker has an address it gets no replicas, which clients could not reach.
+        const lacksRoute =
+          isRouted(listener) && !this.#routes.isUsable(externalServiceName(cluster, listener.name, brokerId))
+        const isHeld = lacksRoute || (endpoint && secrets && !mayAdvertise(secrets, broker, listener, endpoint.host))
         const advertised = isHeld ? known : endpoint
         if (advertised !== undefined) endpoints[listener.name] = advertised
       }
@@ -73,7 +82,7 @@ export class BrokerAddresses {
       const endpoints =
         listener.type === 'Internal'
           ? [{ host, port: listener.port }]
-          : await this.#bootstrapEndpoints(cluster, listener, nodes)
+          : await this.#endpoints(cluster, listener, undefined, nodes)
       const bootstrapServers = [...new Set(endpoints.map(authority))].join(',')
       if (bootstrapServers !== '') found.push({ name: listener.name, bootstrapServers })
     }
@@ -84,7 +93,12 @@ export class BrokerAddresses {
   async externalHosts({ cluster, brokers, pods }: ClusterView): Promise<Map<string, string[]>> {
     const hosts = new Map<string, string[]>()
     for (const listener of externalListenersOf(cluster).filter(({ tls }) => tls !== undefined)) {
-      const endpoints = await this.#bootstrapEndpoints(cluster, listener, await this.#nodesOf([...pods.values()]))
+      const endpoints = await this.#endpoints(cluster, listener, undefined, await this.#nodesOf([...pods.values()]))
+      // So that a new broker starts with a certificate that names it.
+      if (isRouted(listener)) {
+        const ordinals = serviceOrdinals(cluster.spec.brokers)
+        endpoints.push(...ordinals.flatMap((ordinal) => this.#routeEndpoint(cluster, listener, ordinal) ?? []))
+      }
       for (const [brokerId, pod] of pods) {
         endpoints.push(...(await this.#endpoints(cluster, listener, brokerId, await this.#nodesOf([pod]))))
       }
@@ -97,13 +111,17 @@ export class BrokerAddresses {
     return hosts
   }
 
-  /** Through all nodes with a broker, as any of them may be down. */
-  #bootstrapEndpoints(
-    cluster: Cluster,
-    { name, type, port }: PlacedListener,
-    nodes: readonly Node[],
-  ): Promise<Endpoint[]> {
-    return this.#endpoints(cluster, { name, type, port }, undefined, nodes)
+  #routeEndpoint(cluster: Cluster, listener: PlacedListener, ordinal: number | undefined): Endpoint | undefined {
+    const { listeners, routeKinds } = cluster.status ?? {}
+    // While Routes cannot be read, the status still has the bootstrap host that OpenShift assigned.
+    const isReported = ordinal === undefined && routeKinds?.includes('Route') === true
+    const reported = isReported ? listeners?.find(({ name }) => name === listener.name) : undefined
+    const host =
+      advertisedHostOf(listener, ordinal) ??
+      this.#routes.generatedHost(externalServiceName(cluster, listener.name, ordinal)) ??
+      reported?.bootstrapServers.split(':')[0]
+    const port = advertisedPortOf(listener, ordinal)
+    return host === undefined || port === undefined || !isPort(port) ? undefined : { host, port }
   }
 
   async #nodesOf(pods: readonly Pod[]): Promise<Node[]> {
@@ -126,16 +144,20 @@ export class BrokerAddresses {
     }
   }
 
+  /** For bootstrap, through all nodes with a broker, as any of them may be down. */
   async #endpoints(
     cluster: Cluster,
     listener: PlacedListener,
     ordinal: number | undefined,
     nodes: readonly Node[],
   ): Promise<Endpoint[]> {
+    if (isRouted(listener))
+      return [this.#routeEndpoint(cluster, listener, ordinal)].filter((each) => each !== undefined)
     const name = externalServiceName(cluster, listener.name, ordinal)
     const service = await this.#api.get(SERVICE, { namespace: cluster.metadata.namespace, name })
     if (service === undefined) return []
-    return nodes.flatMap((node) => advertisedEndpoint(listener, ordinal ?? 0, service, node) ?? [])
+    const { clusterDomain } = cluster.spec
+    return nodes.flatMap((node) => advertisedEndpoint(listener, ordinal, service, node, clusterDomain) ?? [])
   }
 
   async #write(broker: Broker, wanted: KnownOfBroker): Promise<void> {
@@ -159,27 +181,27 @@ interface KnownOfBroker {
 /** What clients are told; undefined while the load balancer has no address, and where there is no such port. Pure. */
 export function advertisedEndpoint(
   listener: PlacedListener,
-  ordinal: number,
+  ordinal: number | undefined,
   service: Service,
   node: Node,
+  clusterDomain?: string,
 ): Endpoint | undefined {
   const [port] = service.spec.ports ?? []
   const ingress = service.status?.loadBalancer?.ingress?.[0]
   const isNodePort = listener.type === 'NodePort'
+  const ofService =
+    listener.type === 'ClusterIP' ? serviceHost(service.metadata, clusterDomain) : (ingress?.hostname ?? ingress?.ip)
   const host =
-    listener.advertisedHost === undefined
-      ? isNodePort
-        ? addressOf(node)
-        : (ingress?.hostname ?? ingress?.ip)
-      : listener.advertisedHost.replaceAll('{ordinal}', String(ordinal)).replaceAll('{node}', node.metadata.name)
+    advertisedHostOf(listener, ordinal)?.replaceAll('{node}', node.metadata.name) ??
+    (isNodePort ? addressOf(node) : ofService)
   const advertised = advertisedPortOf(listener, ordinal) ?? (isNodePort ? port?.nodePort : port?.port)
   if (host === undefined || advertised === undefined || !isPort(advertised)) return undefined
   return { host, port: advertised }
 }
 
 /** What clients were told, but for the node, where that is what they reach: a broker may have moved. */
-function onNode({ type, advertisedHost }: PlacedListener, known: Endpoint, node: Node): Endpoint {
-  const isOfNode = type === 'NodePort' && advertisedHost === undefined
+function onNode(listener: PlacedListener, ordinal: number, known: Endpoint, node: Node): Endpoint {
+  const isOfNode = listener.type === 'NodePort' && advertisedHostOf(listener, ordinal) === undefined
   return { host: (isOfNode ? addressOf(node) : undefined) ?? known.host, port: known.port }
 }
 

@@ -36,6 +36,7 @@ import { findIncidents, type Incident } from '../incidents.ts'
 import { LastingWarnings } from './lasting-warnings.ts'
 import { deferToLimitRanges } from './limit-ranges.ts'
 import { findListenerProblems } from './listener-problems.ts'
+import { ListenerRoutes } from './listener-routes.ts'
 import { reconcileMirrorAccess } from './mirror-access.ts'
 import { NewClaims, readClaims } from './new-claims.ts'
 import { applyObject, RefusedObjectError, removeOthers } from '../object-applier.ts'
@@ -82,7 +83,7 @@ export interface ClusterControllerOptions {
   readonly installation?: Installation | undefined
 }
 
-type Steps = Pick<ClusterFindings, 'size' | 'roll' | 'problem' | 'secrets' | 'listenerProblems'>
+type Steps = Pick<ClusterFindings, 'size' | 'roll' | 'problem' | 'secrets' | 'listenerProblems' | 'routes'>
 
 /** Of these, objects are removed that a Cluster wants no more. */
 const PRUNED_TYPES: readonly ApiKind<LiveObject>[] = [
@@ -94,6 +95,7 @@ export class ClusterController {
   readonly #options: ClusterControllerOptions
   readonly #size: BrokerSize
   readonly #addresses: BrokerAddresses
+  readonly #routes: ListenerRoutes
   readonly #newClaims: NewClaims
   readonly #warnings: LastingWarnings
   readonly #expander: VolumeExpander
@@ -107,7 +109,8 @@ export class ClusterController {
     this.#expander = new VolumeExpander(options)
     this.#newClaims = new NewClaims(options.api)
     this.#warnings = new LastingWarnings(options.events, options.clock)
-    this.#addresses = new BrokerAddresses(options.api, options.store, options.clock)
+    this.#routes = new ListenerRoutes(options.api)
+    this.#addresses = new BrokerAddresses(options.api, options.store, options.clock, this.#routes)
   }
 
   /** As the last reconcile found them. */
@@ -178,7 +181,8 @@ export class ClusterController {
     if (isRefused) await this.#renewCertificates(view, state)
     const isWaiting =
       steps.roll?.type !== 'done' || (steps.size !== undefined && steps.size.drainFrom < steps.size.brokers)
-    return isWaiting ? 'waiting' : 'done'
+    // No watch reports that a route was accepted.
+    return isWaiting || (steps.routes?.problems.length ?? 0) > 0 ? 'waiting' : 'done'
   }
 
   async #reportIncidents(view: ClusterView): Promise<readonly Incident[]> {
@@ -216,10 +220,14 @@ export class ClusterController {
       const roll = isSettled ? await this.#roll(view) : undefined
       if (recovering === undefined) await this.#size.removeGone(view, size)
       if (isSettled) await deleteUnboundClaims(api, events, view, state, this.#newClaims)
-      const listenerProblems = await findListenerProblems(api, view, size.brokers, secrets?.files)
+      const routes = await this.#routes.reconcile(cluster, size.brokers)
+      const listenerProblems = [
+        ...routes.problems,
+        ...(await findListenerProblems(api, view, size.brokers, secrets?.files)),
+      ]
       for (const each of listenerProblems) this.#warnings.add(each)
       const problem = hindrance ?? recovering ?? restoreProblem(state) ?? stage.problem ?? secrets?.problem
-      return { size, roll, secrets, listenerProblems, problem }
+      return { size, roll, secrets, listenerProblems, routes, problem }
     } catch (error) {
       if (!(error instanceof RefusedObjectError)) throw error
       return this.#refused(cluster, { reason: error.reason, message: error.message })

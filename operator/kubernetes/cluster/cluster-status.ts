@@ -15,6 +15,7 @@ import { namesOf } from './cluster-roll.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { brokerFinding, type Incident } from '../incidents.ts'
 import { listenersReady } from './listener-problems.ts'
+import type { RouteFindings } from './listener-routes.ts'
 import { orphanedData } from './orphaned-data.ts'
 import { tooManyPartitions } from './partition-count.ts'
 import { collocatedReplicas } from './shared-nodes.ts'
@@ -43,6 +44,8 @@ export interface ClusterFindings {
   readonly secrets?: BrokerSecrets | undefined
   /** Undefined where the spec is refused. */
   readonly listenerProblems?: readonly ClusterProblem[]
+  /** Undefined where the spec is refused. */
+  readonly routes?: RouteFindings
   /** Undefined without `spec.tieredStorage`. */
   readonly tieredStorage?: Told | undefined
   /** Undefined without `spec.storage.maxSize`. */
@@ -81,10 +84,12 @@ export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock
     if (before !== undefined && canonicalText({ ...before, ...next }) === canonicalText(before)) continue
     conditions = withCondition(conditions, next, clock)
   }
-  const { volumeSizes, ...kept } = cluster.status ?? {}
+  const { volumeSizes, routeKinds: knownKinds = [], ...kept } = cluster.status ?? {}
+  const routeKinds = findings.routes?.kinds ?? knownKinds
   const status: ClusterStatus = {
     ...kept,
     ...(growth !== undefined && { volumeSizes: growth.sizes }),
+    ...(routeKinds.length > 0 && { routeKinds }),
     observedGeneration: generation,
     lastValidConfig: lastValidConfig(cluster),
     ...(conditions !== undefined && { conditions }),

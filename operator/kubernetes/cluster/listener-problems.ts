@@ -5,6 +5,7 @@ import { serviceHost, type ExternalListener } from '../../../crds/types/cluster.
 import type { Condition } from '../../../crds/types/resource.ts'
 import type { ApiClient } from '../../../store/kubernetes/api-client.ts'
 import type { ClusterProblem } from '../../resources/cluster-problem.ts'
+import { advertisedHostOf, isRouted } from '../../resources/listeners.ts'
 import { podName } from '../../resources/names.ts'
 import { listenerStem, type Files } from '../../resources/security/names.ts'
 import { bundleProblem } from '../../resources/security/pem-problem.ts'
@@ -70,16 +71,20 @@ function certificateProblem(
   return { reason: 'CertificateLacksHosts', message }
 }
 
-/** Leaves out an external bootstrap address, which clients may know under any name. */
+/** Leaves out an external bootstrap address that the spec does not give, which clients may know under any name. */
 function hostsOf({ cluster, brokers }: ClusterView, listener: ExternalListener, ordinals: readonly number[]): string[] {
-  if (listener.type !== 'Internal')
-    return ordinals.flatMap((ordinal) => brokers.get(ordinal)?.spec.endpoints?.[listener.name]?.host ?? [])
+  if (listener.type !== 'Internal') {
+    const hostOf = (ordinal: number): string | undefined =>
+      (isRouted(listener) ? advertisedHostOf(listener, ordinal) : undefined) ??
+      brokers.get(ordinal)?.spec.endpoints?.[listener.name]?.host
+    return [advertisedHostOf(listener, undefined), ...ordinals.map(hostOf)].filter((host) => host !== undefined)
+  }
   const { name, namespace } = cluster.metadata
   const services = [name, ...ordinals.map((ordinal) => podName(cluster, ordinal))]
   return services.map((service) => serviceHost({ name: service, namespace }, cluster.spec.clusterDomain))
 }
 
-function listed(names: readonly string[]): string {
+export function listed(names: readonly string[]): string {
   const more = names.length > MAX_NAMES ? ` and ${names.length - MAX_NAMES} more` : ''
   return `${names.slice(0, MAX_NAMES).join(', ')}${more}`
 }
