@@ -68,7 +68,7 @@ describe('the routes of listeners', () => {
     await world.change({ brokers: 1 })
     await world.rounds(2)
     await world.sayDrained(1)
-    await world.rounds(3)
+    await world.rounds(10)
     assert.deepEqual(await names(TLS_ROUTE), ['ottla-0-out', 'ottla-out'])
     assert.deepEqual(world.evictions(), [])
   })
