@@ -32,7 +32,14 @@ const hostsIn = (domain: string): Partial<ExternalListener> => ({
   bootstrap: { advertisedHost: `kafka.${domain}` },
 })
 const LISTENERS: readonly ExternalListener[] = [
-  { name: 'GATEWAY', type: 'TLSRoute', port: 9094, ...SCRAM, ...hostsIn('gateway.test'), parentRefs: [{ name: 'edge' }] },
+  {
+    name: 'GATEWAY',
+    type: 'TLSRoute',
+    port: 9094,
+    ...SCRAM,
+    ...hostsIn('gateway.test'),
+    parentRefs: [{ name: 'edge' }],
+  },
   { name: 'INGRESS', type: 'Ingress', port: 9095, ...SCRAM, ...hostsIn('ingress.test'), ingressClassName: 'traefik' },
   { name: 'ROUTER', type: 'Route', port: 9096, ...SCRAM },
   { name: 'SERVICES', type: 'ClusterIP', port: 9097 },

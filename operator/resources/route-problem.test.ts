@@ -15,7 +15,8 @@ function problemOf(...listeners: ExternalListener[]): string {
 
 describe('the validation of routed listeners', () => {
   it('accepts each type, and one host on two ports of a Gateway', () => {
-    for (const listener of [INGRESS, GATEWAY, { ...BARE, type: 'Route' } as const]) assert.equal(problemOf(listener), '')
+    for (const listener of [INGRESS, GATEWAY, { ...BARE, type: 'Route' } as const])
+      assert.equal(problemOf(listener), '')
     assert.equal(problemOf(GATEWAY, { ...SECOND, advertisedPort: 444, parentRefs: [{ name: 'edge', port: 444 }] }), '')
   })
 

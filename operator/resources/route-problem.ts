@@ -1,18 +1,22 @@
 /** What is wrong with ClusterIP and routed listeners that their schema lets through. Pure. */
 import { isIP } from 'node:net'
 import type { Cluster, ExternalListener } from '../../crds/types/cluster.ts'
-import type { ClusterProblem } from './cluster-problem.ts'
 import { canonicalText } from './hash.ts'
 import { advertisedHostOf, advertisedPortOf, isRouted, listenersOf, serviceOrdinals } from './listeners.ts'
 import { ROUTE_KINDS } from './routes.ts'
 
 const DNS_NAME = /^(?=.{1,253}$)[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?(\.[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?)+$/
 
-export function routeProblem(cluster: Cluster): ClusterProblem | undefined {
+interface RouteProblem {
+  readonly reason: 'InvalidListener' | 'ListenerConflict'
+  readonly message: string
+}
+
+export function routeProblem(cluster: Cluster): RouteProblem | undefined {
   const owners = new Map<string, string>()
   for (const listener of listenersOf(cluster)) {
     const { name, type, parentRefs, ingressClassName } = listener
-    const problem = (reason: string, text: string): ClusterProblem => ({
+    const problem = (reason: RouteProblem['reason'], text: string): RouteProblem => ({
       reason,
       message: `spec.listeners: ${name}: ${text}`,
     })
