@@ -52,6 +52,8 @@ export interface BrokerServerOptions extends Omit<BrokerOptions, 'interBrokerLis
   /** Absent: Mirrors cannot reach their sources. */
   readonly sourceAccess?: SourceAccess | undefined
   readonly httpPort: number
+  /** Whether to take a free port if `httpPort` is in use. */
+  readonly allowsOtherHttpPort?: boolean | undefined
   /** Further host names of the web port. */
   readonly webHosts?: readonly string[]
   /** Absent: the console decodes no records. */
@@ -233,7 +235,7 @@ export class BrokerServer {
   async listen(): Promise<void> {
     this.#security = await this.#loadSecurity()
     this.#listenerPorts = (await this.#server.listen()).slice(0, this.#options.listeners.length)
-    this.#httpPort = await this.#web.listen(this.#options.host, this.#options.httpPort)
+    this.#httpPort = await this.#listenForHttp()
     this.#httpsPort = await this.#listenSecurely()
   }
 
@@ -302,6 +304,16 @@ export class BrokerServer {
     this.#decoder ??= new RecordDecoder(settings, { clock, timers, heapBytes, logger: this.#broker.clientLogger })
     if (this.#state === 'stopping') this.#decoder.close()
     return this.#decoder
+  }
+
+  async #listenForHttp(): Promise<number> {
+    const { host, httpPort, allowsOtherHttpPort } = this.#options
+    try {
+      return await this.#web.listen(host, httpPort)
+    } catch (error) {
+      if (allowsOtherHttpPort !== true || (error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error
+      return await this.#web.listen(host, 0)
+    }
   }
 
   async #listenSecurely(): Promise<number | undefined> {

@@ -25,6 +25,8 @@ export interface Addresses {
   /** The advertised host of the web port. */
   readonly advertisedHost: string
   readonly httpPort: number
+  /** With port 0 and no web port given: the default must not keep a second process from starting. */
+  readonly allowsOtherHttpPort?: boolean
   /** The first is the inter-broker listener. */
   readonly listeners: readonly StartListener[]
 }
@@ -55,6 +57,7 @@ export function resolveAddresses(settings: Settings, brokers: number, isContaine
     host,
     advertisedHost: options.advertised.host ?? (isWildcard(host) ? listeners[0]?.advertised.host : undefined) ?? host,
     httpPort: settings.integer('httpPort', 0, maxPort) ?? DEFAULT_HTTP_PORT,
+    ...(options.port === 0 && settings.options.httpPort === undefined && { allowsOtherHttpPort: true }),
     listeners: configs?.bound?.isDerived ? alsoOnDefaultPort(listeners, brokers) : listeners,
   }
 }

@@ -132,6 +132,7 @@ export async function runStandalone(
       return new BrokerServer(
         {
           ...{ brokerId, clusterId, folder, host, advertisedHost, httpPort, version: VERSION, config },
+          allowsOtherHttpPort: options.allowsOtherHttpPort,
           listeners: listenersOfBroker(listeners, brokerId, listenerPorts),
           resolvePeer: (peer) => security?.resolvePeer(peer) ?? localPeerAddress(listeners, peer),
           security: security?.settingsOf(brokerId),

@@ -71,6 +71,13 @@ describe('parseStartOptions', () => {
     assert.equal((await parseStartOptions(['--config', path]))?.advertisedHost, '10.0.0.7')
   })
 
+  it('gives up the default web port only with port 0, and never a chosen one', async () => {
+    const allows = async (...args: string[]) => (await parseStartOptions(args))?.allowsOtherHttpPort
+    assert.equal(await allows('--port', '0'), true)
+    assert.equal(await allows('--port', '0', '--http-port', '8080'), undefined)
+    assert.equal(await allows('--port', '9092'), undefined)
+  })
+
   it('answers --help with nothing to start', async () => {
     assert.equal(await parseStartOptions(['--help']), undefined)
   })

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import type { InitialTopic } from '../../broker/lifecycle/create-initial-topics.ts'
 import type { SchemaRegistrySettings } from '../../broker/web/schemas/registry-settings.ts'
-import type { LogLevel } from '../../common/logger.ts'
+import { createLogger, type LogLevel } from '../../common/logger.ts'
 import { ignoredWarning, listProblems } from '../../config/static-config.ts'
 import { CLUSTER_ID_PATTERN } from '../../crds/types/cluster-state.ts'
 import { UsageError } from '../shared/errors.ts'
@@ -48,8 +48,12 @@ stops and starts each by itself.
 
   --host ADDRESS       address to listen on (default 127.0.0.1)
   --advertised-host A  HOST or HOST:PORT that clients are told to connect to (default: that of --host)
-  --port N             Kafka port of the first broker; more brokers take the following ports (default 9092)
-  --http-port N        web port (health, metrics) of the first broker, likewise (default 8080)
+  --advertised-host-file FILE
+                       wait up to 60 s for FILE to hold that address and a newline, as for a container's mapped port
+  --port N             Kafka port of the first broker; more brokers take the following ports (default 9092); with 0,
+                       each takes a free port, and the ready line names them (docs/use/testing.md)
+  --http-port N        web port (health, metrics) of the first broker, likewise (default 8080; with --port 0, a free
+                       port if that one is in use)
   --https-port N       HTTPS port of a secured broker's web console (default 8443; none with Kafka's security configs)
   --data-dir FOLDER    where everything is kept (default ./data)
   --tiered-storage-dir DIR
@@ -95,6 +99,9 @@ export async function parseStartOptions(
   const { help, container: isContainer = false, 'allow-security-downgrade': isDowngradeAsked = false } = flags.values
   if (help === true) return undefined
   const settings = await readSettings(flags, environment)
+  const { value = 'info', origin } = settings.options.logLevel ?? {}
+  const logLevel = settings.attempt(() => parseLogLevel(value, origin)) ?? 'info'
+  await takeAdvertisedHostFile(flags, settings, logLevel)
   const brokers = settings.integer('brokers', 1, MAX_BROKERS) ?? 1
   const addresses = resolveAddresses(settings, brokers, isContainer)
   const dataDir = resolveDataDir(settings, isContainer)
@@ -107,8 +114,6 @@ export async function parseStartOptions(
     registryUrl !== undefined || settings.schemaRegistry || environment['OTTLA_SCHEMA_REGISTRY']
       ? await (await import('./schema-registry.ts')).resolveSchemaRegistry(settings, registryUrl, environment)
       : undefined
-  const { value = 'info', origin } = settings.options.logLevel ?? {}
-  const logLevel = settings.attempt(() => parseLogLevel(value, origin)) ?? 'info'
   checkSingleNode(settings)
   const topics = takeInitialTopics(settings)
   // A directory that was never secured must not become so by this flag.
@@ -142,6 +147,21 @@ export async function parseStartOptions(
   }
 }
 
+async function takeAdvertisedHostFile(
+  { values }: ReturnType<typeof parseFlags>,
+  settings: Settings,
+  logLevel: LogLevel,
+): Promise<void> {
+  const path = values['advertised-host-file']
+  if (path === undefined) return
+  if (path === '') throw new UsageError('--advertised-host-file must not be empty')
+  if (values['advertised-host'] !== undefined)
+    throw new UsageError('--advertised-host-file cannot be combined with --advertised-host; set only one')
+  const { awaitAdvertisedHost } = await import('./advertised-host-file.ts')
+  const value = await awaitAdvertisedHost(path, createLogger(logLevel))
+  settings.options.advertisedHost = { value, origin: path, precedence: Precedence.flag }
+}
+
 function resolveRestoreFrom(settings: Settings): string | undefined {
   const { restoreFrom: given, tieredStorageDir } = settings.options
   if (given === undefined) return undefined
@@ -158,6 +178,7 @@ function parseFlags(args: readonly string[]) {
       options: {
         host: { type: 'string' },
         'advertised-host': { type: 'string' },
+        'advertised-host-file': { type: 'string' },
         port: { type: 'string' },
         'http-port': { type: 'string' },
         'https-port': { type: 'string' },
