@@ -26,6 +26,11 @@ export function cpuSecondsOf(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + (statFields(pid)?.ticks ?? 0), 0) / ticksPerSecond
 }
 
+/** CPU seconds of all children of this process that have ended. */
+export function endedChildrenCpuSeconds(): number {
+  return (statFields(process.pid)?.childTicks ?? 0) / ticksPerSecond
+}
+
 /** CPU seconds of each JIT compiler thread of the JVMs among `pids`. */
 export function compilerCpuSeconds(pids: readonly number[]): Map<string, number> {
   const threads = pids.flatMap((pid) => readdirSync(`/proc/${pid}/task`).map((thread) => `${pid}/task/${thread}`))
@@ -104,12 +109,18 @@ function withDescendants(pid: number): number[] {
   return found
 }
 
-function statFields(pid: number | string): { parent: number; ticks: number } | undefined {
+function statFields(pid: number | string): { parent: number; ticks: number; childTicks: number } | undefined {
   // The command name, in brackets, may hold anything; the fields after it don't.
   const fields = readProc(pid, 'stat')
     ?.replace(/^.*\) /s, '')
     .split(' ')
-  return fields && { parent: Number(fields[1]), ticks: Number(fields[11]) + Number(fields[12]) }
+  return (
+    fields && {
+      parent: Number(fields[1]),
+      ticks: Number(fields[11]) + Number(fields[12]),
+      childTicks: Number(fields[13]) + Number(fields[14]),
+    }
+  )
 }
 
 function readProc(pid: number | string, file: string): string | undefined {

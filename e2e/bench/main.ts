@@ -28,6 +28,7 @@ import { type Bench, type BenchContext, manyPartitions, recovery, restingMemory,
 import { queues } from './queues.ts'
 import { readResults, ResultsFile } from './results.ts'
 import { slowDisk } from './slow-disk.ts'
+import { testClusters } from './test-clusters.ts'
 import { tiering } from './tiering/tiering.ts'
 import { transactionalIds, transactions } from './transactions.ts'
 
@@ -61,6 +62,7 @@ const sideParts: Readonly<Partial<Record<Part, SidePart>>> = {
   queues: { run: queues, brokers: 'none', contestants: ['kafka-fsync', 'ottla-fsync', 'kafka'] },
   tiering: { run: tiering, brokers: 'none' },
   mirroring: { run: mirroring, brokers: 'none' },
+  testing: { run: testClusters, brokers: 'none' },
 } satisfies Record<Exclude<Part, Cell['part']>, SidePart>
 
 /** Returns the path of the results. */

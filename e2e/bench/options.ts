@@ -28,6 +28,7 @@ export const allParts = [
   'queues',
   'tiering',
   'mirroring',
+  'testing',
 ] as const
 
 export type Part = (typeof allParts)[number]
@@ -53,7 +54,7 @@ export interface BenchOptions {
   readonly quick: boolean
   /** How long to wait for idle cores before each measurement. */
   readonly idleLimitMs: number
-  /** The checkout that the part `baseline` compares with. Default: the released version. */
+  /** The checkout that the parts `baseline` and `testing` compare with. The first defaults to the released version. */
   readonly baseline: string | undefined
   /** What the replaced broker of the part `tiering` holds. */
   readonly tieredGigabytes: number
@@ -70,7 +71,7 @@ export const usage = `usage: node e2e/bench/main.ts [OPTION...]
   --contestants    some of ${allContestants.join(',')} (kafka and ottla-fsync are the brokers' defaults)
   --rounds N       measurements of each kind, taken in turn (default: up to 5, as the schedule allows)
   --idle-limit S   how long to wait for idle cores before measuring (default 1; 120 with --only and without --quick)
-  --baseline DIR   an earlier checkout, with its dependencies, for the part baseline (default: the released version)
+  --baseline DIR   an earlier checkout, with its dependencies, for the parts baseline (default: 0.1.0) and testing
   --tiered-gb N    the size of the replaced broker in the part tiering (default 10); it needs four times that on disk
   --report FILE    report the results.json of an earlier run instead of measuring; repeat it to combine runs
   --docs           also write the figures and plots into docs/reference/performance.md and README.md`

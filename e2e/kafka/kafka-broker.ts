@@ -56,13 +56,19 @@ export class KafkaBroker implements BrokerProcess {
     return this.#running().exit
   }
 
-  async start(options: StartOptions = {}): Promise<number> {
-    if (this.#process !== undefined && this.#process.exited === undefined) throw new Error('Kafka runs already')
+  /** Writes the config file, and formats a new data directory. Returns the file's path. */
+  async prepare(): Promise<string> {
     const properties = join(this.#folder, 'server.properties')
     writeFileSync(properties, this.#properties())
     if (!existsSync(join(this.dataFolder, 'meta.properties'))) {
       await this.#tools.runOk('kafka-storage', ['format', '-t', this.#quorum.clusterId, '-c', properties])
     }
+    return properties
+  }
+
+  async start(options: StartOptions = {}): Promise<number> {
+    if (this.#process !== undefined && this.#process.exited === undefined) throw new Error('Kafka runs already')
+    const properties = await this.prepare()
     const startedMs = performance.now()
     const started = new LongProcess(
       'java',

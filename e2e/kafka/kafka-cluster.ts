@@ -7,8 +7,11 @@ import type { KafkaTools } from './tools.ts'
 export class KafkaCluster {
   readonly brokers: readonly KafkaBroker[]
   readonly bootstrap: string
+  /** Until every node answered, without the formatting. */
+  readonly startMs: number
 
-  private constructor(brokers: readonly KafkaBroker[]) {
+  private constructor(brokers: readonly KafkaBroker[], startMs: number) {
+    this.startMs = startMs
     this.brokers = brokers
     this.bootstrap = brokers.map((broker) => broker.bootstrap).join(',')
   }
@@ -26,8 +29,9 @@ export class KafkaCluster {
       const options = { folder: join(folder, `node-${i + 1}`), config }
       return new KafkaBroker(tools, options, port, { clusterId, nodeId: i + 1, ports })
     })
-    await Promise.all(brokers.map((broker) => broker.start()))
-    return new KafkaCluster(brokers)
+    await Promise.all(brokers.map((broker) => broker.prepare()))
+    const startTimes = await Promise.all(brokers.map((broker) => broker.start()))
+    return new KafkaCluster(brokers, Math.max(...startTimes))
   }
 
   async kill(): Promise<void> {
