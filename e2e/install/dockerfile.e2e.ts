@@ -9,6 +9,7 @@ import { VERSION } from '../../common/version.ts'
 import { FILES } from '../../scripts/release/target.ts'
 import { buildRelease } from '../release/script.ts'
 import { baseImageRoot } from './base-image.ts'
+import { assertServesBehindMappedPort } from './mapped-port.ts'
 import { assertReachesBucket, assertRoundTrip } from './round-trip.ts'
 
 const ARCHITECTURE = process.arch === 'x64' ? 'amd64' : process.arch
@@ -73,6 +74,13 @@ describe('the image of the Dockerfile', () => {
       ...command,
     ])
     assert.ok(existsSync(join(root, 'var/lib/kafka/data/broker-0/events-0')))
+  })
+
+  it("serves behind a mapped port, as the manual's Testcontainers example runs it", async () => {
+    const { OCIv1 } = JSON.parse(await buildah('inspect', container)) as {
+      OCIv1: { config: { User: string; Entrypoint: string[] } }
+    }
+    await assertServesBehindMappedPort([`--userspec=${OCIv1.config.User}`, root, ...OCIv1.config.Entrypoint], root)
   })
 
   it('is labelled with its repository and version', async () => {

@@ -1,31 +1,15 @@
 /** Installs the last commit outside the checkout, from a tarball and from a git URL. */
 import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { installPackages } from '../../scripts/launchers/apt.ts'
 import { makeRunFolder, rootFolder } from '../lib/paths.ts'
 import { runProgram, runProgramOk } from '../../common/testing/process.ts'
-import { nodeRelease } from './node-releases.ts'
+import { npm, SUPPORTED, withNode } from './node-releases.ts'
 import { assertReachesBucket, assertRoundTrip } from './round-trip.ts'
 
-const SUPPORTED = ['24.0.0', process.versions.node]
 const TOO_OLD = '20.0.0'
-
-/** A PATH with that Node.js first, and without the tools of this checkout. */
-async function withNode(version: string) {
-  const others = (process.env['PATH'] ?? '').split(delimiter).filter((path) => !path.includes('node_modules'))
-  return { PATH: [join(await nodeRelease(version), 'bin'), ...others].join(delimiter) }
-}
-
-async function npm(args: string[], cwd: string) {
-  const { stdout } = await runProgramOk('npm', args, {
-    cwd,
-    env: await withNode(process.versions.node),
-    timeoutMs: 800_000,
-  })
-  return stdout.trim()
-}
 
 const SOURCES = {
   'a tarball packed in a fresh clone': async (clone: string, prefix: string) => {
