@@ -46,12 +46,12 @@ export class KeptRecords<View extends Shown> {
   }
 
   /** No later record would be kept. */
-  get isComplete(): boolean {
+  isComplete(): boolean {
     return this.#kept === 'first' && this.#views.length + this.#queuedMatches >= this.#options.maxRecords
   }
 
   /** Call {@link decode} before the next offer. */
-  get mustDecode(): boolean {
+  mustDecode(): boolean {
     return this.#queue.length >= MAX_QUEUED_RECORDS || this.#queuedBytes >= MAX_QUEUED_BYTES
   }
 

@@ -204,7 +204,7 @@ async function scanRecords(
   let end: Scan['end'] = 'complete'
   let turnEndMs = performance.now() + TURN_MS
   while (offset < endOffset) {
-    if (records.isComplete) break
+    if (records.isComplete()) break
     const result = await read(log, offset, endOffset, bytesLeft)
     if (!result.ok) {
       const source = result.isRemote === true ? ' from tiered storage' : ''
@@ -220,7 +220,7 @@ async function scanRecords(
     try {
       for (const buffer of result.buffers) {
         for (const position of recordBatch.batchPositions(buffer)) {
-          if (records.isComplete) break
+          if (records.isComplete()) break
           const transaction = recordBatch.isTransactional(buffer, position)
             ? await outcomeOf(log, buffer, position, result.remoteAborts)
             : undefined
@@ -306,10 +306,10 @@ async function addRecords(
         ...(transaction !== undefined && { transaction }),
       }
     }
-    while (!records.isComplete && cursor.next()) {
+    while (!records.isComplete() && cursor.next()) {
       if (cursor.offset < startOffset || cursor.offset >= endOffset) continue
       records.offer(cursor.key(), cursor.value(), viewOf)
-      if (records.mustDecode) await records.decode()
+      if (records.mustDecode()) await records.decode()
     }
     return undefined
   } catch (error) {

@@ -81,6 +81,7 @@ describe('Avro as JSON', () => {
 
   it('reads blocks with sizes, NaN, and top-level bytes without a length', () => {
     assert.equal(decode({ type: 'array', items: 'int' }, '03040204020600'), '[1,2,3]')
+    assert.equal(decode({ type: 'array', items: 'null' }, 'a01f00'), JSON.stringify(Array(2000).fill(null)))
     assert.equal(decode('float', '0000c07f'), '"NaN"')
     assert.equal(decode('bytes', 'cafe'), '"cafe"')
   })
@@ -109,7 +110,7 @@ describe('Avro as JSON', () => {
   })
 
   it('stops at counts, lengths and recursion that cost no bytes', () => {
-    assert.throws(() => decode({ type: 'array', items: 'null' }, 'feffffffffffffff7f'), /JSON is larger/)
+    assert.throws(() => decode({ type: 'array', items: 'null' }, 'feffffffffffffff7f'), /JSON is longer/)
     assert.throws(() => decode('string', 'feffffffffffffff7f'), /ends too early/)
     assert.throws(() => decode('string', '01'), /negative/)
     assert.throws(() => decode(record('Loop', { self: 'Loop' }), ''), /nested more than 200/)

@@ -35,6 +35,8 @@ export interface DecoderDependencies {
 
 const START_MS = 20_000
 const JOB_MS = 2000
+/** Beyond a request's deadline. Otherwise a slow machine would meet the same record anew in every request. */
+const POISON_SEARCH_MS = 10_000
 const IDLE_MS = 30_000
 /** Of schema text in one child. It is replaced then, so that they do not fill its heap. */
 const MAX_LOADED_LENGTH = 512 * 1024
@@ -62,7 +64,7 @@ export class DecoderProcess {
     this.#poisons = new ExpiringCache(dependencies.clock, MAX_POISONS)
   }
 
-  /** One outcome for each payload. No job starts after `deadlineMs`. */
+  /** One outcome for each payload. After `deadlineMs`, only the search for a poison record goes on. */
   decode(schema: StoredSchema, payloads: readonly Buffer[], wanted: Wanted, deadlineMs: number): Promise<Outcome[]> {
     return this.#oneAtATime(async () => {
       this.#idleTimer?.cancel()
@@ -96,7 +98,8 @@ export class DecoderProcess {
     let isSearchingForPoison = false
     let failure: Failure | undefined
     while (outcomes.length < clean.length) {
-      failure = this.#dependencies.clock.monotonicMs() < deadlineMs ? await this.#load(schema) : OUT_OF_TIME
+      const endMs = deadlineMs + (isSearchingForPoison ? POISON_SEARCH_MS : 0)
+      failure = this.#dependencies.clock.monotonicMs() < endMs ? await this.#load(schema) : OUT_OF_TIME
       if (failure !== undefined) break
       const next: Buffer[] = clean.slice(outcomes.length, isSearchingForPoison ? outcomes.length + 1 : undefined)
       const answered = await this.#request(JOB_MS, { schemaKey: schema.key, payloads: next, wanted })

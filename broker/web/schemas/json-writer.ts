@@ -4,24 +4,25 @@
  */
 
 const MAX_DEPTH = 200
-const MAX_JSON_BYTES = 4 * 1024 * 1024
+const MAX_JSON_LENGTH = 4 * 1024 * 1024
 /** A few bytes can stand for any number of Avro nulls, or for long field names. */
 const MAX_EXPANSION = 256
-const MIN_JSON_BYTES = 64 * 1024
+const MIN_JSON_LENGTH = 64 * 1024
 /** Printing a number takes more than linear time. */
 const MAX_DECIMAL_DIGITS = 1000
-
-/** Shared, as one record is written at a time. */
-const output = Buffer.allocUnsafeSlow(MAX_JSON_BYTES)
+/** Then they are joined, as a short string costs many times its length. */
+const MAX_PIECES = 1000
 
 export class JsonWriter {
-  readonly #maxBytes: number
+  readonly #maxLength: number
+  #joined = ''
+  #pieces: string[] = []
   #length = 0
   #depth = 0
   #needsComma = false
 
   constructor(payloadBytes: number) {
-    this.#maxBytes = Math.min(MAX_JSON_BYTES, MIN_JSON_BYTES + MAX_EXPANSION * payloadBytes)
+    this.#maxLength = Math.min(MAX_JSON_LENGTH, MIN_JSON_LENGTH + MAX_EXPANSION * payloadBytes)
   }
 
   /** `json` is a whole value. */
@@ -48,13 +49,15 @@ export class JsonWriter {
   }
 
   toString(): string {
-    return output.toString('utf8', 0, this.#length)
+    return this.#joined + this.#pieces.join('')
   }
 
   #write(text: string): void {
-    if (this.#length + Buffer.byteLength(text) > this.#maxBytes)
-      throw new Error(`its JSON is larger than ${this.#maxBytes} bytes`)
-    this.#length += output.write(text, this.#length)
+    this.#length += text.length
+    if (this.#length > this.#maxLength) throw new Error(`its JSON is longer than ${this.#maxLength} characters`)
+    if (this.#pieces.push(text) < MAX_PIECES) return
+    this.#joined = this.toString()
+    this.#pieces = []
   }
 }
 

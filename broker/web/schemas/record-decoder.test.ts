@@ -147,6 +147,17 @@ describe('decoding records', () => {
     assert.deepEqual(await decode(mixed), ['Parsing the schema takes too much time or memory', '1'])
   })
 
+  it('goes on to find a poison record after its request has given up', async () => {
+    hangsOn = ({ payloads }) => payloads.some(([byte]) => byte === 4)
+    const values = [2, 4].map((byte) => frame(AVRO_LONG, [byte]))
+    const first = decode(values)
+    await time.advance(0)
+    await time.freeze(5000)
+    assert.match((await first).join(), /ran out/)
+    await time.advance(2000)
+    assert.deepEqual(await decode(values), ['1', 'Decoding takes too much time or memory'])
+  })
+
   it('limits and caches the lookups for bytes that only look like ids', async () => {
     const junk = Array.from({ length: 1000 }, (_, index) => frame(1000 + index, []))
     const shown = await decode([...junk, frame(AVRO_LONG, [2]), frame(AVRO_LONG, [4])])
@@ -222,7 +233,7 @@ describe('decoding records', () => {
     /** Every hundredth record is plain text, and the last has an unknown schema. */
     before(async () => {
       cluster = await TestCluster.start({})
-      await cluster.createTopic('t', 1)
+      await cluster.createTopic('t')
       const records = Array.from({ length: 1200 }, (_, index) => ({
         timestamp: 5,
         key: frame(AVRO_LONG, [2 * (index % 50)]),

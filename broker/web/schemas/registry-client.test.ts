@@ -37,8 +37,8 @@ describe("the schema registry's client", () => {
     await client.get(['schemas'])
     const basic = (login: string): string => `Basic ${Buffer.from(login).toString('base64')}`
     assert.deepEqual(seen, [
-      ...['/apis/ccompat/v7/subjects/a%2Fb.proto%3F%23%252e%20', basic('console:s3cret')],
-      ...['/apis/ccompat/v7/schemas', basic('console:n%w:ü')],
+      ...['/apis/ccompat/v7/subjects/a%2Fb.proto%3F%23%252e%20?deleted=true', basic('console:s3cret')],
+      ...['/apis/ccompat/v7/schemas?deleted=true', basic('console:n%w:ü')],
     ])
     for (const subject of ['', '.', '..', '../../admin', 'a\\..\\b', '..;', '\ud800'])
       await assert.rejects(client.get(['subjects', subject]), /not safe in a URL/)

@@ -6,7 +6,7 @@ import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { asError } from '../../../common/as-error.ts'
 import type { Timers } from '../../../common/timers.ts'
-import type { SchemaRegistrySettings } from './registry-settings.ts'
+import type { SchemaRegistryCredentials, SchemaRegistrySettings } from './registry-settings.ts'
 
 export class RegistryError extends Error {
   /** Other requests would fail too. */
@@ -40,12 +40,9 @@ export class RegistryClient implements Registry {
   async get(segments: readonly string[]): Promise<unknown> {
     const url = new URL(this.#settings.url)
     url.pathname = `${url.pathname.replace(/\/+$/, '')}/${segments.map(escapeSegment).join('/')}`
-    const { login, ca } = await (this.#settings.readCredentials?.() ?? Promise.resolve(undefined)).then(
-      (credentials) => credentials ?? {},
-      (error: unknown) => {
-        throw new RegistryError(asError(error).message.replace(/\.$/, ''), true)
-      },
-    )
+    // Records outlive the soft deletion of their subject.
+    url.search = 'deleted=true'
+    const { login, ca } = await this.#credentials()
     const late = new AbortController()
     const timer = this.#timers.schedule(TIMEOUT_MS, () => late.abort())
     const options = {
@@ -75,6 +72,14 @@ export class RegistryClient implements Registry {
 
   close(): void {
     this.#closing.abort()
+  }
+
+  async #credentials(): Promise<SchemaRegistryCredentials> {
+    try {
+      return (await this.#settings.readCredentials?.()) ?? {}
+    } catch (error) {
+      throw new RegistryError(asError(error).message.replace(/\.$/, ''), true)
+    }
   }
 }
 
