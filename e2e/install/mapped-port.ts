@@ -13,7 +13,7 @@ import { example } from './manual.ts'
 /** `chroot`: the arguments that run the image's entrypoint in `root`. */
 export async function assertServesBehindMappedPort(chroot: readonly string[], root: string): Promise<void> {
   const java = example('java')
-  const argumentOf = (call: RegExp): string => call.exec(java)?.[1] ?? assert.fail(`the example lacks ${call}`)
+  const argumentOf = (call: RegExp): string => call.exec(java)?.[1] ?? assert.fail(`the example lacks ${call.source}`)
   const command = argumentOf(/withCommand\("(.*)"\)/).split(' ')
   const env = Object.fromEntries(
     java.matchAll(/withEnv\("(.*)", "(.*)"\)/g).map(([, name = '', value = '']) => [name, value] as const),
@@ -26,7 +26,7 @@ export async function assertServesBehindMappedPort(chroot: readonly string[], ro
   const onLine = (line: string): void => void log.push(line)
   const ottla = new LongProcess('chroot', [...chroot, ...command, ...isolation], { env, onLine, onErrorLine: onLine })
   const logged = (pattern: RegExp): Promise<string> =>
-    waitFor(`${pattern} in the log`, 60_000, () => {
+    waitFor(`${pattern.source} in the log`, 60_000, () => {
       assert.equal(ottla.exited, undefined, log.join('\n'))
       return log.find((line) => pattern.test(line))
     })
