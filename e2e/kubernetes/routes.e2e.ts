@@ -132,7 +132,7 @@ describe('listeners that share one address', () => {
     await objects.apply(ROUTE_CRD)
     await objects.kubectl(['wait', '--for=condition=Established', '--timeout=60s', '-f', crds])
     await objects.apply(...TRAEFIK_OBJECTS)
-    await untilListeners(/^RoutePending: listener GATEWAY: TLSRoute ottla-gateway, .*Ingress .*Route ottla-router, /)
+    await untilListeners(/^RoutePending: listener GATEWAY: TLSRoute ottla-gateway, .*Route ottla-router, /)
     const traefik = await startTraefik(kubernetes, NAME, (line) => (traefikLog += `${line}\n`))
     cleanup.defer(async () => void (await traefik.stop(2000)))
     await untilListeners(/^RoutePending: listener ROUTER: [^;]*$/)
@@ -140,7 +140,8 @@ describe('listeners that share one address', () => {
 
   it('advertises the hosts that a router assigns to Routes', async () => {
     for (const name of ['ottla-router', 'ottla-0-router', 'ottla-1-router']) await admit(name)
-    await untilListeners(/^ListenersReady/)
+    // Traefik sets no status on an Ingress with passthrough.
+    await untilListeners(/^RouteUnconfirmed: listener INGRESS: [^;]*$/)
     assert.equal(await bootstrapOf('ROUTER'), 'ottla-router.apps.test:443')
     const isAdvertised = ({ spec }: Broker): boolean => spec.endpoints?.['ROUTER']?.host === 'ottla-1-router.apps.test'
     await world.objects.until('broker.ottla.dev', 'broker-1', isAdvertised, TIMEOUT_MS)

@@ -37,7 +37,7 @@ interface RouteDefinition {
   readonly plural: string
   /** What to do if the API server serves none of the versions. */
   readonly ifMissing: string
-  /** What to check if no controller reports on a route. */
+  /** The message while no controller reports on a route. */
   readonly ifPending: string
   /** The platform assigns a host to a route that has none. */
   readonly generatesHost?: true
@@ -54,7 +54,8 @@ export const ROUTE_KINDS: Readonly<Record<RouteKind, RouteDefinition>> = {
     versions: ['v1', 'v1alpha3', 'v1alpha2'],
     plural: 'tlsroutes',
     ifMissing: 'Install the Gateway API CRDs, before 1.5 from the experimental channel',
-    ifPending: 'check that each Gateway in parentRefs exists, and that its controller supports TLSRoute',
+    ifPending:
+      'not accepted yet. If that lasts, check that each Gateway in parentRefs exists, and that its controller supports TLSRoute',
     spec: ({ parentRefs, port }, name, host) => ({
       parentRefs,
       hostnames: [host],
@@ -67,7 +68,8 @@ export const ROUTE_KINDS: Readonly<Record<RouteKind, RouteDefinition>> = {
     versions: ['v1'],
     plural: 'ingresses',
     ifMissing: 'Enable that API',
-    ifPending: 'check ingressClassName, and that the controller publishes its address in the status of Ingresses',
+    ifPending:
+      'no address in the status, which some controllers never set. If clients cannot connect, check ingressClassName',
     isStatusOptional: true,
     // The Ingress API has no field for passthrough.
     annotations: {
@@ -91,7 +93,7 @@ export const ROUTE_KINDS: Readonly<Record<RouteKind, RouteDefinition>> = {
     versions: ['v1'],
     plural: 'routes',
     ifMissing: 'Only OpenShift has it: use the type TLSRoute or Ingress',
-    ifPending: 'check that a router selects this namespace',
+    ifPending: 'not admitted yet. If that lasts, check that a router selects this namespace',
     generatesHost: true,
     spec: ({ port }, name, host) => ({
       ...(host !== undefined && { host }),

@@ -59,7 +59,6 @@ export async function startTraefik(
     `--entrypoints.kafka.address=127.0.0.1:${TRAEFIK_PORT}`,
     `--providers.kubernetesgateway.namespaces=${namespace}`,
     `--providers.kubernetesingressnginx.watchnamespace=${namespace}`,
-    '--providers.kubernetesingressnginx.publishstatusaddress=127.0.0.1',
   ]
   return kubernetes.start(await condaProgram('traefik'), args, { onLine, onErrorLine: onLine })
 }

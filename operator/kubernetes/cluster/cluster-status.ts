@@ -64,7 +64,9 @@ export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock
     ['Degraded', degradation(findings)],
     ...(secrets ? [['RotatingCa', rotationCondition(cluster, secrets.authorities)] as const] : []),
     ['OrphanedData', orphanedData([...(view?.brokers.values() ?? [])])],
-    ...(listenerProblems ? [['ListenersReady', listenersReady(listenerProblems)] as const] : []),
+    ...(listenerProblems
+      ? [['ListenersReady', listenersReady(listenerProblems, findings.routes?.doubts)] as const]
+      : []),
     ['TooManyPartitions', tooManyPartitions(view?.entries ?? [])],
     ...(collocation ? [['CollocatedReplicas', collocatedReplicas(cluster, collocation)] as const] : []),
     ...(tieredStorage ? [[TIERED_STORAGE_READY, tieredStorage] as const] : []),

@@ -14,6 +14,7 @@ import { SERVICE } from '../api.ts'
 import type { ClusterView } from '../cluster-view.ts'
 
 const MAX_NAMES = 5
+export const ROUTE_UNCONFIRMED = 'RouteUnconfirmed'
 
 /** `files`: of the broker Secret. Errors: StoreError. */
 export async function findListenerProblems(
@@ -31,8 +32,13 @@ export async function findListenerProblems(
   return problems.filter((problem) => problem !== undefined)
 }
 
-export function listenersReady(problems: readonly ClusterProblem[]): Pick<Condition, 'status' | 'reason' | 'message'> {
+export function listenersReady(
+  problems: readonly ClusterProblem[],
+  doubts: readonly string[] = [],
+): Pick<Condition, 'status' | 'reason' | 'message'> {
   const [first] = problems
+  if (first === undefined && doubts.length > 0)
+    return { status: 'Unknown', reason: ROUTE_UNCONFIRMED, message: doubts.join('; ') }
   return first === undefined
     ? { status: 'True', reason: 'ListenersReady', message: 'no listener has a known problem' }
     : { status: 'False', reason: first.reason, message: problems.map(({ message }) => message).join('; ') }

@@ -119,7 +119,7 @@ describe('the routes of listeners', () => {
     await world.restartOperator()
     await world.rounds(3)
     assert.deepEqual([await names(TLS_ROUTE), await names(INGRESS)], [[], ['ottla-0-out', 'ottla-out']])
-    assert.equal(await world.reason('ListenersReady'), 'RoutePending')
+    assert.equal(await world.reason('ListenersReady'), 'RouteUnconfirmed')
     await report(INGRESS, () => ({ status: { loadBalancer: { ingress: [{ ip: '192.0.2.1' }] } } }))
     assert.equal(await world.reason('ListenersReady'), 'ListenersReady')
     await world.change({ listeners: [] })
@@ -133,8 +133,13 @@ describe('the routes of listeners', () => {
     await world.rounds(1)
   })
 
-  it('advertise brokers behind an Ingress whose controller publishes no address', async () => {
+  it('advertise brokers behind an Ingress whose controller publishes no address, without a warning', async () => {
     await start({ ...BASE, ...HOSTS, type: 'Ingress' })
+    await world.time.advance(120_000)
+    assert.equal(await world.controller.reconcile(), 'done')
+    assert.equal(await world.eventCount('RouteUnconfirmed'), 0)
+    const { status } = await world.cluster()
+    assert.equal(status?.conditions?.find(({ type }) => type === 'ListenersReady')?.status, 'Unknown')
     assert.deepEqual(await told(0), { host: 'k0.example.com', port: 443 })
   })
 

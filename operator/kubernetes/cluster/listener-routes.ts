@@ -19,7 +19,7 @@ import { route, ROUTE_KINDS, type RouteState } from '../../resources/routes.ts'
 import { externalServiceName } from '../../resources/services.ts'
 import type { LiveObject } from '../api.ts'
 import { applyObject, RefusedObjectError } from '../object-applier.ts'
-import { listed } from './listener-problems.ts'
+import { listed, ROUTE_UNCONFIRMED } from './listener-problems.ts'
 
 /** Of what a controller or webhook says. */
 const MAX_QUOTE_LENGTH = 400
@@ -35,6 +35,8 @@ export interface RouteFindings {
   /** For `status.routeKinds`. */
   readonly kinds: readonly RouteKind[]
   readonly problems: readonly ClusterProblem[]
+  /** Messages about routes that may work although no controller has confirmed them. */
+  readonly doubts: readonly string[]
 }
 
 export class ListenerRoutes {
@@ -71,7 +73,9 @@ export class ListenerRoutes {
       if (listeners.length > 0 || found.length > 0) kinds.push(kind)
       problems.push(...found)
     }
-    return { kinds, problems }
+    const isDoubt = ({ reason }: ClusterProblem): boolean => reason === ROUTE_UNCONFIRMED
+    const doubts = problems.filter(isDoubt).map(({ message }) => message)
+    return { kinds, problems: problems.filter((each) => !isDoubt(each)), doubts }
   }
 
   async #reconcileKind(
@@ -154,8 +158,8 @@ export class ListenerRoutes {
     const problems = results.filter((result) => typeof result === 'object')
     const pending = wanted.filter((_, index) => results[index] === 'pending').map(({ metadata }) => metadata.name)
     if (pending.length > 0) {
-      const message = `${subject(listed(pending))}: not accepted yet. If that lasts, ${definition.ifPending}`
-      problems.push({ reason: 'RoutePending', message })
+      const reason = definition.isStatusOptional === true ? ROUTE_UNCONFIRMED : 'RoutePending'
+      problems.push({ reason, message: `${subject(listed(pending))}: ${definition.ifPending}` })
     }
     return problems.filter((problem) => problems.find(({ reason }) => reason === problem.reason) === problem)
   }
