@@ -1,7 +1,9 @@
 /** The chart with values-production.yaml, and applications that mount nothing but their User's Secret and a projected token. */
 import assert from 'node:assert/strict'
+import { randomUUID } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { RecordsView } from '../../broker/web/api/records.ts'
 import type { ClusterTopic } from '../../broker/web/cluster/views.ts'
 import type { Topic } from '../../crds/types/topic.ts'
 import type { AclRule } from '../../crds/types/user.ts'
@@ -10,12 +12,14 @@ import { waitFor } from '../../common/testing/wait.ts'
 import { ClientPod, toolCommand } from './lib/clients.ts'
 import { KubernetesCluster } from './lib/cluster.ts'
 import { stopAtFirstFailure } from './lib/diagnostics.ts'
-import { Objects, POLL_MS } from './lib/objects.ts'
+import { MOCK_REGISTRY_URL, startMockRegistry } from './lib/mock-registry.ts'
+import { Objects, POLL_MS, type Pod } from './lib/objects.ts'
 import { createUser } from './lib/users.ts'
 import { isTrue, openWorld, type World } from './lib/world.ts'
 
 const NAME = 'ottla-secure'
 const BOOTSTRAP = `ottla.${NAME}:9093`
+const BROKER_PODS = `ottla.dev/e2e=${NAME}`
 const TOPIC = 'shop.orders'
 const CONFIG = '/etc/kafka-user/client.properties'
 const TOKEN_FILE = '/etc/kafka-user/token'
@@ -47,6 +51,31 @@ describe('a cluster with the production values', () => {
     })
   const shell = (pod: ClientPod, script: string): Promise<string> => pod.exec(['/bin/sh', '-c', script])
 
+  /** The console's API as the administrator, through a port-forward. */
+  async function openConsole(): Promise<AsyncDisposable & { get<T>(path: string): Promise<T> }> {
+    const caFile = join(makeRunFolder('console'), 'ca.crt')
+    writeFileSync(caFile, await admin.exec(['cat', '/etc/kafka-user/ca.crt']))
+    const user = await shell(admin, 'cd /etc/kafka-user; echo "$(cat username):$(cat password)"')
+    let port: string | undefined
+    const forward = world.kubernetes.start('kubectl', ['-n', NAME, 'port-forward', 'pod/ottla-0', ':8443'], {
+      onLine: (line) => (port ??= /127\.0\.0\.1:(\d+)/.exec(line)?.[1]),
+    })
+    return {
+      async get<T>(path: string): Promise<T> {
+        const localPort = await waitFor('the port-forward', 30_000, () => port)
+        return JSON.parse(
+          await world.kubernetes.run('curl', [
+            ...['-sSf', '--noproxy', '*', '--cacert', caFile, '-u', user.trim()],
+            ...['--connect-to', `::127.0.0.1:${localPort}`, `https://ottla/api/v1/${path}`],
+          ]),
+        ) as T
+      },
+      async [Symbol.asyncDispose](): Promise<void> {
+        await forward.stop()
+      },
+    }
+  }
+
   it('installs, and grants an application namespace its Topics and Users', async () => {
     const kubernetes = await KubernetesCluster.open()
     shop = new Objects(kubernetes, `${NAME}-shop`)
@@ -64,6 +93,8 @@ describe('a cluster with the production values', () => {
     const spec = {
       topicNamespaces: [{ namespace: shop.namespace, topicPrefix: 'shop.', users: true }],
       config: { 'connections.max.reauth.ms': String(REAUTHENTICATION_MS) },
+      // The Secret does not exist yet.
+      schemaRegistry: { url: MOCK_REGISTRY_URL, credentialsSecretName: 'registry', caSecretName: 'registry' },
     }
     world = await openWorld({ name: NAME, valuesFile: 'values-production.yaml', spec })
     cleanup.defer(() => world.close())
@@ -149,29 +180,53 @@ describe('a cluster with the production values', () => {
   })
 
   it("shows the same totals as Kafka's tools through one port-forward", async () => {
-    let port: string | undefined
-    const forward = world.kubernetes.start('kubectl', ['-n', NAME, 'port-forward', 'pod/ottla-0', ':8443'], {
-      onLine: (line) => (port ??= /127\.0\.0\.1:(\d+)/.exec(line)?.[1]),
-    })
-    try {
-      const localPort = await waitFor('the port-forward', 30_000, () => port)
-      const caFile = join(makeRunFolder('console'), 'ca.crt')
-      writeFileSync(caFile, await admin.exec(['cat', '/etc/kafka-user/ca.crt']))
-      const user = await shell(admin, 'cd /etc/kafka-user; echo "$(cat username):$(cat password)"')
-      const topic = JSON.parse(
-        await world.kubernetes.run('curl', [
-          ...['-sSf', '--noproxy', '*', '--cacert', caFile, '-u', user.trim()],
-          ...['--connect-to', `::127.0.0.1:${localPort}`, `https://ottla/api/v1/topics/${TOPIC}`],
-        ]),
-      ) as ClusterTopic
-      assert.deepEqual([topic.records, topic.missingBrokers], [acknowledged, []])
-      assert.deepEqual(
-        topic.partitions.map(({ partition, highWatermark }) => `${TOPIC}:${partition}:${String(highWatermark)}`),
-        ends.trim().split('\n'),
-      )
-    } finally {
-      await forward.stop()
+    await using api = await openConsole()
+    const topic = await api.get<ClusterTopic>(`topics/${TOPIC}`)
+    assert.deepEqual([topic.records, topic.missingBrokers], [acknowledged, []])
+    assert.deepEqual(
+      topic.partitions.map(({ partition, highWatermark }) => `${TOPIC}:${partition}:${String(highWatermark)}`),
+      ends.trim().split('\n'),
+    )
+  })
+
+  it("decodes a record once the registry's Secret exists and has the right password, without a restart", async () => {
+    const { objects } = world
+    const ca = await startMockRegistry(world, 'console:second-password')
+    const brokers = async (): Promise<unknown[]> =>
+      (await objects.list<Pod>('pod', BROKER_PODS)).map(({ status }) => status?.containerStatuses?.[0]?.containerID)
+    const before = await brokers()
+    const args = ['--bootstrap-server', BOOTSTRAP, '--command-config', CONFIG, '--topic', TOPIC, '--sync']
+    // The magic byte, schema id 1, and a string of three bytes.
+    await admin.run('kafka-console-producer', args, { input: '\0\0\0\0\x01\x06tea\n' })
+    await using api = await openConsole()
+    const untilShown = async (expected: RegExp): Promise<void> => {
+      let shown = ''
+      const probe = async (): Promise<true | undefined> => {
+        const { records } = await api.get<RecordsView>(`topics/${TOPIC}/records?decode=true&limit=1`)
+        const decoded = records[0]?.value?.decoded
+        shown = decoded === undefined ? 'nothing' : 'json' in decoded ? decoded.json : decoded.error
+        return expected.test(shown) || undefined
+      }
+      await waitFor(expected.source, 120_000, probe, 2 * POLL_MS).catch((cause: unknown) => {
+        throw new Error(`the console shows ${shown}`, { cause })
+      })
     }
+    const setPassword = async (password: string): Promise<void> => {
+      const stringData = { username: 'console', password, 'ca.crt': ca }
+      await objects.apply({ apiVersion: 'v1', kind: 'Secret', metadata: { name: 'registry' }, stringData })
+      // Any change to a pod makes its kubelet update the files now instead of in a minute.
+      await objects.kubectl(['annotate', 'pod', '-l', BROKER_PODS, '--overwrite', `e2e=${randomUUID()}`])
+    }
+    await untilShown(/username file .* does not exist/)
+    await setPassword('first-password')
+    await untilShown(/401/)
+    await setPassword('second-password')
+    await untilShown(/^\{\s*"item":\s*"tea"\s*\}$/)
+    assert.equal(before.length, 3)
+    assert.deepEqual(await brokers(), before)
+    const logs = await objects.kubectl(['logs', '-l', BROKER_PODS, '--tail=-1'])
+    const resources = await objects.kubectl(['get', 'cluster.ottla.dev,configmap,event,statefulset', '-o', 'json'])
+    assert.doesNotMatch(logs + resources, /(first|second)-password/)
   })
 
   it('has no plaintext port, and keeps the protocol of a listener', async () => {
