@@ -17,12 +17,12 @@ export async function nodeRelease(version: string): Promise<string> {
 }
 
 /** A PATH with that Node.js first, and without the tools of this checkout. */
-export async function withNode(version: string) {
+export async function withNode(version: string): Promise<{ PATH: string }> {
   const others = (process.env['PATH'] ?? '').split(delimiter).filter((path) => !path.includes('node_modules'))
   return { PATH: [join(await nodeRelease(version), 'bin'), ...others].join(delimiter) }
 }
 
-export async function npm(args: string[], cwd: string) {
+export async function npm(args: string[], cwd: string): Promise<string> {
   const { stdout } = await runProgramOk('npm', args, {
     cwd,
     env: await withNode(process.versions.node),

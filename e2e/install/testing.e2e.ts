@@ -138,7 +138,9 @@ describe('the packed package in the tests of a project', () => {
         const args = ['start', '--port', '0', '--brokers', `${brokers}`]
         const options = { cwd: mkdtempSync(join(directory, 'run-')), env, onLine: ready.resolve }
         const ottla = new LongProcess(join(project, 'node_modules/.bin/ottla'), args, options)
-        cleanup.defer(async () => void (await ottla.stop()))
+        cleanup.defer(async () => {
+          await ottla.stop()
+        })
         const line = await Promise.race([ready.promise, ottla.exit.then(() => ottla.recentErrors())])
         const [, servers = '', webUrl = ''] = /Kafka clients at (\S+),.* web at (\S+)$/.exec(line) ?? assert.fail(line)
         assert.equal(parseBootstrap(servers).length, brokers)

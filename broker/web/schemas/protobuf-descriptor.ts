@@ -2,7 +2,7 @@
  * A schema as a FileDescriptorProto in base64. Confluent's clients for Python, Go and JavaScript register that instead of
  * .proto text, and Apicurio returns it as it was registered.
  */
-import protobuf, { type Root, type Type } from 'protobufjs'
+import protobuf, { type Root } from 'protobufjs'
 import { messageJson } from './protobuf-message.ts'
 
 /** The part of descriptor.proto that decoding needs. */
@@ -64,7 +64,7 @@ export function addDescriptor(base64: string, root: Root): ProtoFile {
   return file
 }
 
-function addTypes({ messages = [], enums = [] }: Scope, parent: protobuf.Namespace | Type): void {
+function addTypes({ messages = [], enums = [] }: Scope, parent: protobuf.NamespaceBase): void {
   for (const { name, values = [] } of enums)
     parent.add(new protobuf.Enum(name, Object.fromEntries(values.map((value) => [value.name, value.number ?? 0]))))
   for (const message of messages) {

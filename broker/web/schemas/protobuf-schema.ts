@@ -45,7 +45,7 @@ export function parseProtobuf({ text, references }: Schema): readonly Type[] {
   return messages
 }
 
-export function messagesIn({ nestedArray }: protobuf.Namespace | Type): Type[] {
+export function messagesIn({ nestedArray }: protobuf.NamespaceBase): Type[] {
   return nestedArray.filter((each) => each instanceof protobuf.Type)
 }
 
