@@ -16,6 +16,7 @@ export interface KeepOptions {
 }
 
 interface Shown {
+  readonly offset: number
   readonly key: BytesView | null
   readonly value: BytesView | null
   readonly sizeBytes: number
@@ -35,7 +36,7 @@ const MAX_QUEUED_BYTES = 1024 * 1024
 export class KeptRecords<View extends Shown> {
   readonly #kept: 'first' | 'newest'
   readonly #options: KeepOptions
-  readonly #views: View[] = []
+  #views: View[] = []
   #queue: Queued<View>[] = []
   #queuedBytes = 0
   #queuedMatches = 0
@@ -45,9 +46,14 @@ export class KeptRecords<View extends Shown> {
     this.#options = options
   }
 
-  /** No later record would be kept. */
+  /** No further batch is needed. For the newest records, batches are offered backwards. */
+  hasEnough(): boolean {
+    return this.#views.length + this.#queuedMatches >= this.#options.maxRecords
+  }
+
+  /** No later record of the same batch would be kept. */
   isComplete(): boolean {
-    return this.#kept === 'first' && this.#views.length + this.#queuedMatches >= this.#options.maxRecords
+    return this.#kept === 'first' && this.hasEnough()
   }
 
   /** Call {@link decode} before the next offer. */
@@ -75,7 +81,7 @@ export class KeptRecords<View extends Shown> {
 
   /** Empties the queue. */
   async decode(): Promise<void> {
-    const { search, decoder, maxRecords, maxValueBytes } = this.#options
+    const { search, decoder, maxValueBytes } = this.#options
     const queue = this.#queue
     if (decoder === undefined || queue.length === 0) return
     this.#queue = []
@@ -83,8 +89,8 @@ export class KeptRecords<View extends Shown> {
     const undecided = queue.filter(({ isMatch }) => !isMatch).flatMap(partsOf)
     const found = await decoder.search(undecided, search?.toString() ?? '')
     const matches = queue.filter((record) => record.isMatch || partsOf(record).some((part) => found.has(part)))
-    const shown =
-      this.#kept === 'first' ? matches.slice(0, maxRecords - this.#views.length) : matches.slice(-maxRecords)
+    const best = new Set(this.#best([...this.#views, ...matches.map(({ view }) => view)]))
+    const shown = matches.filter(({ view }) => best.has(view))
     const results = await decoder.decode(shown.flatMap(partsOf), maxValueBytes)
     const withResult = (bytes: BytesView | null, part: Framed | undefined): BytesView | null => {
       const decoded = part && results.get(part)
@@ -96,15 +102,20 @@ export class KeptRecords<View extends Shown> {
     await nextTurn()
   }
 
-  /** In the order of their offers. */
+  /** In offset order. */
   async all(): Promise<View[]> {
     await this.decode()
-    return this.#views.slice(-this.#options.maxRecords)
+    return this.#best(this.#views)
   }
 
   #keep(view: View): void {
+    if (this.#views.push(view) > 2 * this.#options.maxRecords) this.#views = this.#best(this.#views)
+  }
+
+  #best(views: readonly View[]): View[] {
     const { maxRecords } = this.#options
-    if (this.#views.push(view) > 2 * maxRecords) this.#views.splice(0, this.#views.length - maxRecords)
+    const sorted = views.toSorted((a, b) => a.offset - b.offset)
+    return this.#kept === 'first' ? sorted.slice(0, maxRecords) : sorted.slice(-maxRecords)
   }
 }
 

@@ -192,9 +192,9 @@ describe('reading records to look at', () => {
     )
     const decompression = { leftBytes: 3_000_000 }
     const { records, notes } = await newest(log, { decompression })
-    assert.equal(records.length, 3)
+    assert.deepEqual(offsets({ records, notes }), [2, 3, 4])
     assert.equal(notes.length, 2)
-    assert.match(notes.join(), /offset 4 .* no more is decompressed/)
+    assert.match(notes.join(), /offset 0 .* no more is decompressed/)
     assert.equal(decompression.leftBytes, 0)
   })
 

@@ -188,7 +188,13 @@ interface Scan extends PartitionRecords {
   readonly end: 'complete' | 'too-much' | 'failed'
 }
 
-/** Reads `[startOffset, endOffset)`; keeps the `first` or the `newest` records of it. */
+/** What one read returned, and the offset that it was asked for. */
+type Batches = Extract<ReadResult, { ok: true }> & { readonly startOffset: number }
+
+/**
+ * Reads `[startOffset, endOffset)`; keeps the `first` or the `newest` records of it. For the newest it reads all, and then
+ * opens the batches backwards, so that it is the oldest that miss out on decompression and decoding.
+ */
 async function scanRecords(
   log: ReadableRecords,
   partition: number,
@@ -199,53 +205,59 @@ async function scanRecords(
 ): Promise<Scan> {
   const records = new KeptRecords<RecordView>(kept, limits)
   const notes: string[] = []
+  const held: Batches[] = []
   let bytesLeft = limits.maxBytes
   let offset = startOffset
   let end: Scan['end'] = 'complete'
   let turnEndMs = performance.now() + TURN_MS
-  while (offset < endOffset) {
-    if (records.isComplete()) break
-    const result = await read(log, offset, endOffset, bytesLeft)
-    if (!result.ok) {
-      const source = result.isRemote === true ? ' from tiered storage' : ''
-      notes.push(`Partition ${partition} can't be read${source} at offset ${offset}: ${result.message}.`)
-      // The newest records do not depend on the bucket.
-      if (kept === 'newest' && result.isRemote === true && offset < log.localLogStartOffset) {
-        offset = log.localLogStartOffset
+  const inOrder = <Item>(items: Iterable<Item>): Iterable<Item> => (kept === 'first' ? items : [...items].reverse())
+  const addBatches = async ({ buffers, remoteAborts, startOffset }: Batches): Promise<void> => {
+    for (const buffer of inOrder(buffers)) {
+      for (const position of inOrder(recordBatch.batchPositions(buffer))) {
+        if (records.hasEnough()) return
+        const transaction = recordBatch.isTransactional(buffer, position)
+          ? await outcomeOf(log, buffer, position, remoteAborts)
+          : undefined
+        const range = { partition, startOffset, endOffset, transaction }
+        const problem = await addRecords(buffer, position, range, limits, records)
+        if (problem !== undefined) notes.push(problem)
+        // Each batch that costs time leaves the event loop to others.
+        if (performance.now() < turnEndMs) continue
+        await nextTurn()
+        turnEndMs = performance.now() + TURN_MS
+      }
+    }
+  }
+  try {
+    while (offset < endOffset && !records.hasEnough()) {
+      const result = await read(log, offset, endOffset, bytesLeft)
+      if (!result.ok) {
+        const source = result.isRemote === true ? ' from tiered storage' : ''
+        notes.push(`Partition ${partition} can't be read${source} at offset ${offset}: ${result.message}.`)
         end = 'failed'
+        // The newest records do not depend on the bucket.
+        if (kept === 'first' || result.isRemote !== true || offset >= log.localLogStartOffset) break
+        offset = log.localLogStartOffset
         continue
       }
-      return { records: await records.all(), notes, nextOffset: offset, end: 'failed' }
-    }
-    try {
-      for (const buffer of result.buffers) {
-        for (const position of recordBatch.batchPositions(buffer)) {
-          if (records.isComplete()) break
-          const transaction = recordBatch.isTransactional(buffer, position)
-            ? await outcomeOf(log, buffer, position, result.remoteAborts)
-            : undefined
-          const range = { partition, startOffset: offset, endOffset, transaction }
-          const problem = await addRecords(buffer, position, range, limits, records)
-          if (problem !== undefined) notes.push(problem)
-          // Each batch that costs time leaves the event loop to others.
-          if (performance.now() < turnEndMs) continue
-          await nextTurn()
-          turnEndMs = performance.now() + TURN_MS
+      const batches = { ...result, startOffset: offset }
+      held.push(batches)
+      if (result.nextOffset === offset) {
+        // A batch that is larger than what is left. Its end is not known without reading it.
+        const limit = `larger than the ${limits.maxBytes} bytes that are read at once`
+        if (bytesLeft === limits.maxBytes) {
+          notes.push(`The batch at offset ${offset} of partition ${partition} is ${limit}, and is not shown.`)
         }
+        end = 'too-much'
+        break
       }
-    } finally {
-      releaseAll(result.blocks)
+      if (kept === 'first') await addBatches(batches)
+      bytesLeft -= result.sizeBytes
+      offset = result.nextOffset
     }
-    if (result.nextOffset === offset) {
-      // A batch that is larger than what is left. Its end is not known without reading it.
-      const limit = `larger than the ${limits.maxBytes} bytes that are read at once`
-      if (bytesLeft === limits.maxBytes) {
-        notes.push(`The batch at offset ${offset} of partition ${partition} is ${limit}, and is not shown.`)
-      }
-      return { records: await records.all(), notes, nextOffset: offset, end: 'too-much' }
-    }
-    bytesLeft -= result.sizeBytes
-    offset = result.nextOffset
+    if (kept === 'newest') for (const batches of inOrder(held)) await addBatches(batches)
+  } finally {
+    for (const { blocks } of held) releaseAll(blocks)
   }
   return { records: await records.all(), notes, nextOffset: offset, end }
 }

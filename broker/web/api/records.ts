@@ -99,7 +99,8 @@ export async function readRecords(
     let records: readonly RecordView[] = []
     const deadlineMs = sources.clock.monotonicMs() + MAX_READ_MS
     const decoder = wantsDecoding ? (await sources.decoder?.())?.forRequest(sources.access) : undefined
-    for (const replica of replicas) {
+    for (const [index, replica] of replicas.entries()) {
+      decoder?.shareTime(1 / (replicas.length - index))
       const reading = read(replica, replicas.length, decoder).catch((error: unknown) =>
         noteStoreFailure(replica, error),
       )

@@ -281,6 +281,33 @@ describe('decoding records', () => {
       assert.match(notes.join(), /^Only the raw bytes of 2386 of .* ran out\.$/)
     })
 
+    it('spends the time for decoding on the newest records of each partition', async () => {
+      await cluster.createTopic('long', { partitions: 2 })
+      for (const index of [0, 1]) {
+        const partition = cluster.broker.replicas.partition('long', index) ?? assert.fail()
+        for (let first = 0; first < 2000; first += 100) {
+          const values = Array.from({ length: 100 }, (_, i) => `"${(first + i) % 1000 === 950 ? '\\u00fc' : ''}"`)
+          const records = values.map((value) => ({ timestamp: 5, key: null, value: frame(JSON_SCHEMA, value) }))
+          assert.ok(partition.appendAsLeader(encodeBatch({ records }), -1, {}).ok)
+        }
+        await waitFor('the records', 30_000, () => partition.log.highWatermark === 2000 || undefined, 2)
+      }
+      // Four calls of 500 records fit in the time: half of them.
+      let spentMs = 0
+      const clock = { wallMs: () => time.wallMs(), monotonicMs: () => spentMs }
+      decoder = new RecordDecoder(registry, { ...dependencies(), clock, startChild })
+      hangsOn = ({ wanted, payloads }) => {
+        if ('search' in wanted) spentMs += 2.5 * payloads.length
+        return false
+      }
+      const { records, notes } = await readRecords(sources(), 'long', new URLSearchParams('decode=true&search=ü'))
+      assert.deepEqual(
+        records.map(({ partition, offset, value }) => [partition, offset, value?.decoded]),
+        [0, 1].map((partition) => [partition, 1950, { schemaId: 2, format: 'json', json: '"ü"', isCut: false }]),
+      )
+      assert.match(notes.join(), /^Only the raw bytes of 2000 of/)
+    })
+
     it('searches decoded and raw bytes in order, and says what it could not decode', async () => {
       const search = 'decode=true&partition=0&maxBytes=1&search='
       assert.deepEqual(await offsets(`${search}Zürich&offset=99&limit=3`), [99, 100, 101])

@@ -33,19 +33,19 @@ export class RecordDecoder {
   forRequest(access: Pick<Access, 'sees'> | undefined): RequestDecoder {
     const { clock, timers } = this.#dependencies
     const deadlineMs = clock.monotonicMs() + MAX_DECODE_MS
+    let searchEndMs = deadlineMs
     const budget = lookupBudget()
     let unsearched: { readonly count: number; readonly reason: string } | undefined
     const noteUnsearched = (count: number, { error }: Failure): void => {
       unsearched = { count: count + (unsearched?.count ?? 0), reason: error }
     }
-    const isLate = (): boolean => clock.monotonicMs() >= deadlineMs
 
     /**
      * The broker's login may read every schema. Without this check, a producer could write another team's schema id into
      * its own topic and read that schema's names. Whoever may alter the cluster could grant themselves any ACL.
      */
     const schemaOf = async (id: number): Promise<StoredSchema | Failure> => {
-      if (isLate()) return OUT_OF_TIME
+      if (clock.monotonicMs() >= deadlineMs) return OUT_OF_TIME
       if (access !== undefined && !access.sees('Alter', 'Cluster')) {
         const found = await this.#store.subjects(id, budget)
         if ('error' in found) return found
@@ -87,8 +87,11 @@ export class RecordDecoder {
         }
         return matches
       },
+      shareTime: (fraction) => {
+        searchEndMs = deadlineMs - (1 - fraction) * Math.max(0, deadlineMs - clock.monotonicMs())
+      },
       skipsSearch: (count) => {
-        if (!isLate()) return false
+        if (clock.monotonicMs() < searchEndMs) return false
         noteUnsearched(count, OUT_OF_TIME)
         return true
       },

@@ -21,7 +21,9 @@ export interface RequestDecoder {
   decode(parts: readonly Framed[], maxBytes: number): Promise<ReadonlyMap<Framed, Decoded>>
   /** The parts whose JSON contains `search`. */
   search(parts: readonly Framed[], search: string): Promise<ReadonlySet<Framed>>
-  /** Whether the time has run out, in which case `count` more parts are noted as not searched. */
+  /** Gives the searches that follow this part of the time that is left, so that each partition gets some. */
+  shareTime(fraction: number): void
+  /** Whether that time has run out, in which case `count` more parts are noted as not searched. */
   skipsSearch(count: number): boolean
   /** What the searches have missed. */
   notes(): string[]
