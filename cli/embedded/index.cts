@@ -27,8 +27,9 @@ class BrokerThread {
     stderr: true,
   })
   readonly #pending = new Map<number, { resolve: (value: unknown) => void; reject: (error: Error) => void }>()
+  /** Of the clusters that are not closed. */
+  readonly #dataDirs = new Set<string>()
   #nextId = 0
-  #clusterCount = 0
   #failure: Error | undefined
 
   constructor() {
@@ -43,13 +44,17 @@ class BrokerThread {
     })
   }
 
-  retain(): void {
-    this.#clusterCount++
+  retain(dataDir: string): void {
+    if (this.#dataDirs.size === 0) process.on('exit', this.#abandon)
+    this.#dataDirs.add(dataDir)
     this.#worker.ref()
   }
 
-  release(): void {
-    if (--this.#clusterCount === 0) this.#worker.unref()
+  release(dataDir: string): void {
+    this.#dataDirs.delete(dataDir)
+    if (this.#dataDirs.size > 0) return
+    process.off('exit', this.#abandon)
+    this.#worker.unref()
   }
 
   async call<T>(cluster: ClusterContext, method: Method, ...args: unknown[]): Promise<T> {
@@ -64,9 +69,15 @@ class BrokerThread {
     }
   }
 
+  /** After `process.exit`, as with `mocha --exit`, or an uncaught error. */
+  readonly #abandon = (): void => {
+    void this.#worker.terminate()
+    for (const dataDir of this.#dataDirs) remove(dataDir)
+  }
+
   #receive(reply: Reply): void {
     if (reply === 'idle') {
-      if (this.#clusterCount > 0) return
+      if (this.#dataDirs.size > 0) return
       if (current === this) current = undefined
       void this.#worker.terminate()
       return
@@ -78,17 +89,22 @@ class BrokerThread {
   }
 }
 
+/** Retries, as a thread that is being terminated may still create a file. */
+function remove(dataDir: string): void {
+  rmSync(dataDir, { recursive: true, force: true, maxRetries: 3 })
+}
+
 async function start(options?: Api.ClusterOptions): Promise<Api.Cluster> {
   const dataDir = mkdtempSync(join(tmpdir(), 'ottla-'))
   const context: ClusterContext = { dataDir, lostAcks: new Int32Array(new SharedArrayBuffer(4)) }
   let thread: BrokerThread | undefined
   const cleanUp = (): void => {
-    thread?.release()
-    rmSync(dataDir, { recursive: true, force: true })
+    thread?.release(dataDir)
+    remove(dataDir)
   }
   try {
     thread = current ??= new BrokerThread()
-    thread.retain()
+    thread.retain(dataDir)
     return clusterOf(thread, context, await thread.call(context, 'start', options), cleanUp)
   } catch (error) {
     cleanUp()

@@ -1,4 +1,8 @@
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
 import { produceRequest, produceResponse } from '../../broker/protocol/messages/00-produce.ts'
 import { metadataRequest, metadataResponse } from '../../broker/protocol/messages/03-metadata.ts'
@@ -85,6 +89,18 @@ describe('ottla/testing', function () {
     await assert.rejects(kept.leaderOf('orders', 0), /all brokers are stopped/)
     await kept.startBroker(0)
     assert.deepEqual(await produce(kept, 0), { baseOffset: 1 })
+  })
+
+  it('deletes the data of a cluster that is open when the process exits', () => {
+    const folder = mkdtempSync(join(tmpdir(), 'ottla-exit-'))
+    try {
+      const script = `require(process.argv[1]).startCluster(); console.log(fs.readdirSync(os.tmpdir()).length); process.exit()`
+      const args = ['-e', script, join(import.meta.dirname, 'index.cts')]
+      const countBefore = execFileSync(process.execPath, args, { env: { TMPDIR: folder }, encoding: 'utf8' })
+      assert.deepEqual([countBefore, readdirSync(folder)], ['1\n', []])
+    } finally {
+      rmSync(folder, { recursive: true })
+    }
   })
 
   it('explains bad arguments', async () => {
