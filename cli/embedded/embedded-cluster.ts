@@ -6,7 +6,7 @@ import { asError } from '../../common/as-error.ts'
 import { systemClock } from '../../common/clock.ts'
 import { NodeDisk } from '../../common/disk-node.ts'
 import { silentLogger } from '../../common/logger.ts'
-import type { Timers } from '../../common/timers.ts'
+import { sleep, type Timers } from '../../common/timers.ts'
 import { TimingWheel } from '../../common/timing-wheel.ts'
 import { TopicCommander } from '../../broker/admin/topic-commander.ts'
 import type { Broker } from '../../broker/broker.ts'
@@ -146,12 +146,14 @@ export class EmbeddedCluster {
   }
 
   async #change(change: 'stop' | 'start', given: unknown): Promise<void> {
-    const { brokers } = this.#parts
+    const { brokers, controllers } = this.#parts
     const brokerId = this.#brokerId(given)
     brokers[change](brokerId)
     await brokers.settled(brokerId)
     const problem = brokers.brokers()[brokerId]?.problem
     if (problem !== undefined) throw new Error(`broker ${brokerId} did not ${change} cleanly: ${problem}`)
+    // Fencing by the lease would take up to two seconds.
+    if (change === 'stop') await controllers.processEnded(brokerId, () => true)
     await this.#settle()
   }
 
@@ -162,7 +164,7 @@ export class EmbeddedCluster {
       if (problem === undefined) return
       this.#checkIsOpen()
       if (systemClock.monotonicMs() > deadlineMs) throw new Error(`after ${TIMEOUT_MS / 1000} s, ${problem}`)
-      await new Promise<void>((resolve) => this.#parts.timers.schedule(POLL_MS, resolve))
+      await sleep(this.#parts.timers, POLL_MS)
     }
   }
 

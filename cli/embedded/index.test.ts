@@ -50,7 +50,9 @@ describe('ottla/testing', function () {
   this.timeout(120_000)
 
   it('resolves each operation once clients see its effect', async () => {
-    await using cluster = await startCluster({ brokers: 3, topics: ['orders'] })
+    // No operation may wait for the next reading of the leases.
+    const config = { 'broker.session.timeout.ms': 600_000 }
+    await using cluster = await startCluster({ brokers: 3, topics: ['orders'], config })
     assert.deepEqual(await produce(cluster, await cluster.leaderOf('orders', 0)), { baseOffset: 0 })
     const before = await cluster.leaderOf('orders', 0)
     assert.notEqual(await cluster.moveLeader('orders', 0), before)

@@ -20,7 +20,7 @@ import { createInitialTopics } from '../../broker/lifecycle/create-initial-topic
 import { awaitMetadata } from '../../broker/recovery/await-metadata.ts'
 import { readClusterId } from '../../broker/storage/log-dir.ts'
 import type { ObjectStore } from '../../broker/storage/remote/object-store.ts'
-import { startControllers } from '../../operator/controllers/controller-manager.ts'
+import { startControllers, type Controllers } from '../../operator/controllers/controller-manager.ts'
 import { UsageError } from '../shared/errors.ts'
 import { makeDurableFolder, takeDataDir } from '../shared/data-dir.ts'
 import type { Closer } from '../shared/service.ts'
@@ -45,6 +45,7 @@ export interface StandaloneDependencies {
 
 export interface RunningStandalone {
   readonly brokers: Standalone
+  readonly controllers: Controllers
   readonly store: ResourceStore
   /** Without the replication listener of a secured cluster. */
   readonly clientListeners: readonly StartListener[]
@@ -153,7 +154,7 @@ export async function runStandalone(
   const first = brokers.joined(0)
   if (first) await createInitialTopics(options.topics, first.topicAdmin, logger)
   brokers.serve()
-  return { brokers, store, clientListeners: security ? listeners.slice(0, -1) : listeners }
+  return { brokers, controllers, store, clientListeners: security ? listeners.slice(0, -1) : listeners }
 }
 
 /** Returns what opens the object store for one broker; undefined without tiered storage. */
