@@ -83,8 +83,14 @@ describe('a volume with a maxSize', () => {
       const gapBytes = (bavail - blocks * 0.17) * bsize
       const count = Math.ceil(Math.max(gapBytes * 0.75, Math.min(gapBytes, 4 * MIB)) / RECORD_BYTES)
       const load = ['--num-records', String(count), '--record-size', String(RECORD_BYTES), '--throughput', '-1']
-      const properties = ['--command-property', 'acks=all', 'retries=0', 'enable.idempotence=false']
-      await world.clients.run('kafka-producer-perf-test', [...server, ...load, ...properties])
+      const properties = [
+        '--producer-props',
+        `bootstrap.servers=${world.bootstrap}`,
+        'acks=all',
+        'retries=0',
+        'enable.idempotence=false',
+      ]
+      await world.clients.run('kafka-producer-perf-test', ['--topic', TOPIC, ...load, ...properties])
       sentCount += count
       assert.equal((await world.clients.run('kafka-get-offsets', server)).trim(), `${TOPIC}:0:${sentCount}`)
     }
