@@ -1,5 +1,12 @@
 import assert from 'node:assert/strict'
-import { decideGrowth, growthRate, withSample, type UsageSample, type VolumeFacts } from './volume-growth.ts'
+import {
+  decideGrowth,
+  growthRate,
+  sustainedRate,
+  withSample,
+  type UsageSample,
+  type VolumeFacts,
+} from './volume-growth.ts'
 
 const GIB = 2 ** 30
 const HOUR_MS = 3_600_000
@@ -34,6 +41,7 @@ function decide(given: Case): string | number[] {
     expectedBytes: expected * GIB,
     usage: { freeBytes: (total - used) * GIB, totalBytes: total * GIB, floorBytes: floor * GIB },
     bytesPerMs: rate === undefined ? undefined : (rate * GIB) / HOUR_MS,
+    sustainedBytesPerMs: ((rate ?? 0) * GIB) / HOUR_MS,
   }
   const decision = decideGrowth(facts)
   return decision.type === 'expand' ? decision.sizes.map((bytes) => bytes / GIB) : decision.type
@@ -88,6 +96,15 @@ describe('the growth of a volume', () => {
       assert.ok(capacity > 100)
     })
   }
+
+  it('is sustained only as far as retention does not take it back', () => {
+    const samples = (count: number, used: (atMs: number) => number): UsageSample[] =>
+      Array.from({ length: count }, (_, index) => ({ atMs: index * 10_000, usedBytes: used(index * 10_000) }))
+    assert.equal(sustainedRate(samples(60, (atMs) => 2 * atMs)), 0)
+    assert.equal(sustainedRate(samples(61, (atMs) => 2 * atMs)), 2)
+    for (let count = 0; count <= 91; count++)
+      assert.equal(sustainedRate(samples(count, (atMs) => (atMs + 70_000) % 300_000)), 0)
+  })
 
   it('is measured over the last 15 minutes, from a bounded number of samples', () => {
     let samples: readonly UsageSample[] = []

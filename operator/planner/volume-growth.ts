@@ -3,7 +3,7 @@
  *
  *  1. One expansion at a time: none while the PVC's request exceeds its capacity, or the file system is well below that capacity.
  *     Otherwise one shortage would be answered again and again, up to `maxSize`.
- *  2. A volume grows once its free space is below the reserve, or it would refuse producers within an hour.
+ *  2. A volume grows once its free space is below the reserve, or its sustained growth would refuse producers within an hour.
  *  3. The growth rate counts only for a volume that is half full, and a step at most doubles it. So a burst, such as a
  *     reassignment, gets space for what it has written, not for what it would write if it never ended.
  *  4. A step restores the reserve and adds twelve hours of growth: some clouds allow one expansion in six.
@@ -21,6 +21,8 @@ export interface VolumeFacts {
   readonly usage: VolumeUsage | undefined
   /** Undefined until it has been measured. */
   readonly bytesPerMs: number | undefined
+  /** See {@link sustainedRate}. */
+  readonly sustainedBytesPerMs: number
 }
 
 export type GrowthDecision =
@@ -47,6 +49,8 @@ const MIN_FILE_SYSTEM_SHARE = 0.85
 /** Spans several retention checks, which free space in bulk. */
 const RATE_WINDOW_MS = 15 * 60_000
 const MIN_RATE_SPAN_MS = 60_000
+/** Each half has a retention check, at the default interval. */
+const MIN_SUSTAINED_SPAN_MS = 10 * 60_000
 const SAMPLE_INTERVAL_MS = 10_000
 
 export function decideGrowth(facts: VolumeFacts): GrowthDecision {
@@ -59,12 +63,13 @@ export function decideGrowth(facts: VolumeFacts): GrowthDecision {
   return { type: 'expand', sizes: [...sizes].sort((a, b) => b - a) }
 }
 
-function decideByUsage({ capacityBytes, maxBytes, usage, bytesPerMs }: VolumeFacts): GrowthDecision {
+function decideByUsage(facts: VolumeFacts): GrowthDecision {
+  const { capacityBytes, maxBytes, usage, bytesPerMs, sustainedBytesPerMs } = facts
   if (usage === undefined) return { type: 'none' }
   const { freeBytes, totalBytes, floorBytes } = usage
   // Mirrors pause at twice the floor.
   const missingBytes = Math.max(totalBytes * RESERVE_SHARE, 2 * floorBytes) - freeBytes
-  const fillsSoon = freeBytes <= totalBytes / 2 && freeBytes - floorBytes < (bytesPerMs ?? 0) * LEAD_MS
+  const fillsSoon = freeBytes <= totalBytes / 2 && freeBytes - floorBytes < sustainedBytesPerMs * LEAD_MS
   if (missingBytes <= 0 && !fillsSoon) return { type: 'none' }
   if (totalBytes < capacityBytes * MIN_FILE_SYSTEM_SHARE) return { type: 'fileSystemTooSmall' }
   // Some drivers provide more than the PVC says. A request within that would add nothing.
@@ -88,4 +93,15 @@ export function growthRate(samples: readonly UsageSample[]): number | undefined 
   const [first, last] = [samples[0], samples.at(-1)]
   if (first === undefined || last === undefined || last.atMs - first.atMs < MIN_RATE_SPAN_MS) return undefined
   return Math.max(0, (last.usedBytes - first.usedBytes) / (last.atMs - first.atMs))
+}
+
+/** The growth that retention does not take back, between the lowest samples of the two halves. 0 while they span less than ten minutes. */
+export function sustainedRate(samples: readonly UsageSample[]): number {
+  const [startMs, endMs] = [samples[0]?.atMs ?? 0, samples.at(-1)?.atMs ?? 0]
+  if (endMs - startMs < MIN_SUSTAINED_SPAN_MS) return 0
+  const middleMs = (startMs + endMs) / 2
+  const lowest = (half: readonly UsageSample[]): number => Math.min(...half.map(({ usedBytes }) => usedBytes))
+  const early = lowest(samples.filter(({ atMs }) => atMs < middleMs))
+  const late = lowest(samples.filter(({ atMs }) => atMs >= middleMs))
+  return Math.max(0, (late - early) / (middleMs - startMs))
 }

@@ -67,12 +67,34 @@ describe('volumes with a maxSize', () => {
     assert.deepEqual(world.evictions(), [])
   })
 
-  it('grow early if they fill fast', async () => {
+  it('grow early if they fill fast for ten minutes', async () => {
     await report(55)
-    await world.time.advance(60_000)
+    await world.time.advance(300_000)
+    await report(62)
+    await world.time.advance(300_000)
     assert.equal(await world.volumeSize(0), '100Gi')
-    await report(57)
+    await report(69)
     assert.equal(await world.volumeSize(0), '200Gi')
+  })
+
+  it('do not take the copying of replicas for growth, and still keep a fifth free', async () => {
+    await world.place({ 'a-0': [[1, 0], [1], 1] })
+    for (const used of [55, 62, 69]) {
+      await report(used)
+      await world.time.advance(300_000)
+    }
+    assert.equal(await world.volumeSize(0), '100Gi')
+    await report(81)
+    assert.equal(await world.volumeSize(0), '151Gi')
+  })
+
+  it('report an admission webhook that is down', async () => {
+    await report(10)
+    world.api.failureOf = (verb, resource) =>
+      isClaimPatch(verb, resource) ? new ApiError('Unavailable', 'failed calling webhook', 500) : undefined
+    await report(81)
+    assert.deepEqual(incidents(), ['ottla-0 VolumeExpansionRefused'])
+    assert.match(await world.message('VolumesExpandable'), /failed calling webhook/)
   })
 
   it('grow while the spec is refused', async () => {

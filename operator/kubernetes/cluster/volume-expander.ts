@@ -5,12 +5,13 @@
 import type { Clock } from '../../../common/clock.ts'
 import { healthReportOf, type HealthReport, type VolumeUsage } from '../../../crds/rules/health-report.ts'
 import { leaseName } from '../../../crds/types/lease.ts'
+import { NO_LEADER } from '../../../crds/types/partition-slice.ts'
 import { refOf, type Condition } from '../../../crds/types/resource.ts'
 import { annotate } from '../../../store/annotations.ts'
 import type { ApiClient } from '../../../store/kubernetes/api-client.ts'
 import { ApiError } from '../../../store/kubernetes/api-error.ts'
 import type { ResourceStore } from '../../../store/resource-store.ts'
-import { decideGrowth, growthRate, withSample, type UsageSample } from '../../planner/volume-growth.ts'
+import { decideGrowth, growthRate, sustainedRate, withSample, type UsageSample } from '../../planner/volume-growth.ts'
 import type { ClusterProblem } from '../../resources/cluster-problem.ts'
 import { podName } from '../../resources/names.ts'
 import { quantityText, quantityValue } from '../../resources/quantity.ts'
@@ -112,8 +113,9 @@ export class VolumeExpander {
   async #grow(view: ClusterView, volume: Volume): Promise<ClusterProblem | undefined> {
     const { brokerId, claim, capacityBytes, maxBytes, expectedBytes, usage } = volume
     const requestBytes = quantityValue(requestOf(claim) ?? '') ?? 0
-    const bytesPerMs = this.#measure(volume)
-    const decision = decideGrowth({ ...volume, requestBytes, bytesPerMs })
+    const samples = this.#measure(view, volume)
+    const bytesPerMs = growthRate(samples)
+    const decision = decideGrowth({ ...volume, requestBytes, bytesPerMs, sustainedBytesPerMs: sustainedRate(samples) })
     const subject = `PVC ${claim.metadata.name} of ${quantityText(capacityBytes)}`
     if (decision.type === 'atMaxSize') {
       const message = `${subject} is filling, and its file system has reached spec.storage.maxSize (${quantityText(maxBytes)}). Raise that, reduce retention or add brokers.`
@@ -138,20 +140,25 @@ export class VolumeExpander {
         this.#options.events.tell(view.cluster, { type: 'Normal', reason: 'VolumeExpanding', message })
         return undefined
       }
-      const message = `${subject} cannot be expanded to ${size}: ${outcome.message.slice(0, MAX_QUOTE_LENGTH)}. Check allowVolumeExpansion of its StorageClass, and the namespace's ResourceQuotas and LimitRanges.`
+      const message = `${subject} cannot be expanded to ${size}: ${outcome.message.slice(0, MAX_QUOTE_LENGTH)}. Check allowVolumeExpansion of its StorageClass, the namespace's ResourceQuotas and LimitRanges, and admission webhooks.`
       problem = { reason: 'VolumeExpansionRefused', message }
     }
     return problem
   }
 
-  #measure({ brokerId, claim, capacityBytes, usage }: Volume): number | undefined {
-    if (usage === undefined) return undefined
+  /** Copying replicas is fast and ends by itself, so it says nothing about growth. */
+  #measure({ entries }: ClusterView, { brokerId, claim, capacityBytes, usage }: Volume): readonly UsageSample[] {
+    const isCopying = entries.some(
+      ([, { leader, replicas, isr }]) => leader !== NO_LEADER && replicas.includes(brokerId) && !isr.includes(brokerId),
+    )
+    if (isCopying) this.#series.delete(brokerId)
+    if (isCopying || usage === undefined) return []
     const key = `${claim.metadata.uid} ${capacityBytes}`
     const known = this.#series.get(brokerId)
     const sample = { atMs: this.#options.clock.monotonicMs(), usedBytes: usage.totalBytes - usage.freeBytes }
     const samples = withSample(known?.key === key ? known.samples : [], sample)
     this.#series.set(brokerId, { key, samples })
-    return growthRate(samples)
+    return samples
   }
 
   /** `changed`: someone else wrote the PVC since it was read, perhaps with a larger request. Errors: StoreError. */
@@ -167,8 +174,8 @@ export class VolumeExpander {
       return 'accepted'
     } catch (error) {
       if ((await api.get(VOLUME_CLAIM, refOf(claim)))?.metadata.resourceVersion !== resourceVersion) return 'changed'
-      // 403: the StorageClass, a quota or a LimitRange. 400 and 422: validation, or an admission policy.
-      if (error instanceof ApiError && [400, 403, 422].some((status) => status === error.status)) return error
+      // 403: the StorageClass, a quota or a LimitRange. 400 and 422: validation, or an admission policy. 500: a webhook is down.
+      if (error instanceof ApiError && [400, 403, 422, 500].some((status) => status === error.status)) return error
       throw error
     }
   }
