@@ -8,7 +8,7 @@ export PATH=$PWD/node_modules/.bin:$PATH
 
 # In the order of `all`.
 SUITES=(conformance chart simulation fresh-seeds fresh-codec mutations install release upgrade securing bad-input
-  security differential web replication interop queues tiering mirroring crash robustness ecosystem examples kubernetes)
+  security differential web schemas replication interop queues tiering mirroring crash robustness ecosystem examples kubernetes)
 
 mocha_in() { mocha --config "e2e/$1/.mocharc.json" "${@:2}"; }
 
@@ -25,6 +25,7 @@ run() {
   bad-input | differential | ecosystem | install | mirroring | queues | release) mocha_in "$suite" "$@" ;;
   interop | replication | security | tiering) run setup && mocha_in "$suite" "$@" ;;
   chart | web) run setup "$suite" && mocha_in "$suite" "$@" ;;
+  schemas) run setup web && mocha_in schemas "$@" ;;
   crash | robustness) run setup && node "e2e/$suite/main.ts" "$@" ;;
   examples) npm run -s example:setup && tsc -p examples && mocha_in examples "$@" ;;
   kubernetes) e2e/kubernetes/run.sh "$@" ;;

@@ -7,6 +7,7 @@ import type { Cluster } from '../../crds/types/cluster.ts'
 import { topicObjectName, type Topic } from '../../crds/types/topic.ts'
 import type { WorkerClient } from '../interop/client.ts'
 import { rootFolder } from '../lib/paths.ts'
+import { registryTopics } from '../schemas/manifests.ts'
 import { runProgramOk } from '../../common/testing/process.ts'
 import { waitFor } from '../../common/testing/wait.ts'
 import { CLUSTER_NAME, isTrue, openWorld, type World } from './lib/world.ts'
@@ -91,6 +92,15 @@ describe('manifests', () => {
       applyTopic('both', '{replicas: 3, replicationFactor: 2}'),
       /replicas and replicationFactor differ/,
     )
+  })
+
+  it("accepts the schema registry's resources, and creates its topics", async () => {
+    const yaml = example('../schema-registry/kubernetes.yaml')
+    await apply(yaml, '--dry-run=server')
+    // The nodes cannot pull the registry's image.
+    for (const topic of registryTopics) await apply(JSON.stringify(topic))
+    for (const { metadata } of registryTopics) await ready(metadata.name)
+    await untilConfig('schema-registry.journal', 'retention.ms', '-1')
   })
 
   it('accepts the output of ottla import strimzi', async () => {

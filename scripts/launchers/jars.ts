@@ -63,6 +63,12 @@ const JAR_SETS = {
       'org.apache.flink:flink-connector-kafka:5.0.0-2.2',
     ],
   },
+  'apicurio-serdes': {
+    coordinates: [
+      SIMPLE_LOGGER,
+      ...['avro', 'protobuf', 'jsonschema'].map((name) => `io.apicurio:apicurio-registry-${name}-serde-kafka:3.1.7`),
+    ],
+  },
   spark: { coordinates: artifacts('org.apache.spark', '4.3.0', 'spark-sql_2.13', 'spark-sql-kafka-0-10_2.13') },
 } satisfies Record<string, JarSet>
 
