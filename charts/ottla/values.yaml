@@ -31,7 +31,7 @@ operator:
   # Lets the operator get, create, patch and delete Secrets where it watches, which secured Clusters, all ConnectClusters and
   # Mirrors with a Secret need. Implied by cluster.security and cluster.mirrorHosts.
   manageSecrets: false
-  # Lets the operator get, create and patch TLSRoutes, Ingresses and OpenShift Routes where it watches, for listeners of those
+  # Lets the operator read, create, patch and delete TLSRoutes, Ingresses and OpenShift Routes where it watches, for listeners of those
   # types. A listener in cluster.listeners implies it for its own kind.
   manageRoutes: false
   # Deadline of a write to the Kubernetes API. It grows up to four times while writes are slow: see docs/operate/failures.md.

@@ -22,16 +22,16 @@ describe('security in the chart', () => {
     }
   })
 
-  it('grants the creation of routes only on request, and only of the kinds in use', async () => {
-    const created = async (...values: string[]): Promise<string[]> =>
+  it('grants access to routes only on request, and only of the kinds in use', async () => {
+    const granted = async (...values: string[]): Promise<string[]> =>
       (await manifests(...values))
         .flatMap(({ rules = [] }) => rules)
-        .flatMap(({ resources, verbs }) => (verbs.includes('create') ? resources : []))
+        .flatMap(({ resources }) => resources)
         .filter((resource) => /routes|ingresses/.test(resource))
-    assert.deepEqual(await created(), [])
-    assert.deepEqual(await created('cluster.listeners=[{"name":"A","type":"TLSRoute"}]'), ['tlsroutes'])
+    assert.deepEqual(await granted(), [])
+    assert.deepEqual(await granted('cluster.listeners=[{"name":"A","type":"TLSRoute"}]'), ['tlsroutes'])
     const all = ['tlsroutes', 'ingresses', 'routes', 'routes/custom-host']
-    assert.deepEqual(await created('operator.manageRoutes=true'), all)
+    assert.deepEqual(await granted('operator.manageRoutes=true'), all)
   })
 
   it('has production values that the operator accepts, with its role bound in one namespace', async () => {

@@ -134,7 +134,9 @@ describe('listeners that share one address', () => {
     await objects.apply(...TRAEFIK_OBJECTS)
     await untilListeners(/^RoutePending: listener GATEWAY: TLSRoute ottla-gateway, .*Route ottla-router, /)
     const traefik = await startTraefik(kubernetes, NAME, (line) => (traefikLog += `${line}\n`))
-    cleanup.defer(async () => void (await traefik.stop(2000)))
+    cleanup.defer(async () => {
+      await traefik.stop(2000)
+    })
     await untilListeners(/^RoutePending: listener ROUTER: [^;]*$/)
   })
 
@@ -175,7 +177,9 @@ describe('listeners that share one address', () => {
       await outside('GATEWAY', 'kafka-console-producer', '--command-property', roundRobin),
     )
     await using clients = new AsyncDisposableStack()
-    clients.defer(async () => void (await Promise.all([producer.stop(), consumer.stop()])))
+    clients.defer(async () => {
+      await Promise.all([producer.stop(), consumer.stop()])
+    })
     const send = (count: number): void => {
       for (const client of [producer, consumer]) assert.equal(client.exited, undefined, client.recentErrors())
       for (let index = 0; index < count; index++) {
@@ -220,7 +224,7 @@ describe('listeners that share one address', () => {
     assert.deepEqual(linesOf(await world.clients.run('kafka-console-consumer', args)), sent.toSorted())
   })
 
-  it('deletes the routes with their listeners, although the chart takes back the right to create them', async () => {
+  it('deletes the routes with their listeners, although the values no longer ask for the right to do so', async () => {
     assert.equal((await world.objects.list(ROUTE_KINDS)).length, 12)
     await upgradeValues(world, { cluster: { brokers: 3, listeners: [] } })
     await until('the end of the routes', async () => (await world.objects.list(ROUTE_KINDS)).length === 0)

@@ -24,7 +24,7 @@ export class RefusedObjectError extends Error {
  * Brings objects to what they are to be, by server-side apply, and only where something differs: what was applied last is
  * remembered by its hash, in an annotation, and what others changed since shows by comparison.
  */
-const APPLIED_ANNOTATION = 'ottla.dev/applied'
+export const APPLIED_ANNOTATION = 'ottla.dev/applied'
 
 /** Answers whether the object was made, or its spec changed. Errors: StoreError, {@link RefusedObjectError}. */
 export async function applyObject(api: ApiClient, cluster: Owner, wanted: KubernetesObject): Promise<boolean> {

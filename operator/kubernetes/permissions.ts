@@ -35,10 +35,6 @@ export const OPERATOR_RULES: readonly PolicyRule[] = [
   { apiGroups: [''], resources: ['services', 'configmaps', 'serviceaccounts'], verbs: OWN },
   { apiGroups: ['policy'], resources: ['poddisruptionbudgets'], verbs: OWN },
   { apiGroups: ['networking.k8s.io'], resources: ['networkpolicies'], verbs: OWN },
-  // The rest of what routes need is granted on request.
-  { apiGroups: ['gateway.networking.k8s.io'], resources: ['tlsroutes'], verbs: ['list', 'delete'] },
-  { apiGroups: ['networking.k8s.io'], resources: ['ingresses'], verbs: ['list', 'delete'] },
-  { apiGroups: ['route.openshift.io'], resources: ['routes'], verbs: ['list', 'delete'] },
   { apiGroups: ['rbac.authorization.k8s.io'], resources: ['roles', 'rolebindings'], verbs: OWN },
   { apiGroups: [''], resources: ['persistentvolumeclaims'], verbs: ['get', 'list', 'patch', 'delete'] },
   { apiGroups: [''], resources: ['limitranges'], verbs: ['list'] },

@@ -62,32 +62,26 @@ rules:
   - apiGroups: ['', events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  # Always granted, because the upgrade that removes the last routed listener also removes the rules below.
-  - apiGroups: [gateway.networking.k8s.io]
-    resources: [tlsroutes]
-    verbs: [list, delete]
-  - apiGroups: [networking.k8s.io]
-    resources: [ingresses]
-    verbs: [list, delete]
-  - apiGroups: [route.openshift.io]
-    resources: [routes]
-    verbs: [list, delete]
 {{- $types := list }}
+{{- /* The operator must still delete the routes of a listener that this upgrade removes. */}}
+{{- if and .Release.IsUpgrade .Values.cluster.enabled }}
+{{- $types = lookup "ottla.dev/v1alpha1" "Cluster" .Values.cluster.namespace .Values.cluster.name | dig "status" "routeKinds" list }}
+{{- end }}
 {{- range .Values.cluster.listeners }}{{ $types = append $types .type }}{{ end }}
 {{- if or .Values.operator.manageRoutes (has "TLSRoute" $types) }}
   - apiGroups: [gateway.networking.k8s.io]
     resources: [tlsroutes]
-    verbs: [get, create, patch]
+    verbs: [get, list, create, patch, delete]
 {{- end }}
 {{- if or .Values.operator.manageRoutes (has "Ingress" $types) }}
   - apiGroups: [networking.k8s.io]
     resources: [ingresses]
-    verbs: [get, create, patch]
+    verbs: [get, list, create, patch, delete]
 {{- end }}
 {{- if or .Values.operator.manageRoutes (has "Route" $types) }}
   - apiGroups: [route.openshift.io]
     resources: [routes]
-    verbs: [get, create, patch]
+    verbs: [get, list, create, patch, delete]
   # OpenShift requires these to set and to change a Route's host.
   - apiGroups: [route.openshift.io]
     resources: [routes/custom-host]

@@ -17,11 +17,11 @@ function convert(type: string, configuration: string, tls = true): { listener: u
 }
 
 describe("converting Strimzi's routed listeners", () => {
-  it('keeps the hosts, class and annotations of an ingress listener', () => {
+  it('keeps the hosts, class and annotations of an ingress listener, and numbers its brokers from 0', () => {
     const { listener, notes } = convert(
       'ingress',
       `class: nginx, bootstrap: {host: k.example.com, annotations: {a: b}}, brokers: [
-        {broker: 0, host: a.example.com}, {broker: 1, host: b.example.com, advertisedHost: c.example.com, advertisedPort: 8443}]`,
+        {broker: 3, host: a.example.com}, {broker: 4, host: b.example.com, advertisedHost: c.example.com, advertisedPort: 8443}]`,
     )
     assert.deepEqual(listener, {
       ...COMMON,

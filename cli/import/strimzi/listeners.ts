@@ -82,17 +82,30 @@ function serviceFields(listener: SourceField, type: ExternalListener['type']): o
       const advertisedHost =
         each.at('advertisedHost').string() ?? (advertisedTemplate === undefined ? routeHost : undefined)
       if (routeHost !== undefined && routeHost !== advertisedHost) each.at('host').note(ADVERTISED_HOST_WINS)
-      return { ...copyFields(each, 'broker', 'advertisedPort'), advertisedHost, ...override(each) }
+      return {
+        broker: each.at('broker').integer(),
+        ...copyFields(each, 'advertisedPort'),
+        advertisedHost,
+        ...override(each),
+      }
     })
-  if (brokers.length > 0) configuration.at('brokers').note('check the broker ids: Ottla numbers its brokers from 0')
   const advertisedHost = advertisedTemplate ?? routeTemplate
+  // Without a template, each of Ottla's brokers needs one of these hosts. Strimzi's ids often start after its controllers'.
+  const isRenumbered = isRouted(type) && advertisedHost === undefined
+  if (brokers.length > 0) {
+    const advice = isRenumbered ? 'renumbered in order' : 'check the broker ids'
+    configuration.at('brokers').note(`${advice}: Ottla numbers its brokers from 0`)
+  }
+  const renumbered = brokers
+    .toSorted((a, b) => (a.broker ?? 0) - (b.broker ?? 0))
+    .map((each, broker) => ({ ...each, broker }))
   if (routeTemplate !== undefined && routeTemplate !== advertisedHost)
     configuration.at('hostTemplate').note(ADVERTISED_HOST_WINS)
   const bootstrapHost = isRouted(type) ? configuration.at('bootstrap', 'host').string() : undefined
   if (isRouted(type)) noteRouteHosts(listener, type, bootstrapHost, advertisedHost)
   return {
     bootstrap: unlessEmpty({ advertisedHost: bootstrapHost, ...override(configuration.at('bootstrap')) }),
-    brokers: unlessEmpty(brokers),
+    brokers: unlessEmpty(isRenumbered ? renumbered : brokers),
     advertisedHost,
     advertisedPort: portTemplate(configuration.at('advertisedPortTemplate'), type),
     ...(type === 'TLSRoute' && copyFields(configuration, 'parentRefs')),
@@ -112,7 +125,7 @@ function noteRouteHosts(listener: SourceField, type: string, bootstrapHost?: str
   )
   if (template === undefined && type !== 'Route')
     listener.note(
-      "every broker needs a host: set advertisedHost, such as 'kafka-{ordinal}.example.com', before you scale",
+      "the Cluster is refused unless every broker has a host. Check before you apply or scale, or set advertisedHost, such as 'kafka-{ordinal}.example.com'",
     )
 }
 

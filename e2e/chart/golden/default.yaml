@@ -101,16 +101,6 @@ rules:
   - apiGroups: ['', events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  # Always granted, because the upgrade that removes the last routed listener also removes the rules below.
-  - apiGroups: [gateway.networking.k8s.io]
-    resources: [tlsroutes]
-    verbs: [list, delete]
-  - apiGroups: [networking.k8s.io]
-    resources: [ingresses]
-    verbs: [list, delete]
-  - apiGroups: [route.openshift.io]
-    resources: [routes]
-    verbs: [list, delete]
 ---
 # Source: ottla/templates/rbac.yaml
 # Zones of nodes, and whether a namespace is being deleted.

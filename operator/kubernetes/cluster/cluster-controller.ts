@@ -220,7 +220,7 @@ export class ClusterController {
       const roll = isSettled ? await this.#roll(view) : undefined
       if (recovering === undefined) await this.#size.removeGone(view, size)
       if (isSettled) await deleteUnboundClaims(api, events, view, state, this.#newClaims)
-      const routes = await this.#routes.reconcile(cluster, size.brokers)
+      const routes = await this.#routes.reconcile(view, size.brokers)
       const listenerProblems = [
         ...routes.problems,
         ...(await findListenerProblems(api, view, size.brokers, secrets?.files)),

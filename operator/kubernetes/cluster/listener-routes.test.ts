@@ -43,7 +43,8 @@ describe('the routes of listeners', () => {
       return { status: { parents: [{ parentRef: { name: parent, namespace: 'kafka' }, conditions }] } }
     })
   const fail = (plural: string, status: number) => () => {
-    world.api.failureOf = (_, resource) => (resource === plural ? new ApiError('Unavailable', 'no', status) : undefined)
+    world.api.failureOf = (_, resource) =>
+      resource === plural ? new ApiError('Unavailable', 'cannot list resource', status) : undefined
   }
   afterEach(() => world.store.close())
 
@@ -131,6 +132,41 @@ describe('the routes of listeners', () => {
       return true
     }
     await world.rounds(1)
+  })
+
+  it("leave others' routes alone, also with the labels of a Service", async () => {
+    await start(GATEWAY)
+    const labels = (await world.api.get(SERVICE, ref('ottla')))?.metadata.labels
+    world.api.put(TLS_ROUTE, { metadata: { ...ref('console'), labels }, spec: {} })
+    world.api.put(TLS_ROUTE, { metadata: ref('ottla-out'), spec: {} })
+    await world.rounds(1)
+    assert.match(await world.message('ListenersReady'), /ottla-out cannot be applied: .*rename the listener/)
+    await world.change({ listeners: [] })
+    await world.rounds(1)
+    assert.deepEqual(await names(TLS_ROUTE), ['console', 'ottla-out'])
+  })
+
+  it('do not blame the chart for what a quota refuses', async () => {
+    await start(GATEWAY, () => {
+      const refusal = new ApiError('Unavailable', 'exceeded quota', 403)
+      world.api.refusalOf = ({ kind }) => (kind === 'TLSRoute' ? refusal : undefined)
+    })
+    assert.equal(await world.reason('ListenersReady'), 'RouteFailed')
+    assert.match(await world.message('ListenersReady'), /exceeded quota$/)
+  })
+
+  it('are not created while their port may still lead to a listener without a login', async () => {
+    await start({ ...BASE, name: 'IN', type: 'Internal' })
+    world.stale.add(0)
+    world.api.mayEvict = () => false
+    await world.change({ listeners: [{ ...GATEWAY, authentication: ['SCRAM-SHA-512'] }] })
+    await world.rounds(4)
+    assert.deepEqual(await names(TLS_ROUTE), [])
+    assert.match(await world.message('ListenersReady'), /once every broker has restarted/)
+    world.stale.clear()
+    world.api.mayEvict = () => true
+    await world.rounds(3)
+    assert.deepEqual(await names(TLS_ROUTE), ['ottla-0-out', 'ottla-out'])
   })
 
   it('advertise brokers behind an Ingress whose controller publishes no address, without a warning', async () => {

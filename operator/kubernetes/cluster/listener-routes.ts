@@ -5,6 +5,7 @@
  *     removed listener are found after a restart, and a Cluster without routes causes no request.
  *  2. Every failure is a listener problem. Other projects' CRDs, webhooks and controllers must not hold up the brokers.
  *  3. Nothing is watched, since the kind may not exist. Each reconcile finds the served version again.
+ *  4. No route is created while a broker runs without its listener. The port may still belong to another one, without a login.
  */
 import type { Cluster, RouteKind } from '../../../crds/types/cluster.ts'
 import { refOf } from '../../../crds/types/resource.ts'
@@ -18,7 +19,8 @@ import { labelsOf, selectorText } from '../../resources/names.ts'
 import { route, ROUTE_KINDS, type RouteState } from '../../resources/routes.ts'
 import { externalServiceName } from '../../resources/services.ts'
 import type { LiveObject } from '../api.ts'
-import { applyObject, RefusedObjectError } from '../object-applier.ts'
+import type { ClusterView } from '../cluster-view.ts'
+import { APPLIED_ANNOTATION, applyObject, RefusedObjectError } from '../object-applier.ts'
 import { listed, ROUTE_UNCONFIRMED } from './listener-problems.ts'
 
 /** Of what a controller or webhook says. */
@@ -59,7 +61,8 @@ export class ListenerRoutes {
     return this.#hosts.get(name)
   }
 
-  async reconcile(cluster: Cluster, brokerCount: number): Promise<RouteFindings> {
+  async reconcile(view: ClusterView, brokerCount: number): Promise<RouteFindings> {
+    const { cluster } = view
     this.#usable.clear()
     this.#hosts.clear()
     const routed = listenersOf(cluster).filter(isRouted)
@@ -67,7 +70,7 @@ export class ListenerRoutes {
     const problems: ClusterProblem[] = []
     for (const kind of new Set([...(cluster.status?.routeKinds ?? []), ...routed.map(({ type }) => type)])) {
       const listeners = routed.filter(({ type }) => type === kind)
-      const found = await this.#reconcileKind(cluster, kind, listeners, brokerCount).catch((error: unknown) => [
+      const found = await this.#reconcileKind(view, kind, listeners, brokerCount).catch((error: unknown) => [
         failure(`${kind} objects cannot be listed or deleted`, error),
       ])
       if (listeners.length > 0 || found.length > 0) kinds.push(kind)
@@ -79,11 +82,12 @@ export class ListenerRoutes {
   }
 
   async #reconcileKind(
-    cluster: Cluster,
+    view: ClusterView,
     kind: RouteKind,
     listeners: readonly RoutedListener[],
     brokerCount: number,
   ): Promise<ClusterProblem[]> {
+    const { cluster } = view
     const each = (reason: string, text: string): ClusterProblem[] =>
       listeners.map(({ name }) => ({ reason, message: `listener ${name}: ${text}` }))
     if (cluster.status?.routeKinds?.includes(kind) !== true) return each('RoutePending', 'its routes are being created')
@@ -97,9 +101,9 @@ export class ListenerRoutes {
     const names = listeners.flatMap(({ name }) =>
       ordinals.map((ordinal) => externalServiceName(cluster, name, ordinal)),
     )
-    await this.#deleteOthers(served, new Set(names))
+    await this.#deleteOthers(cluster, served, new Set(names))
     const problems: ClusterProblem[] = []
-    for (const listener of listeners) problems.push(...(await this.#apply(cluster, listener, ordinals, served)))
+    for (const listener of listeners) problems.push(...(await this.#apply(view, listener, ordinals, served)))
     return problems
   }
 
@@ -118,28 +122,37 @@ export class ListenerRoutes {
     return undefined
   }
 
-  async #deleteOthers({ type, routes }: Served, wanted: ReadonlySet<string>): Promise<void> {
+  async #deleteOthers(cluster: Cluster, { type, routes }: Served, wanted: ReadonlySet<string>): Promise<void> {
     for (const live of routes) {
-      const { name, uid, deletionTimestamp, ownerReferences = [] } = live.metadata
-      // OpenShift derives Routes from Ingresses, with their labels.
-      const isDerived = ownerReferences.some(({ kind }) => kind !== 'Cluster')
-      if (wanted.has(name) || isDerived || deletionTimestamp !== undefined) continue
+      const { name, uid, deletionTimestamp, annotations = {}, ownerReferences = [] } = live.metadata
+      // Labels prove nothing: `oc expose` copies a Service's, and OpenShift an Ingress's. A restore may drop the owner.
+      const isOwn =
+        ownerReferences.length === 0
+          ? APPLIED_ANNOTATION in annotations
+          : ownerReferences.some((owner) => owner.uid === cluster.metadata.uid)
+      if (wanted.has(name) || !isOwn || deletionTimestamp !== undefined) continue
       await this.#api.delete(type, refOf(live), { preconditions: { uid } })
     }
   }
 
   /** Returns at most one problem of each reason, the most specific first. */
   async #apply(
-    cluster: Cluster,
+    view: ClusterView,
     listener: RoutedListener,
     ordinals: readonly (number | undefined)[],
     { type, routes }: Served,
   ): Promise<ClusterProblem[]> {
+    const { cluster } = view
     const definition = ROUTE_KINDS[listener.type]
+    const isRolledOut = runsEverywhere(view, listener)
     const subject = (name: string): string => `listener ${listener.name}: ${listener.type} ${name}`
     const check = async (wanted: KubernetesObject): Promise<ClusterProblem | 'accepted' | 'pending'> => {
       const { name } = wanted.metadata
       const live = routes.find(({ metadata }) => metadata.name === name)
+      if (live === undefined && !isRolledOut) {
+        const message = `listener ${listener.name}: its routes are created once every broker has restarted with it`
+        return { reason: 'RoutePending', message }
+      }
       if (live?.spec.host !== undefined) this.#hosts.set(name, live.spec.host)
       const isChanged = await applyObject(this.#api, cluster, wanted)
       const verdict = isChanged || live === undefined ? 'pending' : definition.verdict(live)
@@ -165,12 +178,27 @@ export class ListenerRoutes {
   }
 }
 
+/** A pod that has not reported yet starts with the current listeners. */
+function runsEverywhere({ pods, brokers }: ClusterView, { name }: RoutedListener): boolean {
+  return [...pods].every(([brokerId, pod]) => {
+    const status = brokers.get(brokerId)?.status
+    return status?.podUid !== pod.metadata.uid || status.security?.certificates[name] !== undefined
+  })
+}
+
 /** Rethrows what did not come from the API server. */
 function failure(what: string, error: unknown): ClusterProblem {
   if (!(error instanceof StoreError || error instanceof RefusedObjectError)) throw error
+  if (error instanceof RefusedObjectError && error.reason === 'NameConflict') {
+    return {
+      reason: 'RouteFailed',
+      message: `${what}: it exists, and is not the operator's. Delete it, or rename the listener`,
+    }
+  }
   const cause = error instanceof RefusedObjectError ? (error.cause ?? error) : error
   const message = `${what}: ${(cause as Error).message.slice(0, MAX_QUOTE_LENGTH)}`
-  return cause instanceof ApiError && cause.status === 403
+  // Quotas and admission policies also answer with 403.
+  return cause instanceof ApiError && cause.status === 403 && /cannot \w+ resource/.test(cause.message)
     ? { reason: 'RouteForbidden', message: `${message}. The chart grants access with operator.manageRoutes=true` }
     : { reason: 'RouteFailed', message }
 }
