@@ -47,6 +47,7 @@ import { clientAccess, type ClientAccess } from '../security/client-access.ts'
 import { downgradeProblem, recordSecurity, securityStage, type SecurityStage } from '../security/migration.ts'
 import { warnOfIgnoredConfigs } from './ignored-configs.ts'
 import { warnOfUnencryptedSasl } from './unencrypted-sasl.ts'
+import { guardReusedPorts } from './reused-ports.ts'
 import { warnOfSharedNodes } from './shared-nodes.ts'
 import { namespacesBeyondReach, removeGrants, withinReach } from '../topics/topic-grants.ts'
 import { tieredStorageReady } from './tiered-storage.ts'
@@ -220,7 +221,7 @@ export class ClusterController {
       const roll = isSettled ? await this.#roll(view) : undefined
       if (recovering === undefined) await this.#size.removeGone(view, size)
       if (isSettled) await deleteUnboundClaims(api, events, view, state, this.#newClaims)
-      const routes = await this.#routes.reconcile(view, size.brokers)
+      const routes = await this.#routes.reconcile(cluster, size.brokers)
       const listenerProblems = [
         ...routes.problems,
         ...(await findListenerProblems(api, view, size.brokers, secrets?.files)),
@@ -292,7 +293,7 @@ export class ClusterController {
     const mayReplace = !isRestartRequested(view)
     const feasible = withFeasibleClaims(cluster, statefulSet, { mayReplace, mayGrow: problem === undefined })
     const image = cluster.spec.image ?? defaultImage
-    const wanted = clusterObjects(feasible, image, brokers, owners)
+    const wanted = await guardReusedPorts(api, view, brokers, clusterObjects(feasible, image, brokers, owners))
     const isOfPods = ({ kind }: KubernetesObject): boolean => kind === 'StatefulSet'
     // Kubernetes refuses a binding to a Role that does not exist yet.
     const isBinding = ({ kind }: KubernetesObject): boolean => kind === 'RoleBinding'

@@ -155,20 +155,6 @@ describe('the routes of listeners', () => {
     assert.match(await world.message('ListenersReady'), /exceeded quota$/)
   })
 
-  it('are not created while their port may still lead to a listener without a login', async () => {
-    await start({ ...BASE, name: 'IN', type: 'Internal' })
-    world.stale.add(0)
-    world.api.mayEvict = () => false
-    await world.change({ listeners: [{ ...GATEWAY, authentication: ['SCRAM-SHA-512'] }] })
-    await world.rounds(4)
-    assert.deepEqual(await names(TLS_ROUTE), [])
-    assert.match(await world.message('ListenersReady'), /once every broker has restarted/)
-    world.stale.clear()
-    world.api.mayEvict = () => true
-    await world.rounds(3)
-    assert.deepEqual(await names(TLS_ROUTE), ['ottla-0-out', 'ottla-out'])
-  })
-
   it('advertise brokers behind an Ingress whose controller publishes no address, without a warning', async () => {
     await start({ ...BASE, ...HOSTS, type: 'Ingress' })
     await world.time.advance(120_000)

@@ -5,7 +5,6 @@
  *     removed listener are found after a restart, and a Cluster without routes causes no request.
  *  2. Every failure is a listener problem. Other projects' CRDs, webhooks and controllers must not hold up the brokers.
  *  3. Nothing is watched, since the kind may not exist. Each reconcile finds the served version again.
- *  4. No route is created while a broker runs without its listener. The port may still belong to another one, without a login.
  */
 import type { Cluster, RouteKind } from '../../../crds/types/cluster.ts'
 import { refOf } from '../../../crds/types/resource.ts'
@@ -19,7 +18,6 @@ import { labelsOf, selectorText } from '../../resources/names.ts'
 import { route, ROUTE_KINDS, type RouteState } from '../../resources/routes.ts'
 import { externalServiceName } from '../../resources/services.ts'
 import type { LiveObject } from '../api.ts'
-import type { ClusterView } from '../cluster-view.ts'
 import { APPLIED_ANNOTATION, applyObject, RefusedObjectError } from '../object-applier.ts'
 import { listed, ROUTE_UNCONFIRMED } from './listener-problems.ts'
 
@@ -61,8 +59,7 @@ export class ListenerRoutes {
     return this.#hosts.get(name)
   }
 
-  async reconcile(view: ClusterView, brokerCount: number): Promise<RouteFindings> {
-    const { cluster } = view
+  async reconcile(cluster: Cluster, brokerCount: number): Promise<RouteFindings> {
     this.#usable.clear()
     this.#hosts.clear()
     const routed = listenersOf(cluster).filter(isRouted)
@@ -70,7 +67,7 @@ export class ListenerRoutes {
     const problems: ClusterProblem[] = []
     for (const kind of new Set([...(cluster.status?.routeKinds ?? []), ...routed.map(({ type }) => type)])) {
       const listeners = routed.filter(({ type }) => type === kind)
-      const found = await this.#reconcileKind(view, kind, listeners, brokerCount).catch((error: unknown) => [
+      const found = await this.#reconcileKind(cluster, kind, listeners, brokerCount).catch((error: unknown) => [
         failure(`${kind} objects cannot be listed or deleted`, error),
       ])
       if (listeners.length > 0 || found.length > 0) kinds.push(kind)
@@ -82,12 +79,11 @@ export class ListenerRoutes {
   }
 
   async #reconcileKind(
-    view: ClusterView,
+    cluster: Cluster,
     kind: RouteKind,
     listeners: readonly RoutedListener[],
     brokerCount: number,
   ): Promise<ClusterProblem[]> {
-    const { cluster } = view
     const each = (reason: string, text: string): ClusterProblem[] =>
       listeners.map(({ name }) => ({ reason, message: `listener ${name}: ${text}` }))
     if (cluster.status?.routeKinds?.includes(kind) !== true) return each('RoutePending', 'its routes are being created')
@@ -103,7 +99,7 @@ export class ListenerRoutes {
     )
     await this.#deleteOthers(cluster, served, new Set(names))
     const problems: ClusterProblem[] = []
-    for (const listener of listeners) problems.push(...(await this.#apply(view, listener, ordinals, served)))
+    for (const listener of listeners) problems.push(...(await this.#apply(cluster, listener, ordinals, served)))
     return problems
   }
 
@@ -137,22 +133,16 @@ export class ListenerRoutes {
 
   /** Returns at most one problem of each reason, the most specific first. */
   async #apply(
-    view: ClusterView,
+    cluster: Cluster,
     listener: RoutedListener,
     ordinals: readonly (number | undefined)[],
     { type, routes }: Served,
   ): Promise<ClusterProblem[]> {
-    const { cluster } = view
     const definition = ROUTE_KINDS[listener.type]
-    const isRolledOut = runsEverywhere(view, listener)
     const subject = (name: string): string => `listener ${listener.name}: ${listener.type} ${name}`
     const check = async (wanted: KubernetesObject): Promise<ClusterProblem | 'accepted' | 'pending'> => {
       const { name } = wanted.metadata
       const live = routes.find(({ metadata }) => metadata.name === name)
-      if (live === undefined && !isRolledOut) {
-        const message = `listener ${listener.name}: its routes are created once every broker has restarted with it`
-        return { reason: 'RoutePending', message }
-      }
       if (live?.spec.host !== undefined) this.#hosts.set(name, live.spec.host)
       const isChanged = await applyObject(this.#api, cluster, wanted)
       const verdict = isChanged || live === undefined ? 'pending' : definition.verdict(live)
@@ -176,14 +166,6 @@ export class ListenerRoutes {
     }
     return problems.filter((problem) => problems.find(({ reason }) => reason === problem.reason) === problem)
   }
-}
-
-/** A pod that has not reported yet starts with the current listeners. */
-function runsEverywhere({ pods, brokers }: ClusterView, { name }: RoutedListener): boolean {
-  return [...pods].every(([brokerId, pod]) => {
-    const status = brokers.get(brokerId)?.status
-    return status?.podUid !== pod.metadata.uid || status.security?.certificates[name] !== undefined
-  })
 }
 
 /** Rethrows what did not come from the API server. */
