@@ -4,7 +4,7 @@ import { readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { runProgramOk } from '../../common/testing/process.ts'
 import { VERSION } from '../../common/version.ts'
-import packageJson from '../../package.json' with { type: 'json' }
+import packageLock from '../../package-lock.json' with { type: 'json' }
 import { installPackages } from '../../scripts/launchers/apt.ts'
 import { FILES } from '../../scripts/release/target.ts'
 import { helmProgram } from '../chart/tools.ts'
@@ -54,12 +54,13 @@ describe("the release script's packages", () => {
 
   it('have an SBOM with every dependency and no development tool', () => {
     const sbom = JSON.parse(readFileSync(join(out, FILES.packageSbom), 'utf8')) as { components: { name: string }[] }
-    const names = new Set(sbom.components.map(({ name }) => name))
-    assert.deepEqual(
-      Object.keys(packageJson.dependencies).filter((name) => !names.has(name)),
-      [],
+    const locked = Object.entries<object>(packageLock.packages).filter(
+      ([path, each]) => path !== '' && !('dev' in each),
     )
-    assert.equal(names.has('mocha'), false)
+    assert.deepEqual(
+      new Set(sbom.components.map(({ name }) => name)),
+      new Set(locked.map(([path]) => path.split('node_modules/').at(-1))),
+    )
   })
 
   it('all have a checksum', async () => {

@@ -1,5 +1,13 @@
 /** Builds a release's files into a directory. Nothing here needs credentials or pushes anything. */
-import { copyFileSync, existsSync, mkdtempDisposableSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import {
+  copyFileSync,
+  existsSync,
+  mkdirSync,
+  mkdtempDisposableSync,
+  readdirSync,
+  readFileSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { runProgramOk } from '../../common/testing/process.ts'
@@ -44,14 +52,22 @@ export async function buildPackages(target: Target, out: string): Promise<void> 
   await run(unpacked, 'helm', 'package', chart)
   copyFileSync(join(unpacked, `ottla-${VERSION}.tgz`), join(out, FILES.chart))
 
-  const sbom = await run(root, 'npm', 'sbom', '--sbom-format=cyclonedx', '--omit=dev', '--package-lock-only')
-  writeFileSync(join(out, FILES.packageSbom), sbom)
+  writeFileSync(join(out, FILES.packageSbom), await packageSbom(join(temporary.path, 'ottla')))
   for (const architecture of ARCHITECTURES.filter((each) => existsSync(join(out, FILES.image(each))))) {
     const output = `--output=cyclonedx-json=${FILES.imageSbom(architecture)}`
     await run(out, await condaProgram('syft'), 'scan', `oci-archive:${FILES.image(architecture)}`, output)
   }
   const files = readdirSync(out).filter((name) => name !== FILES.checksums)
   writeFileSync(join(out, FILES.checksums), await run(out, 'sha256sum', '--', ...files.sort()))
+}
+
+/** From a pruned copy of the lock file: `--omit=dev` would also omit each dependency that a development tool shares. */
+async function packageSbom(directory: string): Promise<string> {
+  mkdirSync(directory)
+  for (const file of ['package.json', 'package-lock.json']) copyFileSync(join(root, file), join(directory, file))
+  await run(directory, 'npm', 'pkg', 'delete', 'devDependencies')
+  await run(directory, 'npm', 'prune', '--package-lock-only', '--ignore-scripts', '--offline', '--no-audit')
+  return await run(directory, 'npm', 'sbom', '--sbom-format=cyclonedx', '--package-lock-only')
 }
 
 function rewrite(file: string, change: (text: string) => string): void {
