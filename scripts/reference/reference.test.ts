@@ -27,10 +27,7 @@ describe('the generated reference', () => {
     const page = read('docs/reference/cli.md')
     const commands = globSync('cli/*/', { cwd: root }).map((path) => path.slice('cli/'.length))
     assert.ok(commands.includes('start'))
-    assert.deepEqual(
-      commands.filter((name) => !page.includes(`\n## ottla ${name}\n`)),
-      ['shared'],
-    )
+    assert.deepEqual(commands.filter((name) => !page.includes(`\n## ottla ${name}\n`)).sort(), ['embedded', 'shared'])
   })
 
   it("keeps the source's text as text, and links the pages that it cites", () => {

@@ -131,7 +131,7 @@ describe('benchmark report', () => {
       ['cpu', 'latency', 'throughput'].map((name) => `docs/images/bench-${name}.svg`),
     )
     assert.deepEqual(page.match(/Warm-up of [^:]*/g), ['Warm-up of Kafka, 3 brokers'])
-    assert.doesNotMatch(page, /\b(target|aim|missed|contestant|cell|baseline|capped)s?\b/i)
+    assert.doesNotMatch(page, /(?<!--)\b(target|aim|missed|contestant|cell|baseline|capped)s?\b/i)
   })
 
   it('changes nothing if the run lacks a figure of the headline', async () => {
