@@ -2,10 +2,9 @@
  * The settings of the console's schema registry. Imported only if there are such settings. They are not broker configs, so no
  * Kafka client can read or redirect them. No message quotes the URL or the content of a file.
  */
-import { createReadStream } from 'node:fs'
 import { join } from 'node:path'
-import { buffer } from 'node:stream/consumers'
 import { splitBundle } from '../../common/certificates.ts'
+import { FileTooLargeError, readLimited } from '../../common/read-limited.ts'
 import { object, optional } from '../../crds/schemas/schema.ts'
 import type { SchemaRegistryCredentials, SchemaRegistrySettings } from '../../broker/web/schemas/registry-settings.ts'
 import type { Environment } from '../../store/kubernetes/connection.ts'
@@ -89,12 +88,12 @@ async function readCa(path: string): Promise<string> {
 }
 
 async function readRequired(what: string, path: string, maxBytes: number): Promise<string> {
-  const bytes = await buffer(createReadStream(path, { end: maxBytes })).catch((error: unknown) => {
+  const bytes = await readLimited(path, maxBytes).catch((error: unknown) => {
+    if (error instanceof FileTooLargeError) throw unusable(what, path, `is larger than ${maxBytes / 1024} KiB`)
     const { code = 'no error code' } = error as NodeJS.ErrnoException
     const problem = code === 'ENOENT' ? 'does not exist (on Kubernetes, check the Secret)' : `cannot be read (${code})`
     throw unusable(what, path, problem)
   })
-  if (bytes.length > maxBytes) throw unusable(what, path, `is larger than ${maxBytes / 1024} KiB`)
   const text = bytes.toString()
   if (text.trim() === '') throw unusable(what, path, 'is empty')
   return text

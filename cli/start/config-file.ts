@@ -1,6 +1,5 @@
 /** Reads the config file of `ottla start`: YAML, or Kafka's `server.properties`. */
-import { createReadStream } from 'node:fs'
-import { buffer } from 'node:stream/consumers'
+import { readLimited } from '../../common/read-limited.ts'
 import { closestName } from '../../config/config-def.ts'
 import { decodeText } from '../shared/decode-text.ts'
 import { isMap, parseYamlMap, scalar, unreadable } from '../shared/yaml-file.ts'
@@ -29,9 +28,7 @@ export async function readConfigFile(path: string, settings: Settings): Promise<
 
 async function readText(path: string): Promise<string> {
   try {
-    const bytes = await buffer(createReadStream(path, { end: MAX_FILE_BYTES }))
-    if (bytes.length > MAX_FILE_BYTES) throw new Error('it is larger than 1 MiB')
-    return decodeText(bytes)
+    return decodeText(await readLimited(path, MAX_FILE_BYTES))
   } catch (error) {
     throw unreadable(path, error)
   }

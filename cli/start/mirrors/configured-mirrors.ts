@@ -1,17 +1,14 @@
 /** Keeps the store's Mirrors as the config file lists them, and gives brokers their credentials. */
-import { createReadStream } from 'node:fs'
-import { buffer } from 'node:stream/consumers'
 import { isDeepStrictEqual } from 'node:util'
 import { requireHost, type SourceAccess } from '../../../broker/network/source/source-access.ts'
 import { SourceError } from '../../../broker/peers/source-error.ts'
 import { asError } from '../../../common/as-error.ts'
+import { readLimited } from '../../../common/read-limited.ts'
 import { refOf } from '../../../crds/types/resource.ts'
 import type { ResourceStore } from '../../../store/resource-store.ts'
 import { decodeText } from '../../shared/decode-text.ts'
 import type { MirrorKeys } from '../settings.ts'
 import { parseMirrorOptions, type MirrorOptions } from './mirror-options.ts'
-
-const MAX_FILE_BYTES = 1024 * 1024
 
 export class ConfiguredMirrors {
   readonly #store: ResourceStore
@@ -54,9 +51,7 @@ export class ConfiguredMirrors {
 async function readSecretFile(path: string | undefined): Promise<string | undefined> {
   if (path === undefined) return undefined
   try {
-    const bytes = await buffer(createReadStream(path, { end: MAX_FILE_BYTES }))
-    if (bytes.length > MAX_FILE_BYTES) throw new Error('it is larger than 1 MiB')
-    return decodeText(bytes, { fatal: true })
+    return decodeText(await readLimited(path), { fatal: true })
   } catch (error) {
     throw new SourceError('CredentialsMissing', `cannot read ${path}: ${asError(error).message}`, { cause: error })
   }

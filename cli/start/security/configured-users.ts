@@ -3,13 +3,12 @@
  * removed. ACLs and passwords that Kafka's admin tools added stay.
  */
 import { isUtf8 } from 'node:buffer'
-import { createReadStream } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { buffer } from 'node:stream/consumers'
 import { withDefaults } from '../../../broker/security/authorization/acl.ts'
 import { asError } from '../../../common/as-error.ts'
 import { fingerprintOf } from '../../../common/certificates.ts'
+import { readLimited } from '../../../common/read-limited.ts'
 import { refOf } from '../../../crds/types/resource.ts'
 import {
   principalOf,
@@ -121,10 +120,9 @@ function aclKey(rule: AclRule, operation: AclOperation): string {
 /** Ignores a byte order mark and trailing line breaks. */
 async function readPassword(path: string): Promise<string> {
   try {
-    const bytes = await buffer(createReadStream(path, { end: MAX_PASSWORD_BYTES }))
+    const bytes = await readLimited(path, MAX_PASSWORD_BYTES)
     const password = /^([^\r\n]+)[\r\n]*$/.exec(new TextDecoder().decode(bytes))?.[1]
-    if (password !== undefined && isUtf8(bytes) && !bytes.includes(0) && bytes.length <= MAX_PASSWORD_BYTES)
-      return password
+    if (password !== undefined && isUtf8(bytes) && !bytes.includes(0)) return password
     throw new Error(`expected one line of UTF-8, 1 to ${MAX_PASSWORD_BYTES} bytes`)
   } catch (error) {
     throw new UsageError(`cannot use the password file ${path}: ${asError(error).message}`, { cause: error })

@@ -73,10 +73,12 @@ describe('security in ottla start', () => {
       ]
       assert.ok(verifiers.size === 1 && credential && (await matchesPassword('SCRAM-SHA-512', credential, password)))
     }
-    for (const content of ['\n', 'a\nb', Buffer.from('a', 'utf16le'), 'a'.repeat(5000)]) {
+    for (const content of ['\n', 'a\nb', Buffer.from('a', 'utf16le')]) {
       writeFileSync(path('password'), content)
       await assert.rejects(start(users), /expected one line of UTF-8/)
     }
+    writeFileSync(path('password'), 'a'.repeat(5000))
+    await assert.rejects(start(users), /it is larger than 4 KiB/)
     assert.equal((await (await start('')).settingsOf(0).verifiers.read()).size, 0)
     assert.deepEqual(await store.list('User'), [])
   })

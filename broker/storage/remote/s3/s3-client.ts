@@ -1,18 +1,17 @@
 /** Configures the SDK's client, and replaces it when the credential or CA files change. */
 import { X509Certificate } from 'node:crypto'
-import { createReadStream } from 'node:fs'
 import { Agent as HttpAgent, type ClientRequest } from 'node:http'
 import { Agent as HttpsAgent } from 'node:https'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { text } from 'node:stream/consumers'
 import { createSecureContext, getCACertificates, type SecureContext } from 'node:tls'
 import { S3Client } from '@aws-sdk/client-s3'
+import { asError } from '../../../../common/as-error.ts'
+import { readLimited } from '../../../../common/read-limited.ts'
 import { ObjectStoreError, type ObjectStoreErrorReason } from '../object-store.ts'
 import type { S3Settings } from './s3-settings.ts'
 
 const REREAD_INTERVAL_MS = 1000
-const MAX_FILE_BYTES = 1024 * 1024
 /** For responses other than objects. A page of 1,000 keys of the greatest length fits. */
 const MAX_RESPONSE_BYTES = 4 * 1024 * 1024
 const CONNECTION_TIMEOUT_MS = 10_000
@@ -146,10 +145,10 @@ async function readRequired(path: string, reason: ObjectStoreErrorReason): Promi
 /** Empty if the file does not exist. */
 async function readOptional(path: string, reason: ObjectStoreErrorReason): Promise<string> {
   try {
-    return (await text(createReadStream(path, { end: MAX_FILE_BYTES }))).trim()
+    return (await readLimited(path)).toString().trim()
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code === 'ENOENT') return ''
-    throw new ObjectStoreError(reason, `${path} cannot be read: ${code ?? 'unknown error'}`)
+    throw new ObjectStoreError(reason, `${path} cannot be read: ${code ?? asError(error).message}`)
   }
 }

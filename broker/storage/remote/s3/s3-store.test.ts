@@ -267,6 +267,14 @@ describe('S3Store', () => {
     await restarting.delete('key')
   })
 
+  it('refuses a credentials file above 1 MiB', async () => {
+    const files = mkdtempSync(join(directory, 'files-'))
+    for (const name of ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'])
+      writeFileSync(join(files, name), 'a'.repeat(2 ** 20 + 1))
+    const refused = open({ credentialsDir: files }).delete('key')
+    await assert.rejects(refused, { reason: 'AccessDenied', message: /cannot be read: it is larger than 1 MiB/ })
+  })
+
   it('rereads the CA and the credentials', async () => {
     const [{ ca, cert, key }, other] = await Promise.all([loopbackCertificate(), loopbackCertificate()])
     const files = mkdtempSync(join(directory, 'files-'))

@@ -1,17 +1,12 @@
-import { createReadStream } from 'node:fs'
-import { buffer } from 'node:stream/consumers'
 import { SecuritySettingsError } from '../../../../broker/security/settings-error.ts'
 import { asError } from '../../../../common/as-error.ts'
+import { readLimited } from '../../../../common/read-limited.ts'
 import { decodeText } from '../../../shared/decode-text.ts'
-
-const MAX_FILE_BYTES = 1024 * 1024
 
 /** Errors: {@link SecuritySettingsError}. */
 export async function readBytes(path: string): Promise<Buffer> {
   try {
-    const bytes = await buffer(createReadStream(path, { end: MAX_FILE_BYTES }))
-    if (bytes.length > MAX_FILE_BYTES) throw new Error('it is larger than 1 MiB')
-    return bytes
+    return await readLimited(path)
   } catch (error) {
     throw new SecuritySettingsError(`cannot read ${path}: ${asError(error).message}`, { cause: error })
   }
