@@ -14,6 +14,7 @@ import type { Broker } from '../../broker/broker.ts'
 import type { CloseOptions, SharedProcess } from '../../broker/broker-server.ts'
 import { BrokerControlError, type BrokerControl, type ControlledBroker } from '../../broker/web/broker-control.ts'
 import { WebServer } from '../../broker/web/web-server.ts'
+import { authority } from '../../crds/rules/authority.ts'
 
 export interface Ports {
   /** 0: any free one. */
@@ -140,9 +141,8 @@ export class Standalone implements BrokerControl {
   }
 
   #view({ brokerId, state, problem, ports: { httpPort } }: Slot): ControlledBroker {
-    const { advertisedHost } = this.#options
-    const host = advertisedHost.includes(':') ? `[${advertisedHost}]` : advertisedHost
-    return { brokerId, state, problem, webUrl: `http://${host}:${httpPort}/` }
+    const webUrl = `http://${authority({ host: this.#options.advertisedHost, port: httpPort })}/`
+    return { brokerId, state, problem, webUrl }
   }
 
   #change(brokerId: number, from: Slot['state'], to: Slot['state']): Slot {
