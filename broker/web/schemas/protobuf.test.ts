@@ -37,7 +37,7 @@ describe('Protobuf as JSON', () => {
       `{"a":${min},"b":${max},"c":${min},"d":${max},"e":${min},"f":-1,"g":-2,"h":0.1,"i":2.5,"is_gift":true,"k":"Zürich",` +
         '"l":"cafe","m":[1,300],"n":[{"f":1},{}],"o":{"5":"PAID"},"p":["","x"],"q":["PAID",7]}',
     )
-    assert.throws(() => decoderOf(text)(bytes.subarray(0, -1)), /out of range/)
+    assert.throws(() => decoderOf(text)(bytes.subarray(0, -1)), /it ends too early/)
   })
 
   it('finds the message by its indexes or by its name, among those of its own file', () => {

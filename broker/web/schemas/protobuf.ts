@@ -11,8 +11,13 @@ export function protobufDecoder(schema: Schema): Decode {
   const messages = parseProtobuf(schema)
   return (payload) => {
     const reader = protobuf.Reader.create(payload)
-    const type = readMessageName(reader, messages) ?? readMessageIndexes(reader, messages)
-    return messageJson(type, payload.subarray(reader.pos))
+    try {
+      const type = readMessageName(reader, messages) ?? readMessageIndexes(reader, messages)
+      return messageJson(type, payload.subarray(reader.pos))
+    } catch (error) {
+      const isTruncated = error instanceof RangeError && error.message.startsWith('index out of range')
+      throw isTruncated ? new Error('it ends too early', { cause: error }) : error
+    }
   }
 }
 
