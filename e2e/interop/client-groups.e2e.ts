@@ -26,6 +26,19 @@ describe('classic groups of each client', () => {
     })
   }
 
+  it('@platformatic/kafka: a partition that returns before any commit is committed', async () => {
+    await TestGroup.use('returns', 2, async (group) => {
+      await group.write(5)
+      await group.join('@platformatic/kafka')
+      await group.readAll()
+      const second = await group.join('@platformatic/kafka')
+      await group.settle()
+      await group.leave(second)
+      await group.settle()
+      await group.commitAll()
+    })
+  })
+
   // kafkajs knows neither static members nor cooperative assignors.
   for (const client of everyClient.filter((name) => name !== 'kafkajs')) {
     it(`${client}: static members come back to what they had, without a rebalance`, async () => {

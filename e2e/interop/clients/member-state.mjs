@@ -8,7 +8,7 @@ const pairs = (partitions) => partitions.map(({ topic, partition }) => [topic, p
 export class MemberState {
   /** Partitions that the member has, by key. */
   #assigned = new Map()
-  /** The offset after the last record that was told, by key; only of partitions that the member has. */
+  /** The offset after the last record that was told, by key. */
   #positions = new Map()
 
   /** `partitions`: those that came. */
@@ -19,10 +19,12 @@ export class MemberState {
 
   /** `partitions`: those that went. */
   revoked(partitions) {
-    for (const one of partitions) {
-      this.#assigned.delete(keyOf(one))
-      this.#positions.delete(keyOf(one))
-    }
+    for (const one of partitions) this.#positions.delete(keyOf(one))
+    this.#release(partitions)
+  }
+
+  #release(partitions) {
+    for (const one of partitions) this.#assigned.delete(keyOf(one))
     tell({ event: 'revoked', partitions: pairs(partitions) })
   }
 
@@ -32,12 +34,15 @@ export class MemberState {
     this.assigned(partitions)
   }
 
-  /** For a client that tells only what it has: the difference, if there is one. */
+  /**
+   * For a client that tells only what it has: the difference, if there is one. A position outlasts its partition until the
+   * next commit, because @platformatic/kafka resumes from it if the partition returns without a committed offset.
+   */
   replaceChanged(partitions) {
     const next = new Set(partitions.map(keyOf))
     const gone = [...this.#assigned.values()].filter((one) => !next.has(keyOf(one)))
     const come = partitions.filter((one) => !this.#assigned.has(keyOf(one)))
-    if (gone.length > 0) this.revoked(gone)
+    if (gone.length > 0) this.#release(gone)
     if (come.length > 0) this.assigned(come)
   }
 
@@ -49,6 +54,7 @@ export class MemberState {
 
   /** `{ topic, partition, offset }` to commit. */
   positions() {
+    for (const key of this.#positions.keys()) if (!this.#assigned.has(key)) this.#positions.delete(key)
     return [...this.#positions.values()]
   }
 
