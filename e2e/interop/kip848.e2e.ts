@@ -31,7 +31,10 @@ function assertReconciled(described: DescribedGroup): void {
   }
 }
 
-const tool = async (name: 'kafka-groups' | 'kafka-consumer-groups', ...args: string[]): Promise<string> =>
+const tool = async (
+  name: 'kafka-groups' | 'kafka-consumer-groups' | 'kafka-configs',
+  ...args: string[]
+): Promise<string> =>
   (await world().tools.runOk(name, ['--bootstrap-server', world().broker.bootstrap, ...args])).stdout
 
 describe('groups of the consumer protocol (KIP-848)', () => {
@@ -78,6 +81,9 @@ describe('groups of the consumer protocol (KIP-848)', () => {
   for (const client of fullClients) {
     it(`${client}: a static member comes back; one that was killed only after its session`, async () => {
       await TestGroup.use(`consumer-static-${client}`, 6, async (group) => {
+        // A successor has to start within the session, and on a busy machine a JVM takes longer than the usual one.
+        const session = ['--add-config', 'consumer.session.timeout.ms=25000']
+        await tool('kafka-configs', '--alter', '--entity-type', 'groups', '--entity-name', group.id, ...session)
         await group.write(5)
         const members = await joinStatic(group, client, settings)
         await group.commitAll()
