@@ -77,6 +77,7 @@ describe('faults of the bucket', () => {
     const Body = await (await client.send(new GetObjectCommand(object))).Body?.transformToByteArray()
     assert.ok(Body)
     const damaged = damage(Body.slice())
+    assert.notDeepEqual(damaged, Body, 'the object is unchanged')
     if (damaged === undefined) await client.send(new DeleteObjectCommand(object))
     else await client.send(new PutObjectCommand({ ...object, Body: damaged }))
     return () => client.send(new PutObjectCommand({ ...object, Body }))
@@ -117,7 +118,10 @@ describe('faults of the bucket', () => {
     'reset connections': ['Unavailable', () => inProxy('reset')],
     'a store that does not respond': ['Unavailable', () => inProxy('silent')],
     throttling: ['Throttled', () => inProxy('throttling')],
-    'a truncated object': ['ObjectDamaged', (topic) => inObject(topic, (content) => content.subarray(0, 400_000))],
+    'a truncated object': [
+      'ObjectDamaged',
+      (topic) => inObject(topic, (content) => content.subarray(0, content.length >> 1)),
+    ],
     'a changed byte': ['ObjectDamaged', (topic) => inObject(topic, (content) => content.fill(0, 1000, 1001))],
     'a missing object': ['ObjectMissing', (topic) => inObject(topic, () => undefined)],
   }
