@@ -1,16 +1,14 @@
-import { join } from 'node:path'
-import { format, resolveConfig } from 'prettier'
 import { stringify } from 'yaml'
 import { RESOURCES } from '../crds/schemas/definitions.ts'
 import { customResourceDefinitions, openApi } from '../crds/schemas/manifest.ts'
 import { fieldReference } from '../crds/schemas/reference.ts'
+import { formatted } from './format.ts'
 import { cliReference } from './reference/cli.ts'
 import { configReference } from './reference/configs.ts'
 import { helmValuesReference } from './reference/helm-values.ts'
 import { metricReference } from './reference/metrics.ts'
 import { valuesSchema, type JsonSchema } from './values-schema.ts'
 
-const root = join(import.meta.dirname, '..')
 const NOTE = '# Generated from crds/schemas by `npm run generate`.\n'
 
 /** What is made from the sources and kept beside them: path to text. */
@@ -30,9 +28,6 @@ export async function generatedFiles(): Promise<Map<string, string>> {
   files.set('docs/reference/configs.md', configReference())
   files.set('docs/reference/metrics.md', metricReference())
   files.set('docs/reference/cli.md', await cliReference())
-  for (const [path, text] of files) {
-    const options = await resolveConfig(join(root, path))
-    files.set(path, await format(text, { ...options, filepath: path }))
-  }
+  for (const [path, text] of files) files.set(path, await formatted(path, text))
   return files
 }

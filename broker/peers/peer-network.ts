@@ -38,4 +38,5 @@ export interface PeerConnection {
 }
 
 export type PeerOutcome<Response extends Message> =
-  { readonly ok: true; readonly response: Decoded<Response> } | { readonly ok: false; readonly error: Error }
+  | { readonly ok: true; readonly response: Decoded<Response> }
+  | { readonly ok: false; readonly error: Error }

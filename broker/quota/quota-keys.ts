@@ -4,7 +4,10 @@ import { isQuotaEntityType, orderedEntity, type QuotaEntityPart } from '../../cr
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 
 export type ClientQuotaKey =
-  'producer_byte_rate' | 'consumer_byte_rate' | 'request_percentage' | 'controller_mutation_rate'
+  | 'producer_byte_rate'
+  | 'consumer_byte_rate'
+  | 'request_percentage'
+  | 'controller_mutation_rate'
 export type IpQuotaKey = 'connection_creation_rate'
 
 type NumberType = 'INT' | 'LONG' | 'DOUBLE'

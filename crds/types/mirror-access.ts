@@ -24,5 +24,6 @@ export const MIRROR_SECRETS_FILE = 'secrets.json'
 
 /** The operator's copy of a Secret that a Mirror names, or why there is none. */
 export type MirrorSecret = { readonly name: string } & (
-  { readonly hosts: readonly string[]; readonly credentials: SourceCredentials } | { readonly problem: string }
+  | { readonly hosts: readonly string[]; readonly credentials: SourceCredentials }
+  | { readonly problem: string }
 )

@@ -34,7 +34,8 @@ export interface AppendFailure {
 }
 
 export type AppendOutcome =
-  { readonly ok: true; readonly info: AppendInfo; readonly isDuplicate: boolean } | AppendFailure
+  | { readonly ok: true; readonly info: AppendInfo; readonly isDuplicate: boolean }
+  | AppendFailure
 
 export interface ReadOptions {
   readonly maxBytes: number

@@ -2,7 +2,7 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join, posix } from 'node:path'
 
-import { format, resolveConfig } from 'prettier'
+import { formatted } from '../../../scripts/format.ts'
 
 import type { Part } from '../options.ts'
 import type { Results } from '../results.ts'
@@ -56,5 +56,5 @@ async function replaceBlock(path: string, name: string, content: string): Promis
   const before = readFileSync(path, 'utf8')
   if (!block.test(before)) throw new Error(`${path} lacks the ${name}:start and ${name}:end comments`)
   const after = before.replace(block, () => `\n\n${content}\n\n`)
-  writeFileSync(path, await format(after, { ...(await resolveConfig(path)), filepath: path }))
+  writeFileSync(path, await formatted(path, after))
 }

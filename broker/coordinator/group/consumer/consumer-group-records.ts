@@ -93,7 +93,9 @@ export function groupTombstones(
   const ids = [...memberIds]
   const ofMembers = (
     type:
-      'ConsumerGroupCurrentMemberAssignment' | 'ConsumerGroupTargetAssignmentMember' | 'ConsumerGroupMemberMetadata',
+      | 'ConsumerGroupCurrentMemberAssignment'
+      | 'ConsumerGroupTargetAssignmentMember'
+      | 'ConsumerGroupMemberMetadata',
   ): GroupRecord[] => ids.map((memberId) => ({ type, key: { groupId, memberId }, value: null }))
   return [
     ...ofMembers('ConsumerGroupCurrentMemberAssignment'),
