@@ -24,6 +24,8 @@ export interface TopicView {
   readonly leaders: ReadonlyMap<number, number>
 }
 
+export type Condition<T> = () => Promise<T | false | undefined> | T | false | undefined
+
 export class SimClient {
   readonly process: SimProcess
   readonly random: Random
@@ -55,6 +57,26 @@ export class SimClient {
     return new Promise((resolve) => {
       this.process.schedule(ms, resolve)
     })
+  }
+
+  /** Returns the first result that is neither false nor undefined. `describe` adds to the message of a time-out. */
+  async until<T>(
+    what: string,
+    probe: Condition<T>,
+    { intervalMs = 100, patienceMs = 180_000, describe = (): unknown => '' } = {},
+  ): Promise<T> {
+    for (const endMs = this.process.monotonicMs() + patienceMs; this.process.monotonicMs() < endMs;) {
+      const found = await probe()
+      if (found !== undefined && found !== false) return found
+      await this.sleep(intervalMs)
+    }
+    throw new Error(`not within ${patienceMs} ms: ${what} ${JSON.stringify(await describe())}`)
+  }
+
+  /** Also leaves time for all brokers to see the change. */
+  async untilSeen(holds: () => boolean): Promise<void> {
+    await this.until(String(holds), holds, { intervalMs: 200 })
+    await this.sleep(1000)
   }
 
   /** The response as `read` sees it, whose views are valid only then; undefined if there is none. */

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import type { Partition } from '../../broker/replication/partition.ts'
 import type { PartitionMirror, Promotion } from '../../crds/types/mirror.ts'
-import type { SimClient } from '../client.ts'
+import type { Condition, SimClient } from '../client.ts'
 import type { LocalClients } from './clients.ts'
 import type { MirroredCluster } from './context.ts'
 import type { Copy } from './copy.ts'
@@ -10,8 +10,6 @@ import type { Destination } from './destination.ts'
 import type { SourcePartition, SourceTopic } from './source-partition.ts'
 
 export const TOPIC = 'mirrored-drill'
-/** A shorter source log takes 60 s to stop a copy, and the preferred leader starts that wait again. */
-const PATIENCE_MS = 180_000
 
 export class DrillCluster {
   readonly destination: Destination
@@ -92,11 +90,8 @@ export class DrillCluster {
     )
   }
 
-  async until(what: string, isDone: () => Promise<boolean> | boolean, intervalMs = 100): Promise<void> {
-    const endMs = this.client.process.monotonicMs() + PATIENCE_MS
-    while (!(await isDone())) {
-      assert.ok(this.client.process.monotonicMs() < endMs, `timed out waiting until ${what}`)
-      await this.client.sleep(intervalMs)
-    }
+  /** A shorter source log takes 60 s to stop a copy, and the preferred leader starts that wait again. */
+  async until(what: string, isDone: Condition<boolean>, intervalMs = 100): Promise<void> {
+    await this.client.until(what, isDone, { intervalMs, patienceMs: 180_000 })
   }
 }

@@ -13,7 +13,7 @@ import type { Topic, TopicSpec } from '../../crds/types/topic.ts'
 import { createIfAbsent } from '../../store/create-if-absent.ts'
 import type { Kind, Kinds, ResourceStore } from '../../store/resource-store.ts'
 import { BrokerNode, CLUSTER_ID, type World } from '../broker-node.ts'
-import { SimClient } from '../client.ts'
+import { type Condition, SimClient } from '../client.ts'
 import { NO_STORE_FAULTS } from '../faulty-store.ts'
 import { Ledger } from '../invariants.ts'
 import { SimNetwork } from '../network.ts'
@@ -305,14 +305,13 @@ export class RecoveryDrill {
     await this.until('the recovery', async () => (await this.state()).recovery === undefined)
   }
 
-  async until<T>(what: string, probe: () => Promise<T | false | undefined> | T | false): Promise<T> {
-    for (const endMs = this.#scheduler.nowMs + PATIENCE_MS; this.#scheduler.nowMs < endMs;) {
-      const found = await probe()
-      if (found !== undefined && found !== false) return found
-      await this.client.sleep(100)
-    }
-    const found = JSON.stringify([await this.state(), await this.entries()])
-    assert.fail(`timed out waiting for: ${what}\n${found}\n${this.world.trace.lastLines.join('\n')}`)
+  until<T>(what: string, probe: Condition<T>): Promise<T> {
+    const describe = async (): Promise<unknown> => [
+      await this.state(),
+      await this.entries(),
+      this.world.trace.lastLines,
+    ]
+    return this.client.until(what, probe, { patienceMs: PATIENCE_MS, describe })
   }
 
   #coordinator(groupId: string): Promise<number> {

@@ -75,7 +75,7 @@ export class DrillCluster {
     const { client, group } = this
     await group.configure()
     while ((await client.coordinator(group.plan.groupId)) === undefined) await client.sleep(300)
-    await this.until(() => group.coordinatorId !== undefined)
+    await this.client.untilSeen(() => group.coordinatorId !== undefined)
     this.#first = group.coordinatorId ?? -1
     const ids = (...nodes: BrokerNode[]): number[] => nodes.map(({ brokerId }) => brokerId)
     const letters = deadLetterPlan(3)
@@ -85,7 +85,7 @@ export class DrillCluster {
       configs: { 'unclean.leader.election.enable': String(isUnclean) },
       assignment: ids(this.leader, this.follower, ...(isUnclean ? [] : [this.coordinator])),
     })
-    await this.until(() => this.leaderId >= 0)
+    await this.client.untilSeen(() => this.leaderId >= 0)
     this.#topicId = this.context.probe.leader(QUEUE, 0)?.topicId ?? ''
   }
 
@@ -144,7 +144,7 @@ export class DrillCluster {
   async failOver(): Promise<void> {
     this.leader.crash(false)
     this.context.world.network.interceptor = undefined
-    await this.until(() => this.leaderId === this.follower.brokerId)
+    await this.client.untilSeen(() => this.leaderId === this.follower.brokerId)
   }
 
   /** Has the follower elected, while the first leader lives on. */
@@ -163,12 +163,6 @@ export class DrillCluster {
       )
       await client.sleep(100)
     }
-  }
-
-  /** Also leaves time for all brokers to see the change. */
-  async until(holds: () => boolean): Promise<void> {
-    while (!holds()) await this.client.sleep(200)
-    await this.client.sleep(1000)
   }
 
   #node(role: number): BrokerNode {

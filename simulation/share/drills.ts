@@ -181,7 +181,7 @@ const DRILLS = {
     const { follower, context, at } = cluster
     await succeeds(cluster.acknowledge(await holder(cluster, 2), Accept, [0, 1]))
     follower.crash(false)
-    await cluster.until(() => cluster.leader.broker?.metadata.partition('queue', 0)?.isr.length === 1)
+    await cluster.client.untilSeen(() => cluster.leader.broker?.metadata.partition('queue', 0)?.isr.length === 1)
     await succeeds(cluster.acknowledge(await holder(cluster, 2), Accept, [2, 3]))
     const elected = cluster.failOver()
     follower.start()

@@ -8,7 +8,7 @@ import { clusterStateRef } from '../../crds/types/cluster-state.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { Admin, reassignApi } from '../admin.ts'
 import type { BrokerNode, World } from '../broker-node.ts'
-import type { SimClient } from '../client.ts'
+import type { Condition, SimClient } from '../client.ts'
 import * as apis from '../transactions/apis.ts'
 import { dropAborted } from '../transactions/consumer.ts'
 import { TransactionHistory } from '../transactions/history.ts'
@@ -252,15 +252,9 @@ export class DrillCluster {
     })
   }
 
-  async until<T>(what: string, probe: () => Promise<T | false | undefined> | T | false | undefined): Promise<T> {
-    const { scheduler } = this.world.network
-    for (const endMs = scheduler.nowMs + PATIENCE_MS; scheduler.nowMs < endMs;) {
-      const found = await probe()
-      if (found !== undefined && found !== false) return found
-      await this.sleep(50)
-    }
-    const entries = this.invariants.cluster.brokers.map(({ brokerId }) => this.replica(brokerId)?.entry)
-    assert.fail(`not within ${PATIENCE_MS} ms: ${what}; ${JSON.stringify(entries.find((entry) => entry))}`)
+  until<T>(what: string, probe: Condition<T>): Promise<T> {
+    const describe = (): unknown => this.invariants.cluster.brokers.map(({ brokerId }) => this.replica(brokerId)?.entry)
+    return this.client.until(what, probe, { intervalMs: 50, patienceMs: PATIENCE_MS, describe })
   }
 
   sleep(ms: number): Promise<void> {

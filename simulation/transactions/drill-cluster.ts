@@ -97,7 +97,7 @@ export class DrillCluster {
 
   async whenReplaced({ broker, brokerId }: BrokerNode): Promise<void> {
     const replicas = [...(broker?.replicas.partitions() ?? [])]
-    await this.until(() =>
+    await this.client.untilSeen(() =>
       replicas.every(
         ({ topicName, partition }) =>
           this.context.probe.leader(topicName, partition)?.entry.isr.includes(brokerId) === false,
@@ -113,12 +113,6 @@ export class DrillCluster {
 
   async checkpoint(): Promise<void> {
     for (const { broker } of this.context.brokers) await broker?.logs.checkpointAll()
-  }
-
-  /** Also leaves time for all brokers to see the change. */
-  async until(holds: () => boolean): Promise<void> {
-    while (!holds()) await this.sleep(200)
-    await this.sleep(1000)
   }
 
   /** By default, long enough for everything under way that no fault holds up. */

@@ -89,7 +89,7 @@ async function deletedTopic(cluster: DrillCluster): Promise<void> {
   const producer = await cluster.begin(2)
   for (const topic of [name, INPUT]) await succeeds(producer.send(topic))
   await cluster.context.world.store.current?.delete('Topic', { namespace: LOCAL_NAMESPACE, name })
-  await cluster.until(() => cluster.context.probe.leader(name, 0) === undefined)
+  await cluster.client.untilSeen(() => cluster.context.probe.leader(name, 0) === undefined)
   await succeeds(producer.commit())
 }
 
@@ -193,7 +193,9 @@ function markerForOldLeader(cluster: DrillCluster): Promise<void> {
     retry()
     await cluster.crash(cluster.leader)
     cluster.leader.start()
-    await cluster.until(() => cluster.context.probe.leader(INPUT, 0)?.entry.leader === cluster.leader.brokerId)
+    await cluster.client.untilSeen(
+      () => cluster.context.probe.leader(INPUT, 0)?.entry.leader === cluster.leader.brokerId,
+    )
   })
 }
 
