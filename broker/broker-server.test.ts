@@ -13,9 +13,9 @@ import { waitFor } from '../common/testing/wait.ts'
 import { startControllers } from '../operator/controllers/controller-manager.ts'
 import { mainLoopProbe, type HealthProbe } from './metadata/health-probe.ts'
 import { ErrorCode } from './protocol/error-codes.ts'
-import { offsetFetchRequest, offsetFetchResponse } from './protocol/messages/09-offset-fetch.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from './protocol/messages/10-find-coordinator.ts'
-import { joinGroupRequest, joinGroupResponse } from './protocol/messages/11-join-group.ts'
+import { offsetFetchApi } from './protocol/messages/09-offset-fetch.ts'
+import { findCoordinatorApi } from './protocol/messages/10-find-coordinator.ts'
+import { joinGroupApi } from './protocol/messages/11-join-group.ts'
 import { BrokerServer, defaultListener } from './broker-server.ts'
 import type { BrokerDependencies } from './broker.ts'
 
@@ -86,11 +86,11 @@ describe('a broker with its ports', () => {
       const client = await RawClient.connect(server.port)
       await waitFor('the coordinator', ANSWER_TIMEOUT_MS, async () => {
         const groups = [{ groupId: 'g', topics: [] }]
-        await client.call([findCoordinatorRequest, findCoordinatorResponse], 6, { keyType: 0, coordinatorKeys: ['g'] })
-        const answer = await client.call([offsetFetchRequest, offsetFetchResponse], 9, { groups })
+        await client.call(findCoordinatorApi, 6, { keyType: 0, coordinatorKeys: ['g'] })
+        const answer = await client.call(offsetFetchApi, 9, { groups })
         return answer.groups[0]?.errorCode === ErrorCode.NONE || undefined
       })
-      const joining = client.call([joinGroupRequest, joinGroupResponse], 3, {
+      const joining = client.call(joinGroupApi, 3, {
         groupId: 'g',
         memberId: '',
         sessionTimeoutMs: 10_000,

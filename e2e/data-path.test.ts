@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { buffer } from 'node:stream/consumers'
 import { decodeResponse } from '../broker/protocol/frame.ts'
-import { fetchRequest, fetchResponse } from '../broker/protocol/messages/01-fetch.ts'
+import { fetchApi } from '../broker/protocol/messages/01-fetch.ts'
 import { encodeBatch } from '../broker/protocol/records/encode-batch.ts'
 import { baseOffset, batchPositions, isValid, nextOffset } from '../broker/protocol/records/record-batch.ts'
 import { decodeRecords } from '../broker/protocol/records/record.ts'
@@ -66,7 +66,7 @@ describe('the data path of three brokers', function () {
       )
       const topics = [{ topic: 'mixed', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1e7 }] }]
       const body = { maxWaitMs: 0, minBytes: 1, topics }
-      return await connection.exchange([fetchRequest, fetchResponse], 11, body, ({ responses }) =>
+      return await connection.exchange(fetchApi, 11, body, ({ responses }) =>
         Buffer.from(responses[0]?.partitions[0]?.records ?? []),
       )
     })
@@ -89,17 +89,17 @@ describe('the data path of three brokers', function () {
     })
     for (let i = 0; i < 20; i++) {
       const socket = createConnection(address)
-      socket.write(frameOf(fetchRequest, 12, bodyOf(0)))
+      socket.write(frameOf(fetchApi.request, 12, bodyOf(0)))
       await once(socket, 'data')
       socket.destroy()
     }
     const offsets = [0, 5000, 100]
     const socket = createConnection(address)
-    socket.end(Buffer.concat(offsets.map((offset) => frameOf(fetchRequest, 12, bodyOf(offset)))))
+    socket.end(Buffer.concat(offsets.map((offset) => frameOf(fetchApi.request, 12, bodyOf(offset)))))
     let rest = await buffer(socket)
     for (const offset of offsets) {
       const end = 4 + rest.readInt32BE(0)
-      const records = decodeResponse(fetchResponse, 12, rest.subarray(4, end)).responses[0]?.partitions[0]?.records
+      const records = decodeResponse(fetchApi.response, 12, rest.subarray(4, end)).responses[0]?.partitions[0]?.records
       assert.ok(records && records.length > 7.9e6 && records.length <= 8e6)
       assert.ok(baseOffset(records, 0) <= offset && offset < nextOffset(records, 0))
       for (const position of batchPositions(records)) assert.ok(isValid(records, position))

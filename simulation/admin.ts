@@ -1,28 +1,21 @@
 /** Administers topics all along: makes them, moves their replicas, deletes their oldest records, or them, and makes them again. */
 import type { TopicPlan } from './topic-plan.ts'
 import { ErrorCode } from '../broker/protocol/error-codes.ts'
-import { createTopicsRequest, createTopicsResponse } from '../broker/protocol/messages/19-create-topics.ts'
-import { deleteTopicsRequest, deleteTopicsResponse } from '../broker/protocol/messages/20-delete-topics.ts'
-import { deleteRecordsRequest, deleteRecordsResponse } from '../broker/protocol/messages/21-delete-records.ts'
-import { electLeadersRequest, electLeadersResponse } from '../broker/protocol/messages/43-elect-leaders.ts'
-import {
-  alterPartitionReassignmentsRequest,
-  alterPartitionReassignmentsResponse,
-} from '../broker/protocol/messages/45-alter-partition-reassignments.ts'
+import { createTopicsApi } from '../broker/protocol/messages/19-create-topics.ts'
+import { deleteTopicsApi } from '../broker/protocol/messages/20-delete-topics.ts'
+import { deleteRecordsApi } from '../broker/protocol/messages/21-delete-records.ts'
+import { electLeadersApi } from '../broker/protocol/messages/43-elect-leaders.ts'
+import { alterPartitionReassignmentsApi } from '../broker/protocol/messages/45-alter-partition-reassignments.ts'
 import { randomInt } from '../common/random.ts'
 import type { SimClient } from './client.ts'
 import type { Ledger } from './invariants.ts'
 import type { Workload } from './workload.ts'
 
-const createTopicsApi = { apiVersion: 7, request: createTopicsRequest, response: createTopicsResponse }
-const deleteTopicsApi = { apiVersion: 5, request: deleteTopicsRequest, response: deleteTopicsResponse }
-const deleteRecordsApi = { apiVersion: 2, request: deleteRecordsRequest, response: deleteRecordsResponse }
-const electLeadersApi = { apiVersion: 2, request: electLeadersRequest, response: electLeadersResponse }
-export const reassignApi = {
-  apiVersion: 1,
-  request: alterPartitionReassignmentsRequest,
-  response: alterPartitionReassignmentsResponse,
-}
+const CREATE_TOPICS = { ...createTopicsApi, apiVersion: 7 }
+const DELETE_TOPICS = { ...deleteTopicsApi, apiVersion: 5 }
+const DELETE_RECORDS = { ...deleteRecordsApi, apiVersion: 2 }
+const ELECT_LEADERS = { ...electLeadersApi, apiVersion: 2 }
+export const reassignApi = { ...alterPartitionReassignmentsApi, apiVersion: 1 }
 
 export class Admin {
   /** Nothing is moved or deleted any more. */
@@ -44,7 +37,7 @@ export class Admin {
       const topics = [{ name, ...placement, configs }]
       const code = await client.call(
         client.anyBroker(),
-        createTopicsApi,
+        CREATE_TOPICS,
         { topics, timeoutMs: 5000, validateOnly: false },
         ({ topics: [created] }) => created?.errorCode,
         10_000,
@@ -62,7 +55,7 @@ export class Admin {
       if (!this.isDone) {
         const code = await client.call(
           client.anyBroker(),
-          deleteTopicsApi,
+          DELETE_TOPICS,
           { topicNames: [plan.name], timeoutMs: 5000 },
           ({ responses }) => responses[0]?.errorCode,
           10_000,
@@ -102,7 +95,7 @@ export class Admin {
       const topics = [{ name: plan.name, partitions: [{ partitionIndex: partition, offset }] }]
       const code = await client.call(
         leader,
-        deleteRecordsApi,
+        DELETE_RECORDS,
         { topics, timeoutMs: 5000 },
         ({ topics: [deleted] }) => deleted?.partitions[0]?.errorCode,
         10_000,
@@ -125,7 +118,7 @@ export class Admin {
       if (kind < 0.3) {
         const topicPartitions = [{ topic: plan.name, partitions: [partition] }]
         const body = { electionType: 0, topicPartitions, timeoutMs: 5000 }
-        await client.call(client.anyBroker(), electLeadersApi, body, () => true, 10_000)
+        await client.call(client.anyBroker(), ELECT_LEADERS, body, () => true, 10_000)
         continue
       }
       const all = Array.from({ length: brokerCount }, (_, brokerId) => ({ brokerId, order: random.next() }))

@@ -1,8 +1,8 @@
 /** A client of a simulated cluster: requests to brokers by name, and what every Kafka client knows of topics. */
 import type { Decoded, Input, Message } from '../broker/protocol/schema.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../broker/protocol/messages/02-list-offsets.ts'
-import { metadataRequest, metadataResponse } from '../broker/protocol/messages/03-metadata.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../broker/protocol/messages/10-find-coordinator.ts'
+import { listOffsetsApi } from '../broker/protocol/messages/02-list-offsets.ts'
+import { metadataApi } from '../broker/protocol/messages/03-metadata.ts'
+import { findCoordinatorApi } from '../broker/protocol/messages/10-find-coordinator.ts'
 import type { PeerApi, PeerConnection, PeerNetwork } from '../broker/peers/peer-network.ts'
 import { randomInt, type Random } from '../common/random.ts'
 import { endpointOf } from './network.ts'
@@ -13,9 +13,9 @@ const EARLIEST_TIMESTAMP = -2
 /** Followers answer it too. */
 const DEBUGGING_REPLICA_ID = -2
 
-const listOffsetsApi = { apiVersion: 6, request: listOffsetsRequest, response: listOffsetsResponse }
-const metadataApi = { apiVersion: 12, request: metadataRequest, response: metadataResponse }
-const findCoordinatorApi = { apiVersion: 4, request: findCoordinatorRequest, response: findCoordinatorResponse }
+const LIST_OFFSETS = { ...listOffsetsApi, apiVersion: 6 }
+const METADATA = { ...metadataApi, apiVersion: 12 }
+const FIND_COORDINATOR = { ...findCoordinatorApi, apiVersion: 4 }
 
 export interface TopicView {
   readonly name: string
@@ -115,7 +115,7 @@ export class SimClient {
       allowAutoTopicCreation: false,
       includeTopicAuthorizedOperations: false,
     }
-    return this.call(this.anyBroker(), metadataApi, body, ({ topics: [topic] }) => {
+    return this.call(this.anyBroker(), METADATA, body, ({ topics: [topic] }) => {
       if (topic?.errorCode !== 0) return undefined
       const leaders = new Map<number, number>()
       for (const { partitionIndex, leaderId, leaderEpoch } of topic.partitions) {
@@ -133,7 +133,7 @@ export class SimClient {
   logStartOffset(brokerId: number, name: string, partitionIndex: number): Promise<number | undefined> {
     const topics = [{ name, partitions: [{ partitionIndex, timestamp: EARLIEST_TIMESTAMP }] }]
     const body = { replicaId: DEBUGGING_REPLICA_ID, isolationLevel: 0, topics }
-    return this.call(brokerId, listOffsetsApi, body, ({ topics: [topic] }) => {
+    return this.call(brokerId, LIST_OFFSETS, body, ({ topics: [topic] }) => {
       const found = topic?.partitions[0]
       return found?.errorCode === 0 ? found.offset : undefined
     })
@@ -142,7 +142,7 @@ export class SimClient {
   /** The broker that coordinates a group or a transactional id; undefined if nobody says so. */
   coordinator(key: string, type: 'group' | 'transaction' = 'group'): Promise<number | undefined> {
     const body = { keyType: type === 'group' ? 0 : 1, coordinatorKeys: [key] }
-    return this.call(this.anyBroker(), findCoordinatorApi, body, ({ coordinators: [found] }) =>
+    return this.call(this.anyBroker(), FIND_COORDINATOR, body, ({ coordinators: [found] }) =>
       found?.errorCode === 0 ? found.nodeId : undefined,
     )
   }

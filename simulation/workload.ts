@@ -1,11 +1,11 @@
 /** Clients that write, read and commit all along, and tell the ledger what they were told. */
 import type { TopicPlan } from './topic-plan.ts'
 import { ErrorCode } from '../broker/protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../broker/protocol/messages/00-produce.ts'
-import { fetchRequest, fetchResponse } from '../broker/protocol/messages/01-fetch.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../broker/protocol/messages/08-offset-commit.ts'
-import { offsetFetchRequest, offsetFetchResponse } from '../broker/protocol/messages/09-offset-fetch.ts'
-import { initProducerIdRequest, initProducerIdResponse } from '../broker/protocol/messages/22-init-producer-id.ts'
+import { produceApi } from '../broker/protocol/messages/00-produce.ts'
+import { fetchApi } from '../broker/protocol/messages/01-fetch.ts'
+import { offsetCommitApi } from '../broker/protocol/messages/08-offset-commit.ts'
+import { offsetFetchApi } from '../broker/protocol/messages/09-offset-fetch.ts'
+import { initProducerIdApi } from '../broker/protocol/messages/22-init-producer-id.ts'
 import { encodeBatch, type RecordToEncode } from '../broker/protocol/records/encode-batch.ts'
 import { batchPositions, isControlBatch, nextOffset as endOf } from '../broker/protocol/records/record-batch.ts'
 import { decodeRecords } from '../broker/protocol/records/record.ts'
@@ -13,11 +13,11 @@ import { randomInt } from '../common/random.ts'
 import type { SimClient, TopicView } from './client.ts'
 import { isDeletion, keyOfValue, valueOf, type Ledger } from './invariants.ts'
 
-const produceApi = { apiVersion: 11, request: produceRequest, response: produceResponse }
-const fetchApi = { apiVersion: 13, request: fetchRequest, response: fetchResponse }
-const offsetCommitApi = { apiVersion: 8, request: offsetCommitRequest, response: offsetCommitResponse }
-const offsetFetchApi = { apiVersion: 7, request: offsetFetchRequest, response: offsetFetchResponse }
-const initProducerIdApi = { apiVersion: 4, request: initProducerIdRequest, response: initProducerIdResponse }
+const PRODUCE = { ...produceApi, apiVersion: 11 }
+const FETCH = { ...fetchApi, apiVersion: 13 }
+const OFFSET_COMMIT = { ...offsetCommitApi, apiVersion: 8 }
+const OFFSET_FETCH = { ...offsetFetchApi, apiVersion: 7 }
+const INIT_PRODUCER_ID = { ...initProducerIdApi, apiVersion: 4 }
 
 /** Errors that say that an idempotent producer's state is not what it was told. */
 const LOST_STATE: readonly number[] = [
@@ -169,7 +169,7 @@ export class Workload {
       forgottenTopicsData: [],
       rackId: '',
     }
-    const read = await client.call(leader, fetchApi, body, ({ errorCode, responses }) => {
+    const read = await client.call(leader, FETCH, body, ({ errorCode, responses }) => {
       const found = responses[0]?.partitions[0]
       const records = new Map<number, string>()
       if (found?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return 'out of range'
@@ -225,7 +225,7 @@ export class Workload {
     const body = { groupId: group, memberId: '', topics: [{ name, partitions }] }
     const code = await client.call(
       coordinator,
-      offsetCommitApi,
+      OFFSET_COMMIT,
       body,
       ({ topics: [topic] }) => topic?.partitions[0]?.errorCode,
     )
@@ -244,7 +244,7 @@ export class Workload {
   ): Promise<false | undefined> {
     const atLeast = this.#ledger.committedOffset(group, name)
     const body = { groupId: group, topics: [{ name, partitionIndexes: [0] }], requireStable: false }
-    const told = await client.call(coordinator, offsetFetchApi, body, ({ errorCode, topics: [topic] }) => {
+    const told = await client.call(coordinator, OFFSET_FETCH, body, ({ errorCode, topics: [topic] }) => {
       const found = topic?.partitions[0]
       return errorCode === 0 && found?.errorCode === 0 ? found.committedOffset : undefined
     })
@@ -266,7 +266,7 @@ export class Workload {
     const topicData = [{ name, partitionData: [{ index, records }] }]
     const body = { transactionalId: null, acks: -1, timeoutMs: 4000, topicData }
     const before = this.#outside.topicIdAt(leader, name, index)
-    return await client.call(leader, produceApi, body, ({ responses }) => {
+    return await client.call(leader, PRODUCE, body, ({ responses }) => {
       const found = responses[0]?.partitionResponses[0]
       // Where the topic was replaced meanwhile, nobody can say which one has the records.
       const topicId = this.#outside.topicIdAt(leader, name, index) === before ? before : undefined
@@ -279,7 +279,7 @@ export class Workload {
       const body = { transactionalId: null, transactionTimeoutMs: 60_000 }
       const id = await client.call(
         client.anyBroker(),
-        initProducerIdApi,
+        INIT_PRODUCER_ID,
         body,
         ({ errorCode, producerId, producerEpoch }) => (errorCode === 0 ? { producerId, producerEpoch } : undefined),
       )

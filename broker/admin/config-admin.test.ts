@@ -1,17 +1,11 @@
 import assert from 'node:assert/strict'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
-import { describeConfigsRequest, describeConfigsResponse } from '../protocol/messages/32-describe-configs.ts'
-import { alterConfigsRequest, alterConfigsResponse } from '../protocol/messages/33-alter-configs.ts'
-import {
-  incrementalAlterConfigsRequest,
-  incrementalAlterConfigsResponse,
-} from '../protocol/messages/44-incremental-alter-configs.ts'
-import {
-  listConfigResourcesRequest,
-  listConfigResourcesResponse,
-} from '../protocol/messages/74-list-config-resources.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
+import { describeConfigsApi } from '../protocol/messages/32-describe-configs.ts'
+import { alterConfigsApi } from '../protocol/messages/33-alter-configs.ts'
+import { incrementalAlterConfigsApi } from '../protocol/messages/44-incremental-alter-configs.ts'
+import { listConfigResourcesApi } from '../protocol/messages/74-list-config-resources.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
 
@@ -33,7 +27,7 @@ describe('configs of brokers and groups', () => {
     changes: readonly Change[],
     { validateOnly = false } = {},
   ): Promise<[errorCode: number, message: string | null]> {
-    const { responses } = await cluster.call([incrementalAlterConfigsRequest, incrementalAlterConfigsResponse], 1, {
+    const { responses } = await cluster.call(incrementalAlterConfigsApi, 1, {
       resources: [
         {
           resourceType,
@@ -53,7 +47,7 @@ describe('configs of brokers and groups', () => {
     resourceName: string,
     configurationKeys: string[] | null = null,
   ): Promise<{ name: string; value: string | null; source: number; readOnly: boolean; synonyms: string[] }[]> {
-    const { results } = await cluster.call([describeConfigsRequest, describeConfigsResponse], 4, {
+    const { results } = await cluster.call(describeConfigsApi, 4, {
       resources: [{ resourceType, resourceName, configurationKeys }],
       includeSynonyms: true,
     })
@@ -84,7 +78,7 @@ describe('configs of brokers and groups', () => {
       assert.deepEqual(await alter(BROKER, name, [...ignored, ['log.retention.ms', SET, '5000']]), [0, null])
       assert.deepEqual(await alter(BROKER, name, [['background.threads', DELETE]]), [0, null])
     }
-    const { responses } = await cluster.call([alterConfigsRequest, alterConfigsResponse], 2, {
+    const { responses } = await cluster.call(alterConfigsApi, 2, {
       resources: [{ resourceType: BROKER, resourceName: '0', configs: [{ name: 'num.replica.fetchers', value: '2' }] }],
     })
     assert.equal(responses[0]?.errorCode, ErrorCode.NONE)
@@ -145,7 +139,7 @@ describe('configs of brokers and groups', () => {
     await cluster.createTopic('own', { configs: { 'max.message.bytes': '900' } })
     const produce = async (topic: string): Promise<number | undefined> => {
       const records = encodeBatch({ records: [{ key: null, value: 'x'.repeat(500), timestamp: Date.now() }] })
-      const { responses } = await cluster.call([produceRequest, produceResponse], 9, {
+      const { responses } = await cluster.call(produceApi, 9, {
         acks: -1,
         timeoutMs: 5000,
         topicData: [{ name: topic, partitionData: [{ index: 0, records }] }],
@@ -288,7 +282,7 @@ describe('configs of brokers and groups', () => {
   it('are replaced as a whole by AlterConfigs', async () => {
     cluster = await TestCluster.start()
     await alter(BROKER, '0', [['num.partitions', SET, '9']])
-    const { responses } = await cluster.call([alterConfigsRequest, alterConfigsResponse], 2, {
+    const { responses } = await cluster.call(alterConfigsApi, 2, {
       resources: [
         { resourceType: BROKER, resourceName: '0', configs: [{ name: 'message.max.bytes', value: '7' }] },
         { resourceType: BROKER, resourceName: '', configs: [{ name: 'broker.rack', value: '7' }] },
@@ -362,7 +356,7 @@ describe('configs of brokers and groups', () => {
     const heartbeat = 'consumer.heartbeat.interval.ms'
     assert.deepEqual(await alter(GROUP, 'g', [[heartbeat, SET, '6000']]), [0, null])
     assert.deepEqual((await group())[0], [heartbeat, '6000', FROM_GROUP])
-    const { configResources } = await cluster.call([listConfigResourcesRequest, listConfigResourcesResponse], 1, {
+    const { configResources } = await cluster.call(listConfigResourcesApi, 1, {
       resourceTypes: [GROUP, BROKER],
     })
     assert.deepEqual(

@@ -5,14 +5,8 @@
  * A batch that opens a transaction waits for its coordinator first (see `transactional-produce.ts`).
  * Versions 0 to 2 are advertised, and refused before they get here (see `legacy-produce.ts`).
  */
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import {
-  produceRequest,
-  produceResponse,
-  type ProduceRequest,
-  type ProduceResponseInput,
-} from '../protocol/messages/00-produce.ts'
+import { produceApi, type ProduceRequest, type ProduceResponseInput } from '../protocol/messages/00-produce.ts'
 import { appendToPartition, type PartitionRecords } from '../replication/produce/append-partition.ts'
 import { FollowerStalls } from '../replication/produce/follower-stalls.ts'
 import { PendingProduce } from '../replication/produce/pending-produce.ts'
@@ -93,12 +87,8 @@ export function produceHandler(broker: BrokerContext): ApiHandler {
     return responseOf(broker, request, context, results)
   }
 
-  return defineApi({
-    apiKey: ApiKey.Produce,
-    name: 'Produce',
+  return defineApi(produceApi, {
     versions: [0, 13],
-    request: produceRequest,
-    response: produceResponse,
     isPipelined: true,
     handle,
     errorResponse: (request, errorCode, message, context) => refuseAll(request, context, { errorCode, message }),

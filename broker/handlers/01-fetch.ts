@@ -4,14 +4,8 @@
  * (KIP-903).
  */
 import { releaseAll } from '../../common/block-pool.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
-import {
-  fetchRequest,
-  fetchResponse,
-  type FetchRequest,
-  type FetchResponseInput,
-} from '../protocol/messages/01-fetch.ts'
+import { fetchApi, type FetchRequest, type FetchResponseInput } from '../protocol/messages/01-fetch.ts'
 import type { FetchPartition } from '../replication/fetch/fetch-source.ts'
 import { failedResult, type FetchPartitionResult } from '../replication/fetch/fetch-result.ts'
 import type { FetchParams } from '../replication/fetch/fetch-types.ts'
@@ -85,12 +79,7 @@ export function fetchHandler(broker: BrokerContext): ApiHandler {
     return context.pending
   }
 
-  return defineApi({
-    apiKey: ApiKey.Fetch,
-    name: 'Fetch',
-    versions: [4, 18],
-    request: fetchRequest,
-    response: fetchResponse,
+  return defineApi(fetchApi, {
     isOfBroker: (request, { apiVersion }) => isOfReplica(request, apiVersion),
     handle,
     errorResponse: (request, error, _message, context) => {

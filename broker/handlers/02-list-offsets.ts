@@ -2,13 +2,8 @@
 import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
 import { InvariantError } from '../../common/invariant.ts'
 import { partitionKey } from '../../crds/types/partition-slice.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import {
-  listOffsetsRequest,
-  listOffsetsResponse,
-  type ListOffsetsRequest,
-} from '../protocol/messages/02-list-offsets.ts'
+import { listOffsetsApi, type ListOffsetsRequest } from '../protocol/messages/02-list-offsets.ts'
 import { ZERO_UUID } from '../protocol/wire/uuid.ts'
 import type { Partition } from '../replication/partition.ts'
 import { refreshRecordEnd } from '../replication/record-ends.ts'
@@ -50,12 +45,7 @@ const TIMED_OUT: Found = { ...NOTHING, errorCode: ErrorCode.REQUEST_TIMED_OUT }
 const CONCURRENT_LOOK_UPS = 16
 
 export function listOffsetsHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.ListOffsets,
-    name: 'ListOffsets',
-    versions: [1, 11],
-    request: listOffsetsRequest,
-    response: listOffsetsResponse,
+  return defineApi(listOffsetsApi, {
     handle: async (request, { apiVersion }) => {
       const duplicates = duplicatePartitions(request)
       const mentioned = [...Map.groupBy(request.topics, (topic) => topic.name)].map(([name, mentions]) => {

@@ -1,12 +1,6 @@
 /** Metadata, versions 0 to 13: brokers, topics by name or id (KIP-516), and auto-creation of topics. */
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
-import {
-  metadataRequest,
-  metadataResponse,
-  type MetadataRequest,
-  type MetadataResponseInput,
-} from '../protocol/messages/03-metadata.ts'
+import { metadataApi, type MetadataRequest, type MetadataResponseInput } from '../protocol/messages/03-metadata.ts'
 import { ZERO_UUID } from '../protocol/wire/uuid.ts'
 import { isInternalTopic, topicNameProblem } from '../../crds/types/topic.ts'
 import { defineApi, type ApiHandler, type RequestContext } from '../network/api-handler.ts'
@@ -102,12 +96,7 @@ export function metadataHandler(broker: BrokerContext): ApiHandler {
     }
   }
 
-  return defineApi({
-    apiKey: ApiKey.Metadata,
-    name: 'Metadata',
-    versions: [0, 13],
-    request: metadataRequest,
-    response: metadataResponse,
+  return defineApi(metadataApi, {
     handle,
     errorResponse: (request, errorCode, _message, context) => ({
       ...(context.apiVersion >= 13 && { errorCode }),

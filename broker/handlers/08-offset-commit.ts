@@ -1,18 +1,12 @@
 /** OffsetCommit, versions 2 to 10. Answered once the offsets are committed on all in-sync replicas. */
-import { ApiKey } from '../protocol/api-keys.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../protocol/messages/08-offset-commit.ts'
+import { offsetCommitApi } from '../protocol/messages/08-offset-commit.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { groupClient } from './support/group-client.ts'
 import { checkOffsetRange } from './support/committed-offsets.ts'
 
 export function offsetCommitHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.OffsetCommit,
-    name: 'OffsetCommit',
-    versions: [2, 10],
-    request: offsetCommitRequest,
-    response: offsetCommitResponse,
+  return defineApi(offsetCommitApi, {
     isPipelined: true,
     handle: (request, context) => {
       checkOffsetRange(broker, request.topics)

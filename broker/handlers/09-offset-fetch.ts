@@ -1,10 +1,8 @@
 /** OffsetFetch, versions 1 to 10: the committed offsets of one group, from version 8 on of several (KIP-709). */
 import { mapInTurns } from '../../common/map-in-turns.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import {
-  offsetFetchRequest,
-  offsetFetchResponse,
+  offsetFetchApi,
   type OffsetFetchRequest,
   type OffsetFetchResponseInput,
 } from '../protocol/messages/09-offset-fetch.ts'
@@ -19,12 +17,7 @@ const FIRST_BATCHED_VERSION = 8
 const FIRST_VERSION_WITH_ERROR_CODE = 2
 
 export function offsetFetchHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.OffsetFetch,
-    name: 'OffsetFetch',
-    versions: [1, 10],
-    request: offsetFetchRequest,
-    response: offsetFetchResponse,
+  return defineApi(offsetFetchApi, {
     isPipelined: true,
     handle: async (request, { apiVersion }) => {
       const groups = groupsOf(request, apiVersion)

@@ -3,11 +3,9 @@
  * There is no share coordinator: a share group's own coordinator keeps its state.
  */
 import { GROUP_METADATA_TOPIC } from '../../crds/types/topic.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import {
-  findCoordinatorRequest,
-  findCoordinatorResponse,
+  findCoordinatorApi,
   type FindCoordinatorRequest,
   type FindCoordinatorResponseInput,
 } from '../protocol/messages/10-find-coordinator.ts'
@@ -38,12 +36,7 @@ export function findCoordinatorHandler(broker: BrokerContext): ApiHandler {
     return answer(request, context, (groupId) => nodeOf(broker, broker.groups.coordinatorOf(groupId), context.listener))
   }
 
-  return defineApi({
-    apiKey: ApiKey.FindCoordinator,
-    name: 'FindCoordinator',
-    versions: [0, 6],
-    request: findCoordinatorRequest,
-    response: findCoordinatorResponse,
+  return defineApi(findCoordinatorApi, {
     handle,
     errorResponse: (request, errorCode, errorMessage, context) =>
       answer(request, context, () => nowhere(errorCode, errorMessage)),

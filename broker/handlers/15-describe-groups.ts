@@ -1,6 +1,5 @@
 /** DescribeGroups, versions 0 to 6: the members of classic groups and what they own. */
-import { ApiKey } from '../protocol/api-keys.ts'
-import { describeGroupsRequest, describeGroupsResponse } from '../protocol/messages/15-describe-groups.ts'
+import { describeGroupsApi } from '../protocol/messages/15-describe-groups.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import { withGroupOperations } from './support/authorized-operations.ts'
 import type { BrokerContext } from './support/broker-context.ts'
@@ -8,12 +7,7 @@ import type { BrokerContext } from './support/broker-context.ts'
 const FIRST_VERSION_WITH_MESSAGE = 6
 
 export function describeGroupsHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.DescribeGroups,
-    name: 'DescribeGroups',
-    versions: [0, 6],
-    request: describeGroupsRequest,
-    response: describeGroupsResponse,
+  return defineApi(describeGroupsApi, {
     handle: async ({ groups, includeAuthorizedOperations }, { apiVersion }) => {
       const described = await broker.groups.describeClassicGroups(groups, apiVersion)
       const isTold = apiVersion >= FIRST_VERSION_WITH_MESSAGE

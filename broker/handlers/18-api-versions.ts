@@ -1,11 +1,6 @@
 /** ApiVersions, versions 0 to 4: exactly what works here (KIP-35, KIP-511), and the feature levels (KIP-584). */
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import {
-  apiVersionsRequest,
-  apiVersionsResponse,
-  type ApiVersionsResponseInput,
-} from '../protocol/messages/18-api-versions.ts'
+import { apiVersionsApi, type ApiVersionsResponseInput } from '../protocol/messages/18-api-versions.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import { finalizableFeatures, SUPPORTED_FEATURES } from '../../crds/rules/features.ts'
 import type { FinalizedFeatures } from '../lifecycle/finalized-features.ts'
@@ -33,12 +28,7 @@ export function apiVersionsHandler(
     errorCode,
     apiKeys: handlers().map(({ apiKey, minVersion, maxVersion }) => ({ apiKey, minVersion, maxVersion })),
   })
-  return defineApi({
-    apiKey: ApiKey.ApiVersions,
-    name: 'ApiVersions',
-    versions: [0, 4],
-    request: apiVersionsRequest,
-    response: apiVersionsResponse,
+  return defineApi(apiVersionsApi, {
     handle: (request, { apiVersion }) => {
       const isNamed =
         SOFTWARE_NAME.test(request.clientSoftwareName) && SOFTWARE_NAME.test(request.clientSoftwareVersion)

@@ -1,11 +1,6 @@
 /** CreateTopics, versions 2 to 7: defaults with -1 (KIP-464), manual assignments, validate-only, the topic's configs in the answer (KIP-525). */
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import {
-  createTopicsRequest,
-  createTopicsResponse,
-  type CreateTopicsRequest,
-} from '../protocol/messages/19-create-topics.ts'
+import { createTopicsApi, type CreateTopicsRequest } from '../protocol/messages/19-create-topics.ts'
 import { CONFIG_SOURCE_CODES } from '../../config/resolve.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
@@ -16,12 +11,7 @@ import { distinctBy } from '../../common/duplicates.ts'
 const FIRST_VERSION_WITH_QUOTA_ERROR = 6
 
 export function createTopicsHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.CreateTopics,
-    name: 'CreateTopics',
-    versions: [2, 7],
-    request: createTopicsRequest,
-    response: createTopicsResponse,
+  return defineApi(createTopicsApi, {
     handle: async (request, context) => {
       const quota = broker.quotas.mutationQuota(context, context.apiVersion >= FIRST_VERSION_WITH_QUOTA_ERROR)
       const outcomes = await broker.topics.createTopics(request.topics.map(topicToCreate), {

@@ -1,9 +1,7 @@
 /** DeleteTopics, versions 1 to 6: by name, and from version 6 by id too. Answers once the topic is gone, or the time is over. */
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import {
-  deleteTopicsRequest,
-  deleteTopicsResponse,
+  deleteTopicsApi,
   type DeleteTopicsRequest,
   type DeleteTopicsResponseInput,
 } from '../protocol/messages/20-delete-topics.ts'
@@ -51,12 +49,7 @@ export function deleteTopicsHandler(broker: BrokerContext): ApiHandler {
     }
   }
 
-  return defineApi({
-    apiKey: ApiKey.DeleteTopics,
-    name: 'DeleteTopics',
-    versions: [1, 6],
-    request: deleteTopicsRequest,
-    response: deleteTopicsResponse,
+  return defineApi(deleteTopicsApi, {
     handle: async (request, context) => {
       const { apiVersion } = context
       const wanted = wantedTopics(request, apiVersion)

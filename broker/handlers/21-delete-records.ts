@@ -1,9 +1,8 @@
 /** DeleteRecords, versions 0 to 2 (KIP-107). */
 import { partitionKey } from '../../crds/types/partition-slice.ts'
 import { isGrantedAway } from '../admin/own-topic.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { deleteRecordsRequest, deleteRecordsResponse } from '../protocol/messages/21-delete-records.ts'
+import { deleteRecordsApi } from '../protocol/messages/21-delete-records.ts'
 import { deleteRecordsOnLeader, failedDeletion, type DeleteRecordsResult } from '../replication/delete-records.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
@@ -33,12 +32,7 @@ export function deleteRecordsHandler(broker: BrokerContext): ApiHandler {
     }
   }
 
-  return defineApi({
-    apiKey: ApiKey.DeleteRecords,
-    name: 'DeleteRecords',
-    versions: [0, 2],
-    request: deleteRecordsRequest,
-    response: deleteRecordsResponse,
+  return defineApi(deleteRecordsApi, {
     handle: async ({ topics, timeoutMs }) => {
       // Of a partition that is named more than once the last mention counts, as in Kafka.
       const deletions = new Map<string, { name: string; partitionIndex: number; offset: number }>()

@@ -1,17 +1,12 @@
 /** InitProducerId, versions 0 to 5. Version 6, two-phase commit (KIP-939), is not supported. */
-import { ApiKey } from '../protocol/api-keys.ts'
-import { initProducerIdRequest, initProducerIdResponse } from '../protocol/messages/22-init-producer-id.ts'
+import { initProducerIdApi } from '../protocol/messages/22-init-producer-id.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { errorForVersion } from './support/transaction-errors.ts'
 
 export function initProducerIdHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.InitProducerId,
-    name: 'InitProducerId',
+  return defineApi(initProducerIdApi, {
     versions: [0, 5],
-    request: initProducerIdRequest,
-    response: initProducerIdResponse,
     handle: async (request, { apiVersion, signal }) => {
       const { transactionalId } = request
       if (transactionalId !== null) {

@@ -1,20 +1,11 @@
 /** OffsetForLeaderEpoch, versions 2 to 4: where an epoch ends in the leader's log (KIP-101, KIP-320). */
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import {
-  offsetForLeaderEpochRequest,
-  offsetForLeaderEpochResponse,
-} from '../protocol/messages/23-offset-for-leader-epoch.ts'
+import { offsetForLeaderEpochApi } from '../protocol/messages/23-offset-for-leader-epoch.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 
 export function offsetForLeaderEpochHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.OffsetForLeaderEpoch,
-    name: 'OffsetForLeaderEpoch',
-    versions: [2, 4],
-    request: offsetForLeaderEpochRequest,
-    response: offsetForLeaderEpochResponse,
+  return defineApi(offsetForLeaderEpochApi, {
     handle: (request) => ({
       topics: request.topics.map(({ topic, partitions }) => ({
         topic,

@@ -2,11 +2,9 @@
 import { mapInTurns } from '../../common/map-in-turns.ts'
 import { TRANSACTION_STATE_TOPIC } from '../../crds/types/topic.ts'
 import { defineApi, type ApiHandler, type RequestContext } from '../network/api-handler.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, errorCodeOf, KafkaError } from '../protocol/error-codes.ts'
 import {
-  addPartitionsToTxnRequest,
-  addPartitionsToTxnResponse,
+  addPartitionsToTxnApi,
   type AddPartitionsToTxnRequest,
   type AddPartitionsToTxnResponseInput,
 } from '../protocol/messages/24-add-partitions-to-txn.ts'
@@ -19,12 +17,7 @@ type Transaction = AddPartitionsToTxnRequest['transactions'][number]
 type Result = NonNullable<AddPartitionsToTxnResponseInput['resultsByTransaction']>[number]
 
 export function addPartitionsToTxnHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.AddPartitionsToTxn,
-    name: 'AddPartitionsToTxn',
-    versions: [0, 5],
-    request: addPartitionsToTxnRequest,
-    response: addPartitionsToTxnResponse,
+  return defineApi(addPartitionsToTxnApi, {
     isPipelined: true,
     isOfBroker: (_request, { apiVersion }) => apiVersion >= FIRST_BROKER_VERSION,
     handle: async (request, context) => {

@@ -2,19 +2,13 @@
 import { GROUP_METADATA_TOPIC } from '../../crds/types/topic.ts'
 import { ensureInternalTopic } from './support/internal-topics.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { addOffsetsToTxnRequest, addOffsetsToTxnResponse } from '../protocol/messages/25-add-offsets-to-txn.ts'
+import { addOffsetsToTxnApi } from '../protocol/messages/25-add-offsets-to-txn.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { errorForVersion } from './support/transaction-errors.ts'
 
 export function addOffsetsToTxnHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.AddOffsetsToTxn,
-    name: 'AddOffsetsToTxn',
-    versions: [0, 4],
-    request: addOffsetsToTxnRequest,
-    response: addOffsetsToTxnResponse,
+  return defineApi(addOffsetsToTxnApi, {
     handle: async (request, { apiVersion, signal }) => {
       await ensureInternalTopic(broker, GROUP_METADATA_TOPIC)
       const partition = broker.groups.partitionFor(request.groupId)

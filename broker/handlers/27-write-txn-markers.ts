@@ -4,11 +4,9 @@
  */
 import { mapInTurns } from '../../common/map-in-turns.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import {
-  writeTxnMarkersRequest,
-  writeTxnMarkersResponse,
+  writeTxnMarkersApi,
   type WriteTxnMarkersRequest,
   type WriteTxnMarkersResponseInput,
 } from '../protocol/messages/27-write-txn-markers.ts'
@@ -18,12 +16,7 @@ type RequestedMarker = WriteTxnMarkersRequest['markers'][number]
 type Result = NonNullable<WriteTxnMarkersResponseInput['markers']>[number]
 
 export function writeTxnMarkersHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.WriteTxnMarkers,
-    name: 'WriteTxnMarkers',
-    versions: [1, 2],
-    request: writeTxnMarkersRequest,
-    response: writeTxnMarkersResponse,
+  return defineApi(writeTxnMarkersApi, {
     isPipelined: true,
     isOfBroker: ({ markers }) => markers.every(({ prepareOffset }) => prepareOffset >= 0),
     handle: async ({ markers }, { isPeer }) => {

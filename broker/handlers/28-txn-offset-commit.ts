@@ -2,11 +2,9 @@
 import { GROUP_METADATA_TOPIC } from '../../crds/types/topic.ts'
 import { checkTransactionalId } from '../coordinator/transaction/transaction-coordinator.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import {
-  txnOffsetCommitRequest,
-  txnOffsetCommitResponse,
+  txnOffsetCommitApi,
   type TxnOffsetCommitRequest,
   type TxnOffsetCommitResponseInput,
 } from '../protocol/messages/28-txn-offset-commit.ts'
@@ -15,12 +13,7 @@ import { errorForVersion } from './support/transaction-errors.ts'
 import { checkOffsetRange } from './support/committed-offsets.ts'
 
 export function txnOffsetCommitHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.TxnOffsetCommit,
-    name: 'TxnOffsetCommit',
-    versions: [0, 5],
-    request: txnOffsetCommitRequest,
-    response: txnOffsetCommitResponse,
+  return defineApi(txnOffsetCommitApi, {
     handle: (request, { apiVersion, signal }) => {
       const { transactionalId, producerId, producerEpoch } = request
       checkTransactionalId(transactionalId)

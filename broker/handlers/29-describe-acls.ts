@@ -1,17 +1,11 @@
 /** DescribeAcls, versions 1 to 3. Without security it returns SECURITY_DISABLED, as Kafka does. */
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
-import { describeAclsRequest, describeAclsResponse } from '../protocol/messages/29-describe-acls.ts'
+import { describeAclsApi } from '../protocol/messages/29-describe-acls.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { NO_AUTHORIZER } from './support/no-authorizer.ts'
 
 export function describeAclsHandler({ aclAdmin }: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.DescribeAcls,
-    name: 'DescribeAcls',
-    versions: [1, 3],
-    request: describeAclsRequest,
-    response: describeAclsResponse,
+  return defineApi(describeAclsApi, {
     handle: (filter) => {
       if (aclAdmin === undefined) return { ...NO_AUTHORIZER }
       const byPattern = Map.groupBy(

@@ -1,9 +1,7 @@
 /** DescribeConfigs, versions 1 to 4, of topics, brokers and groups: values, where each comes from, synonyms and documentation (KIP-226, KIP-569). */
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import {
-  describeConfigsRequest,
-  describeConfigsResponse,
+  describeConfigsApi,
   type DescribeConfigsRequest,
   type DescribeConfigsResponseInput,
 } from '../protocol/messages/32-describe-configs.ts'
@@ -86,12 +84,7 @@ export function describeConfigsHandler(broker: BrokerContext): ApiHandler {
     }
   }
 
-  return defineApi({
-    apiKey: ApiKey.DescribeConfigs,
-    name: 'DescribeConfigs',
-    versions: [1, 4],
-    request: describeConfigsRequest,
-    response: describeConfigsResponse,
+  return defineApi(describeConfigsApi, {
     handle: (request) => ({ results: merged(request.resources).map((wanted) => answer(wanted, request)) }),
     errorResponse: (request, errorCode, errorMessage) => ({
       results: request.resources.map(({ resourceType, resourceName }) => ({

@@ -2,11 +2,9 @@
 import { MAX_TOPIC_NAME_LENGTH } from '../../crds/types/topic.ts'
 import { distinctBy } from '../../common/duplicates.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import {
-  alterReplicaLogDirsRequest,
-  alterReplicaLogDirsResponse,
+  alterReplicaLogDirsApi,
   type AlterReplicaLogDirsRequest,
 } from '../protocol/messages/34-alter-replica-log-dirs.ts'
 import type { Input } from '../protocol/schema.ts'
@@ -19,12 +17,7 @@ interface Move {
 }
 
 export function alterReplicaLogDirsHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.AlterReplicaLogDirs,
-    name: 'AlterReplicaLogDirs',
-    versions: [1, 2],
-    request: alterReplicaLogDirsRequest,
-    response: alterReplicaLogDirsResponse,
+  return defineApi(alterReplicaLogDirsApi, {
     handle: (request) => respond(request, (move) => check(broker, move)),
     errorResponse: (request, errorCode) => respond(request, () => errorCode),
   })
@@ -44,7 +37,7 @@ function check({ logDir, replicas }: BrokerContext, { topicName, partitionIndex,
 function respond(
   { dirs }: AlterReplicaLogDirsRequest,
   errorOf: (move: Move) => number,
-): Input<typeof alterReplicaLogDirsResponse> {
+): Input<typeof alterReplicaLogDirsApi.response> {
   const moves = dirs.flatMap(({ path, topics }) =>
     topics.flatMap(({ name, partitions }) =>
       partitions.map((partitionIndex): Move => ({ topicName: name, partitionIndex, path })),

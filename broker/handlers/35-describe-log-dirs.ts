@@ -1,9 +1,7 @@
 /** DescribeLogDirs, versions 1 to 5: this broker's one data dir, its volume (KIP-827), and the sizes of the replicas in it. */
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import {
-  describeLogDirsRequest,
-  describeLogDirsResponse,
+  describeLogDirsApi,
   type DescribeLogDirsRequest,
   type DescribeLogDirsResponseInput,
 } from '../protocol/messages/35-describe-log-dirs.ts'
@@ -15,12 +13,7 @@ type Topics = NonNullable<NonNullable<DescribeLogDirsResponseInput['results']>[n
 
 export function describeLogDirsHandler(broker: BrokerContext): ApiHandler {
   const { logDir } = broker
-  return defineApi({
-    apiKey: ApiKey.DescribeLogDirs,
-    name: 'DescribeLogDirs',
-    versions: [1, 5],
-    request: describeLogDirsRequest,
-    response: describeLogDirsResponse,
+  return defineApi(describeLogDirsApi, {
     handle: async ({ topics }) => {
       if (logDir.isOffline()) {
         return { results: [{ errorCode: ErrorCode.KAFKA_STORAGE_ERROR, logDir: logDir.path }] }

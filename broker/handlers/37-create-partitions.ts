@@ -1,7 +1,6 @@
 /** CreatePartitions, versions 0 to 3 (KIP-195). */
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { createPartitionsRequest, createPartitionsResponse } from '../protocol/messages/37-create-partitions.ts'
+import { createPartitionsApi } from '../protocol/messages/37-create-partitions.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { duplicatesOf, distinctBy } from '../../common/duplicates.ts'
@@ -10,12 +9,7 @@ import { duplicatesOf, distinctBy } from '../../common/duplicates.ts'
 const FIRST_VERSION_WITH_QUOTA_ERROR = 3
 
 export function createPartitionsHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.CreatePartitions,
-    name: 'CreatePartitions',
-    versions: [0, 3],
-    request: createPartitionsRequest,
-    response: createPartitionsResponse,
+  return defineApi(createPartitionsApi, {
     handle: async (request, context) => {
       const quota = broker.quotas.mutationQuota(context, context.apiVersion >= FIRST_VERSION_WITH_QUOTA_ERROR)
       const options = {

@@ -1,10 +1,8 @@
 /** CreateDelegationToken, versions 1 to 3: always refused. */
 import { defineApi, type ApiHandler, type RequestContext } from '../network/api-handler.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import {
-  createDelegationTokenRequest,
-  createDelegationTokenResponse,
+  createDelegationTokenApi,
   type CreateDelegationTokenRequest,
 } from '../protocol/messages/38-create-delegation-token.ts'
 import type { Input } from '../protocol/schema.ts'
@@ -13,12 +11,7 @@ import { noTimestamp, ownerOf, tokenError, USER_TYPE } from './support/delegatio
 const FIRST_VERSION_WITH_REQUESTER = 3
 
 export function createDelegationTokenHandler(): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.CreateDelegationToken,
-    name: 'CreateDelegationToken',
-    versions: [1, 3],
-    request: createDelegationTokenRequest,
-    response: createDelegationTokenResponse,
+  return defineApi(createDelegationTokenApi, {
     handle: (request, context) => {
       const isInvalid = context.isAuthenticated && request.renewers.some((each) => each.principalType !== USER_TYPE)
       return refusal(request, isInvalid ? ErrorCode.INVALID_PRINCIPAL_TYPE : tokenError(context), context)
@@ -31,7 +24,7 @@ function refusal(
   request: CreateDelegationTokenRequest,
   errorCode: ErrorCode,
   context: RequestContext,
-): Input<typeof createDelegationTokenResponse> {
+): Input<typeof createDelegationTokenApi.response> {
   const timestamp = noTimestamp(errorCode)
   return {
     errorCode,

@@ -3,9 +3,8 @@
  * partitions that nobody leads get a leader even where that loses records (unclean).
  */
 import { NO_LEADER, type PartitionEntry } from '../../crds/types/partition-slice.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
-import { electLeadersRequest, electLeadersResponse } from '../protocol/messages/43-elect-leaders.ts'
+import { electLeadersApi } from '../protocol/messages/43-elect-leaders.ts'
 import { nameToSay, outcomeOf, SUCCESS, type AdminOutcome } from '../admin/admin-outcome.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
@@ -61,12 +60,7 @@ export function electLeadersHandler(broker: BrokerContext): ApiHandler {
     return partitions.map((partitionId) => ({ partitionId, ...outcomeFor(partitionId) }))
   }
 
-  return defineApi({
-    apiKey: ApiKey.ElectLeaders,
-    name: 'ElectLeaders',
-    versions: [0, 2],
-    request: electLeadersRequest,
-    response: electLeadersResponse,
+  return defineApi(electLeadersApi, {
     handle: async ({ topicPartitions, electionType, timeoutMs }) => {
       if (electionType !== PREFERRED && electionType !== UNCLEAN) {
         throw new KafkaError(ErrorCode.INVALID_REQUEST, `Unknown election type ${electionType}`)

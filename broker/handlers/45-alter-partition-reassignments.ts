@@ -3,11 +3,9 @@
  * out; the answer comes once they have begun.
  */
 import { isReassigned, originOf } from '../../crds/rules/replica-moves.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import {
-  alterPartitionReassignmentsRequest,
-  alterPartitionReassignmentsResponse,
+  alterPartitionReassignmentsApi,
   type AlterPartitionReassignmentsRequest,
 } from '../protocol/messages/45-alter-partition-reassignments.ts'
 import { nameToSay, outcomeOf, SUCCESS, type AdminOutcome } from '../admin/admin-outcome.ts'
@@ -54,12 +52,7 @@ export function alterPartitionReassignmentsHandler(broker: BrokerContext): ApiHa
     }))
   }
 
-  return defineApi({
-    apiKey: ApiKey.AlterPartitionReassignments,
-    name: 'AlterPartitionReassignments',
-    versions: [0, 1],
-    request: alterPartitionReassignmentsRequest,
-    response: alterPartitionReassignmentsResponse,
+  return defineApi(alterPartitionReassignmentsApi, {
     handle: async ({ topics, allowReplicationFactorChange, timeoutMs }) => ({
       allowReplicationFactorChange,
       errorMessage: null,

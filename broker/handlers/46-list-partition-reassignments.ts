@@ -1,9 +1,7 @@
 /** ListPartitionReassignments, version 0 (KIP-455): partitions whose entry names replicas that come or go. */
 import type { TopicImage } from '../metadata/metadata-cache.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import {
-  listPartitionReassignmentsRequest,
-  listPartitionReassignmentsResponse,
+  listPartitionReassignmentsApi,
   type ListPartitionReassignmentsResponseInput,
 } from '../protocol/messages/46-list-partition-reassignments.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
@@ -13,12 +11,7 @@ import type { BrokerContext } from './support/broker-context.ts'
 type Topic = NonNullable<ListPartitionReassignmentsResponseInput['topics']>[number]
 
 export function listPartitionReassignmentsHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.ListPartitionReassignments,
-    name: 'ListPartitionReassignments',
-    versions: [0, 0],
-    request: listPartitionReassignmentsRequest,
-    response: listPartitionReassignmentsResponse,
+  return defineApi(listPartitionReassignmentsApi, {
     handle: ({ topics }) => {
       const wanted = topics === null ? undefined : mergeBy(topics, (topic) => [topic.name, topic.partitionIndexes])
       const listed: Topic[] = []

@@ -1,19 +1,10 @@
 /** DescribeClientQuotas, versions 0 and 1 (KIP-546). */
-import { ApiKey } from '../protocol/api-keys.ts'
-import {
-  describeClientQuotasRequest,
-  describeClientQuotasResponse,
-} from '../protocol/messages/48-describe-client-quotas.ts'
+import { describeClientQuotasApi } from '../protocol/messages/48-describe-client-quotas.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 
 export function describeClientQuotasHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.DescribeClientQuotas,
-    name: 'DescribeClientQuotas',
-    versions: [0, 1],
-    request: describeClientQuotasRequest,
-    response: describeClientQuotasResponse,
+  return defineApi(describeClientQuotasApi, {
     handle: ({ components, strict }) => ({
       errorMessage: null,
       entries: broker.quotaAdmin.describe(components, strict).map(({ entity, quotas }) => ({

@@ -1,18 +1,12 @@
 /** AlterClientQuotas, versions 0 and 1 (KIP-546). */
-import { ApiKey } from '../protocol/api-keys.ts'
-import { alterClientQuotasRequest, alterClientQuotasResponse } from '../protocol/messages/49-alter-client-quotas.ts'
+import { alterClientQuotasApi } from '../protocol/messages/49-alter-client-quotas.ts'
 import { SUCCESS } from '../admin/admin-outcome.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { distinctBy } from '../../common/duplicates.ts'
 
 export function alterClientQuotasHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.AlterClientQuotas,
-    name: 'AlterClientQuotas',
-    versions: [0, 1],
-    request: alterClientQuotasRequest,
-    response: alterClientQuotasResponse,
+  return defineApi(alterClientQuotasApi, {
     handle: async (request) => {
       const entries = request.entries.map(({ entity, ops }) => ({
         entity: distinctBy(entity, (part) => JSON.stringify(part)),

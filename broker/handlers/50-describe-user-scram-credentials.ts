@@ -1,11 +1,7 @@
 /** DescribeUserScramCredentials, version 0 (KIP-554): mechanisms and iterations, never salts or keys. */
 import { SCRAM_MECHANISMS } from '../../store/verifiers/scram-verifier.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import {
-  describeUserScramCredentialsRequest,
-  describeUserScramCredentialsResponse,
-} from '../protocol/messages/50-describe-user-scram-credentials.ts'
+import { describeUserScramCredentialsApi } from '../protocol/messages/50-describe-user-scram-credentials.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import { duplicatesOf } from '../../common/duplicates.ts'
 import type { BrokerContext } from './support/broker-context.ts'
@@ -17,12 +13,7 @@ export function describeUserScramCredentialsHandler({ access }: BrokerContext): 
       return credential === undefined ? [] : { mechanism: index + 1, iterations: credential.iterations }
     })
 
-  return defineApi({
-    apiKey: ApiKey.DescribeUserScramCredentials,
-    name: 'DescribeUserScramCredentials',
-    versions: [0, 0],
-    request: describeUserScramCredentialsRequest,
-    response: describeUserScramCredentialsResponse,
+  return defineApi(describeUserScramCredentialsApi, {
     handle: ({ users }) => {
       const names =
         users === null || users.length === 0

@@ -12,11 +12,9 @@ import { MAX_VERIFIERS } from '../../store/verifiers/verifier-store.ts'
 import { failureOutcome, outcomeOf, SUCCESS, type AdminOutcome } from '../admin/admin-outcome.ts'
 import type { ScramChanges } from '../admin/users/scram-admin.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import {
-  alterUserScramCredentialsRequest,
-  alterUserScramCredentialsResponse,
+  alterUserScramCredentialsApi,
   type AlterUserScramCredentialsRequest,
 } from '../protocol/messages/51-alter-user-scram-credentials.ts'
 import type { BrokerContext } from './support/broker-context.ts'
@@ -28,12 +26,7 @@ type Upsertion = AlterUserScramCredentialsRequest['upsertions'][number]
 type Alteration = Upsertion | AlterUserScramCredentialsRequest['deletions'][number]
 
 export function alterUserScramCredentialsHandler({ access, scramAdmin }: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.AlterUserScramCredentials,
-    name: 'AlterUserScramCredentials',
-    versions: [0, 0],
-    request: alterUserScramCredentialsRequest,
-    response: alterUserScramCredentialsResponse,
+  return defineApi(alterUserScramCredentialsApi, {
     handle: async (request, context) => {
       if (access === undefined || scramAdmin === undefined)
         throw new KafkaError(NO_AUTHORIZER.errorCode, NO_AUTHORIZER.errorMessage)

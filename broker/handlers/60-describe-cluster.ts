@@ -1,7 +1,6 @@
 /** DescribeCluster, versions 0 to 2: brokers, fenced ones too when asked for (KIP-700, KIP-919, KIP-1073). */
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { describeClusterRequest, describeClusterResponse } from '../protocol/messages/60-describe-cluster.ts'
+import { describeClusterApi } from '../protocol/messages/60-describe-cluster.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import { ALL_CLUSTER_OPERATIONS, OPERATIONS_NOT_REQUESTED } from './support/authorized-operations.ts'
 import type { BrokerContext } from './support/broker-context.ts'
@@ -10,12 +9,7 @@ const BROKERS = 1
 const CONTROLLERS = 2
 
 export function describeClusterHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.DescribeCluster,
-    name: 'DescribeCluster',
-    versions: [0, 2],
-    request: describeClusterRequest,
-    response: describeClusterResponse,
+  return defineApi(describeClusterApi, {
     handle: (request, { listener, apiVersion }) => {
       if (apiVersion >= 1 && request.endpointType !== BROKERS) {
         return request.endpointType === CONTROLLERS

@@ -1,7 +1,6 @@
 /** DescribeProducers, version 0 (KIP-664): the producers that the leader of a partition remembers. */
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { describeProducersRequest, describeProducersResponse } from '../protocol/messages/61-describe-producers.ts'
+import { describeProducersApi } from '../protocol/messages/61-describe-producers.ts'
 import type { UnifiedLog } from '../storage/log/unified-log.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import { mergeBy } from '../../common/duplicates.ts'
@@ -9,12 +8,7 @@ import type { BrokerContext } from './support/broker-context.ts'
 import { topicNameProblem } from '../../crds/types/topic.ts'
 
 export function describeProducersHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.DescribeProducers,
-    name: 'DescribeProducers',
-    versions: [0, 0],
-    request: describeProducersRequest,
-    response: describeProducersResponse,
+  return defineApi(describeProducersApi, {
     handle: ({ topics }) => {
       const wanted = mergeBy(topics, ({ name, partitionIndexes }) => [name, partitionIndexes])
       return {

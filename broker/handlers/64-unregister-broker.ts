@@ -3,19 +3,13 @@
  * a registration that an admin client took away would be back with the broker's next start, and one that holds replicas
  * would leave them without a broker.
  */
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
-import { unregisterBrokerRequest, unregisterBrokerResponse } from '../protocol/messages/64-unregister-broker.ts'
+import { unregisterBrokerApi } from '../protocol/messages/64-unregister-broker.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 
 export function unregisterBrokerHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.UnregisterBroker,
-    name: 'UnregisterBroker',
-    versions: [0, 0],
-    request: unregisterBrokerRequest,
-    response: unregisterBrokerResponse,
+  return defineApi(unregisterBrokerApi, {
     handle: ({ brokerId }) => {
       if (!broker.metadata.brokers().some((each) => each.brokerId === brokerId)) {
         throw new KafkaError(ErrorCode.BROKER_ID_NOT_REGISTERED, `Broker ${brokerId} is not registered.`)

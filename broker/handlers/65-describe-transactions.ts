@@ -1,11 +1,9 @@
 /** DescribeTransactions, version 0 (KIP-664). An id that is named twice is described once. */
 import { mapInTurns } from '../../common/map-in-turns.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, errorCodeOf } from '../protocol/error-codes.ts'
 import {
-  describeTransactionsRequest,
-  describeTransactionsResponse,
+  describeTransactionsApi,
   type DescribeTransactionsResponseInput,
 } from '../protocol/messages/65-describe-transactions.ts'
 import type { BrokerContext } from './support/broker-context.ts'
@@ -13,12 +11,7 @@ import type { BrokerContext } from './support/broker-context.ts'
 type Description = NonNullable<DescribeTransactionsResponseInput['transactionStates']>[number]
 
 export function describeTransactionsHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.DescribeTransactions,
-    name: 'DescribeTransactions',
-    versions: [0, 0],
-    request: describeTransactionsRequest,
-    response: describeTransactionsResponse,
+  return defineApi(describeTransactionsApi, {
     handle: async ({ transactionalIds }) => ({
       transactionStates: await mapInTurns([...new Set(transactionalIds)], (id) => describe(broker, id)),
     }),

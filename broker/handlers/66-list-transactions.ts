@@ -2,12 +2,7 @@
 import { TopicRegexes } from '../coordinator/group/consumer/topic-regex.ts'
 import { TRANSACTION_STATES, type TransactionMetadata } from '../coordinator/transaction/transaction-metadata.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
-import {
-  listTransactionsRequest,
-  listTransactionsResponse,
-  type ListTransactionsRequest,
-} from '../protocol/messages/66-list-transactions.ts'
+import { listTransactionsApi, type ListTransactionsRequest } from '../protocol/messages/66-list-transactions.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 
 /** With Kafka's two transient states, which match nothing here. */
@@ -15,12 +10,7 @@ const KNOWN_STATES: ReadonlySet<string> = new Set([...TRANSACTION_STATES, 'Dead'
 const TURN_MS = 5
 
 export function listTransactionsHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.ListTransactions,
-    name: 'ListTransactions',
-    versions: [0, 2],
-    request: listTransactionsRequest,
-    response: listTransactionsResponse,
+  return defineApi(listTransactionsApi, {
     handle: async (request, { signal }) => {
       const matches = filterOf(request, broker.clock.wallMs())
       const transactionStates = []

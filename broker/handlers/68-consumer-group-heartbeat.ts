@@ -1,21 +1,12 @@
 /** ConsumerGroupHeartbeat, versions 0 and 1: a member of a consumer group (KIP-848) joins, lives, is assigned partitions, leaves. */
 import type { TopicAccess } from '../coordinator/group/group.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
-import {
-  consumerGroupHeartbeatRequest,
-  consumerGroupHeartbeatResponse,
-} from '../protocol/messages/68-consumer-group-heartbeat.ts'
+import { consumerGroupHeartbeatApi } from '../protocol/messages/68-consumer-group-heartbeat.ts'
 import { defineApi, type ApiHandler, type RequestContext } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { groupClient } from './support/group-client.ts'
 
 export function consumerGroupHeartbeatHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.ConsumerGroupHeartbeat,
-    name: 'ConsumerGroupHeartbeat',
-    versions: [0, 1],
-    request: consumerGroupHeartbeatRequest,
-    response: consumerGroupHeartbeatResponse,
+  return defineApi(consumerGroupHeartbeatApi, {
     isPipelined: true,
     handle: (request, context) =>
       broker.groups.consumerGroupHeartbeat(request, {

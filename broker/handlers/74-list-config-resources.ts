@@ -1,9 +1,7 @@
 /** ListConfigResources, versions 0 and 1 (KIP-1142): what has configs; version 0 asks for client metrics alone, of which there are none. */
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import {
-  listConfigResourcesRequest,
-  listConfigResourcesResponse,
+  listConfigResourcesApi,
   type ListConfigResourcesResponseInput,
 } from '../protocol/messages/74-list-config-resources.ts'
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
@@ -32,12 +30,7 @@ export function listConfigResourcesHandler(broker: BrokerContext): ApiHandler {
     }
   }
 
-  return defineApi({
-    apiKey: ApiKey.ListConfigResources,
-    name: 'ListConfigResources',
-    versions: [0, 1],
-    request: listConfigResourcesRequest,
-    response: listConfigResourcesResponse,
+  return defineApi(listConfigResourcesApi, {
     handle: (request, { apiVersion }) => {
       const types =
         apiVersion === 0

@@ -1,9 +1,7 @@
 /** DescribeTopicPartitions, version 0: topics page by page, with eligible leader replicas (KIP-966). */
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import {
-  describeTopicPartitionsRequest,
-  describeTopicPartitionsResponse,
+  describeTopicPartitionsApi,
   type DescribeTopicPartitionsRequest,
   type DescribeTopicPartitionsResponseInput,
 } from '../protocol/messages/75-describe-topic-partitions.ts'
@@ -16,12 +14,7 @@ import { describePartition } from './support/describe-topic.ts'
 type TopicResponse = NonNullable<DescribeTopicPartitionsResponseInput['topics']>[number]
 
 export function describeTopicPartitionsHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.DescribeTopicPartitions,
-    name: 'DescribeTopicPartitions',
-    versions: [0, 0],
-    request: describeTopicPartitionsRequest,
-    response: describeTopicPartitionsResponse,
+  return defineApi(describeTopicPartitionsApi, {
     handle: (request, { listener }) => describe(broker, request, listener),
     errorResponse: (request, errorCode) => ({ topics: request.topics.map(({ name }) => ({ name, errorCode })) }),
   })

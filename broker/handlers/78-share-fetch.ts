@@ -4,11 +4,9 @@
  */
 import { sleep } from '../../common/timers.ts'
 import { defineApi, type ApiHandler, type RequestContext } from '../network/api-handler.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import {
-  shareFetchRequest,
-  shareFetchResponse,
+  shareFetchApi,
   type ShareFetchRequest,
   type ShareFetchResponseInput,
 } from '../protocol/messages/78-share-fetch.ts'
@@ -81,12 +79,7 @@ export function shareFetchHandler(broker: BrokerContext): ApiHandler {
     }
   }
 
-  return defineApi({
-    apiKey: ApiKey.ShareFetch,
-    name: 'ShareFetch',
-    versions: [1, 2],
-    request: shareFetchRequest,
-    response: shareFetchResponse,
+  return defineApi(shareFetchApi, {
     handle,
     errorResponse: (_request, errorCode, errorMessage) => ({ errorCode, errorMessage }),
   })

@@ -1,8 +1,7 @@
 /** ShareAcknowledge, versions 1 and 2 (KIP-932). Version 2 can renew locks (KIP-1222). */
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
-import { shareAcknowledgeRequest, shareAcknowledgeResponse } from '../protocol/messages/79-share-acknowledge.ts'
+import { shareAcknowledgeApi } from '../protocol/messages/79-share-acknowledge.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import {
   acknowledgeAll,
@@ -14,12 +13,7 @@ import {
 import { OPENING_EPOCH } from '../share/share-session.ts'
 
 export function shareAcknowledgeHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.ShareAcknowledge,
-    name: 'ShareAcknowledge',
-    versions: [1, 2],
-    request: shareAcknowledgeRequest,
-    response: shareAcknowledgeResponse,
+  return defineApi(shareAcknowledgeApi, {
     handle: async (request, context) => {
       const { groupId, memberId } = checkedRequest(request)
       if (request.shareSessionEpoch === OPENING_EPOCH) throw new KafkaError(ErrorCode.INVALID_SHARE_SESSION_EPOCH)

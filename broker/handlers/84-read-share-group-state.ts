@@ -1,20 +1,11 @@
 /** ReadShareGroupState, version 0: a partition's leader loads a share group's delivery state (KIP-932). For brokers only. */
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
-import {
-  readShareGroupStateRequest,
-  readShareGroupStateResponse,
-} from '../protocol/messages/84-read-share-group-state.ts'
+import { readShareGroupStateApi } from '../protocol/messages/84-read-share-group-state.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 
 export function readShareGroupStateHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.ReadShareGroupState,
-    name: 'ReadShareGroupState',
-    versions: [0, 0],
-    request: readShareGroupStateRequest,
-    response: readShareGroupStateResponse,
+  return defineApi(readShareGroupStateApi, {
     isPipelined: true,
     isOfBroker: () => true,
     handle: (request, { isPeer }) => {

@@ -1,20 +1,11 @@
 /** WriteShareGroupState, versions 0 and 1: a partition's leader stores changes to a share group's delivery state (KIP-932). For brokers only. */
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
-import {
-  writeShareGroupStateRequest,
-  writeShareGroupStateResponse,
-} from '../protocol/messages/85-write-share-group-state.ts'
+import { writeShareGroupStateApi } from '../protocol/messages/85-write-share-group-state.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 
 export function writeShareGroupStateHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.WriteShareGroupState,
-    name: 'WriteShareGroupState',
-    versions: [0, 1],
-    request: writeShareGroupStateRequest,
-    response: writeShareGroupStateResponse,
+  return defineApi(writeShareGroupStateApi, {
     isPipelined: true,
     isOfBroker: () => true,
     handle: (request, { isPeer }) => {

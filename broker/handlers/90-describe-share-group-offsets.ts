@@ -1,22 +1,13 @@
 /** DescribeShareGroupOffsets, versions 0 and 1: the start offsets of share groups (KIP-932), and their lag (KIP-1226). */
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
-import {
-  describeShareGroupOffsetsRequest,
-  describeShareGroupOffsetsResponse,
-} from '../protocol/messages/90-describe-share-group-offsets.ts'
+import { describeShareGroupOffsetsApi } from '../protocol/messages/90-describe-share-group-offsets.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 
 const FIRST_VERSION_WITH_LAG = 1
 const UNKNOWN_LAG = -1
 
 export function describeShareGroupOffsetsHandler(broker: BrokerContext): ApiHandler {
-  return defineApi({
-    apiKey: ApiKey.DescribeShareGroupOffsets,
-    name: 'DescribeShareGroupOffsets',
-    versions: [0, 1],
-    request: describeShareGroupOffsetsRequest,
-    response: describeShareGroupOffsetsResponse,
+  return defineApi(describeShareGroupOffsetsApi, {
     handle: async (request, { apiVersion }) => {
       const described = await broker.groups.describeShareOffsets(request.groups)
       const groups = described.map((group) => ({ topics: [], ...group }))

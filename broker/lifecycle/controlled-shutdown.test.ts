@@ -10,7 +10,7 @@ import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { StoreError } from '../../store/resource-store.ts'
 import { startControllers, type Controllers } from '../../operator/controllers/controller-manager.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import { hostOf, TestCluster } from '../testing/test-cluster.ts'
 
@@ -52,7 +52,7 @@ describe('controlled shutdown', () => {
       await leaving.metadata.waitFor(() => leader(index) !== 1)
       const records = encodeBatch({ records: [{ key: null, value: 'late', timestamp: 0 }] })
       const body = { acks: -1, timeoutMs: 5000, topicData: [{ name: 'orders', partitionData: [{ index, records }] }] }
-      const answer = await cluster.call([produceRequest, produceResponse], 10, body, cluster.connection, leaving)
+      const answer = await cluster.call(produceApi, 10, body, cluster.connection, leaving)
       assert.equal(hasEnded, false)
       const told = answer.responses[0]?.partitionResponses[0]
       assert.equal(told?.errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)

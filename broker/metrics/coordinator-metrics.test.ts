@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { Registry } from 'prom-client'
-import { createTopicsRequest, createTopicsResponse } from '../protocol/messages/19-create-topics.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../protocol/messages/08-offset-commit.ts'
+import { createTopicsApi } from '../protocol/messages/19-create-topics.ts'
+import { offsetCommitApi } from '../protocol/messages/08-offset-commit.ts'
 import { addCoordinatorMetrics } from './coordinator-metrics.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
 
@@ -11,7 +11,7 @@ describe('metrics of the group coordinator', () => {
     try {
       await cluster.createTopic('orders', { partitions: 2 })
       const name = '__consumer_offsets'
-      await cluster.call([createTopicsRequest, createTopicsResponse], 7, {
+      await cluster.call(createTopicsApi, 7, {
         topics: [{ name, numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }],
         timeoutMs: 5000,
       })
@@ -30,7 +30,7 @@ describe('metrics of the group coordinator', () => {
           { name: 'orders', partitions: [0, 1].map((partitionIndex) => ({ partitionIndex, committedOffset: 3 })) },
         ],
       }
-      const response = await cluster.call([offsetCommitRequest, offsetCommitResponse], 8, commit)
+      const response = await cluster.call(offsetCommitApi, 8, commit)
       assert.deepEqual(
         response.topics[0]?.partitions.map(({ errorCode }) => errorCode),
         [0, 0],

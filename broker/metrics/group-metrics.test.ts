@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { CommittedOffsetView } from '../coordinator/group/group-view.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
-import { deleteTopicsRequest, deleteTopicsResponse } from '../protocol/messages/20-delete-topics.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
+import { deleteTopicsApi } from '../protocol/messages/20-delete-topics.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import { groupMetrics } from './group-metrics.ts'
 import { partitionMetrics } from './partition-metrics.ts'
@@ -19,7 +19,7 @@ describe('metrics of partitions and groups', () => {
       const records = encodeBatch({
         records: Array.from({ length: 10 * (index + 1) }, () => ({ timestamp: 1, key: null, value: 'v' })),
       })
-      await cluster.call([produceRequest, produceResponse], 9, {
+      await cluster.call(produceApi, 9, {
         acks: -1,
         timeoutMs: 5000,
         topicData: [{ name: 'orders', partitionData: [{ index, records }] }],
@@ -125,7 +125,7 @@ describe('metrics of partitions and groups', () => {
   it('end with the topic', async () => {
     const groups = { g: [committed('orders', 0, 3), committed('never-was', 0, 3), committed('orders', 99, 3)] }
     assert.equal(named(scrape(groups), 'kafka_consumergroup_lag{').length, 1)
-    await cluster.call([deleteTopicsRequest, deleteTopicsResponse], 4, { topicNames: ['orders'], timeoutMs: 5000 })
+    await cluster.call(deleteTopicsApi, 4, { topicNames: ['orders'], timeoutMs: 5000 })
     await cluster.broker.metadata.waitFor(() => cluster.broker.metadata.topicCount === 0)
     const lines = scrape(groups)
     assert.deepEqual(

@@ -6,8 +6,8 @@ import type { Mirror } from '../../crds/types/mirror.ts'
 import type { PeerApi, PeerConnection, PeerNetwork } from '../peers/peer-network.ts'
 import { asSourceError, SourceError } from '../peers/source-error.ts'
 import { ErrorCode, errorInfo } from '../protocol/error-codes.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../protocol/messages/02-list-offsets.ts'
-import { metadataRequest, metadataResponse, type MetadataResponse } from '../protocol/messages/03-metadata.ts'
+import { listOffsetsApi } from '../protocol/messages/02-list-offsets.ts'
+import { metadataApi, type MetadataResponse } from '../protocol/messages/03-metadata.ts'
 import type { Decoded, Input, Message } from '../protocol/schema.ts'
 import type { MirrorContext } from './mirror-context.ts'
 
@@ -23,8 +23,8 @@ interface Channel {
   throttledUntilMs: number
 }
 
-export const LIST_OFFSETS = { request: listOffsetsRequest, response: listOffsetsResponse, apiVersion: 7 }
-const METADATA_API = { request: metadataRequest, response: metadataResponse, apiVersion: 12 }
+export const LIST_OFFSETS = { ...listOffsetsApi, apiVersion: 7 }
+const METADATA_API = { ...metadataApi, apiVersion: 12 }
 const REQUEST_TIMEOUT_MS = 10_000
 const MAX_THROTTLE_MS = 60_000
 const MAX_BROKERS = 1000

@@ -1,5 +1,6 @@
-/** What a request handler is: one object per API key, its version range beside it. */
-import type { Decoded, Input, Message } from '../protocol/schema.ts'
+/** What a request handler is: one object per API key. */
+import type { Api, Decoded, Input, Message } from '../protocol/schema.ts'
+import { apiName } from '../protocol/api-keys.ts'
 import type { Releasable } from '../../common/block-pool.ts'
 import type { ClientSignal } from '../replication/fetch/client-signal.ts'
 import type { ErrorCode } from '../protocol/error-codes.ts'
@@ -77,11 +78,8 @@ export interface ApiHandler {
 }
 
 export interface ApiDefinition<Request extends Message, Response extends Message> {
-  readonly apiKey: number
-  readonly name: string
-  readonly versions: readonly [min: number, max: number]
-  readonly request: Request
-  readonly response: Response
+  /** The versions to advertise, if they are not those of the schemas. */
+  readonly versions?: readonly [min: number, max: number]
   readonly isPipelined?: boolean
   readonly isOfBroker?: (request: Decoded<Request>, context: Pick<RequestContext, 'apiVersion'>) => boolean
   readonly handle: (request: Decoded<Request>, context: RequestContext<Input<Response>>) => Reply<Input<Response>>
@@ -95,12 +93,13 @@ export interface ApiDefinition<Request extends Message, Response extends Message
 
 /** Checks a handler's types against its schemas and erases them. */
 export function defineApi<Request extends Message, Response extends Message>(
+  { request, response }: Api<Request, Response>,
   definition: ApiDefinition<Request, Response>,
 ): ApiHandler {
-  const { apiKey, name, versions, request, response, isPipelined = false } = definition
+  const { versions = [request.versions.first, request.versions.last], isPipelined = false } = definition
   return {
-    apiKey,
-    name,
+    apiKey: request.apiKey,
+    name: apiName(request.apiKey),
     minVersion: versions[0],
     maxVersion: versions[1],
     requestSchema: request,

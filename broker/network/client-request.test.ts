@@ -3,28 +3,22 @@ import { systemClock } from '../../common/clock.ts'
 import { withoutRegions } from '../../common/file-region.ts'
 import { silentLogger } from '../../common/logger.ts'
 import { mapReply } from '../handlers/rules/rule.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import { decodeResponse, encodeRequest } from '../protocol/frame.ts'
-import { heartbeatRequest, heartbeatResponse } from '../protocol/messages/12-heartbeat.ts'
+import { heartbeatApi } from '../protocol/messages/12-heartbeat.ts'
 import type { Input } from '../protocol/schema.ts'
 import { TestConnection } from '../testing/test-connection.ts'
 import { defineApi, type Reply, type RequestContext } from './api-handler.ts'
 import { RequestMetrics } from './request-metrics.ts'
 import { RequestProcessor } from './request-processor.ts'
 
-type Response = Input<typeof heartbeatResponse>
+type Response = Input<typeof heartbeatApi.response>
 
 /** Sends one request to `handle`. `errorCodes` are those of the responses so far. */
 function send(handle: (context: RequestContext<Response>) => Reply<Response>) {
   const contexts: RequestContext<Response>[] = []
   const errorCodes: number[] = []
-  const handler = defineApi({
-    apiKey: ApiKey.Heartbeat,
-    name: 'Heartbeat',
-    versions: [0, 4],
-    request: heartbeatRequest,
-    response: heartbeatResponse,
+  const handler = defineApi(heartbeatApi, {
     handle: (_request, context) => {
       contexts.push(context)
       return handle(context)
@@ -32,11 +26,11 @@ function send(handle: (context: RequestContext<Response>) => Reply<Response>) {
     errorResponse: (_request, errorCode) => ({ errorCode }),
   })
   const metrics = new RequestMetrics()
-  const frame = Buffer.concat(encodeRequest(heartbeatRequest, 4, 1, null, {})).subarray(4)
+  const frame = Buffer.concat(encodeRequest(heartbeatApi.request, 4, 1, null, {})).subarray(4)
   const processor = new RequestProcessor([handler], metrics, systemClock, silentLogger)
   processor.process(frame, new TestConnection(), 'L', (buffers) => {
     const response = Buffer.concat(withoutRegions(buffers ?? [])).subarray(4)
-    errorCodes.push(decodeResponse(heartbeatResponse, 4, response).errorCode)
+    errorCodes.push(decodeResponse(heartbeatApi.response, 4, response).errorCode)
   })
   const [context] = contexts
   assert.ok(context)

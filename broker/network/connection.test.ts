@@ -4,12 +4,11 @@ import type { Socket } from 'node:net'
 import type { Clock } from '../../common/clock.ts'
 import { silentLogger, type Logger } from '../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
-import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import { encodeRequest, responseCorrelationId } from '../protocol/frame.ts'
-import { fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
-import { apiVersionsRequest, apiVersionsResponse } from '../protocol/messages/18-api-versions.ts'
+import { fetchApi } from '../protocol/messages/01-fetch.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
+import { apiVersionsApi } from '../protocol/messages/18-api-versions.ts'
 import { defineApi, type ApiHandler, type RequestContext } from './api-handler.ts'
 import { apiVersionsHandler } from '../handlers/18-api-versions.ts'
 import { Connection } from './connection.ts'
@@ -116,12 +115,8 @@ class World {
       return promise
     }
     const handlers: readonly ApiHandler[] = [
-      defineApi({
-        apiKey: ApiKey.Produce,
-        name: 'Produce',
+      defineApi(produceApi, {
         versions: [0, 11],
-        request: produceRequest,
-        response: produceResponse,
         isPipelined: true,
         handle: (request, context) => {
           const { correlationId } = context
@@ -133,12 +128,8 @@ class World {
         },
         errorResponse: () => ({ responses: [] }),
       }),
-      defineApi({
-        apiKey: ApiKey.Fetch,
-        name: 'Fetch',
+      defineApi(fetchApi, {
         versions: [4, 17],
-        request: fetchRequest,
-        response: fetchResponse,
         handle: (_request, { correlationId }) => {
           this.fetched.push(correlationId)
           return wait(`fetch ${correlationId}`)
@@ -175,25 +166,25 @@ class World {
   }
 
   produce(correlationId: number, acks = -1): Buffer {
-    return Buffer.concat(encodeRequest(produceRequest, 9, correlationId, 'test', { acks, topicData: [] }))
+    return Buffer.concat(encodeRequest(produceApi.request, 9, correlationId, 'test', { acks, topicData: [] }))
   }
 
   /** With records of so many bytes. */
   produceOf(recordBytes: number): Buffer {
     const partitionData = [{ index: 0, records: Buffer.alloc(recordBytes) }]
     return Buffer.concat(
-      encodeRequest(produceRequest, 9, 1, 'test', { acks: -1, topicData: [{ name: 't', partitionData }] }),
+      encodeRequest(produceApi.request, 9, 1, 'test', { acks: -1, topicData: [{ name: 't', partitionData }] }),
     )
   }
 
   fetch(correlationId: number): Buffer {
-    return Buffer.concat(encodeRequest(fetchRequest, 12, correlationId, 'test', { topics: [] }))
+    return Buffer.concat(encodeRequest(fetchApi.request, 12, correlationId, 'test', { topics: [] }))
   }
 
   /** As another broker does, which has a replica. */
   follow(correlationId: number): Buffer {
     const replicaState = { replicaId: 1, replicaEpoch: 1 }
-    return Buffer.concat(encodeRequest(fetchRequest, 17, correlationId, 'test', { replicaState, topics: [] }))
+    return Buffer.concat(encodeRequest(fetchApi.request, 17, correlationId, 'test', { replicaState, topics: [] }))
   }
 }
 
@@ -422,7 +413,7 @@ describe('Connection', () => {
   it('answers ApiVersions of an unknown version in version 0 with what it supports', async () => {
     const world = new World()
     const request = Buffer.concat(
-      encodeRequest(apiVersionsRequest, 4, 9, 'test', { clientSoftwareName: 'x', clientSoftwareVersion: '1' }),
+      encodeRequest(apiVersionsApi.request, 4, 9, 'test', { clientSoftwareName: 'x', clientSoftwareVersion: '1' }),
     )
     request.writeInt16BE(99, 6)
     world.client(request)
@@ -431,7 +422,7 @@ describe('Connection', () => {
     assert.equal(frame.readInt32BE(0), 9)
     assert.equal(frame.readInt16BE(4), ErrorCode.UNSUPPORTED_VERSION)
     assert.equal(frame.readInt32BE(6), 3)
-    assert.equal(apiVersionsResponse.name, 'ApiVersionsResponse')
+    assert.equal(apiVersionsApi.response.name, 'ApiVersionsResponse')
   })
 
   it('answers Produce versions 0 to 2 with an error per partition', async () => {

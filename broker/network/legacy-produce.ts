@@ -8,12 +8,12 @@ import { ErrorCode } from '../protocol/error-codes.ts'
 import { decodeMessage } from '../protocol/codec.ts'
 import { encodeResponse, type RequestHeader } from '../protocol/frame.ts'
 import { Reader } from '../protocol/wire/reader.ts'
-import { array, int16, int32, int64, records, request, response, string } from '../protocol/schema.ts'
+import { api, array, int16, int32, int64, records, string } from '../protocol/schema.ts'
 
-const legacyRequest = request(ApiKey.Produce, {
-  name: 'ProduceRequest',
+const legacyApi = api(ApiKey.Produce, {
+  name: 'Produce',
   versions: '0-2',
-  fields: {
+  request: {
     acks: int16('0+'),
     timeoutMs: int32('0+'),
     topicData: array('0+', {
@@ -21,12 +21,7 @@ const legacyRequest = request(ApiKey.Produce, {
       partitionData: array('0+', { index: int32('0+'), records: records('0+', { nullable: true }) }),
     }),
   },
-})
-
-const legacyResponse = response(ApiKey.Produce, {
-  name: 'ProduceResponse',
-  versions: '0-2',
-  fields: {
+  response: {
     responses: array('0+', {
       name: string('0+'),
       partitionResponses: array('0+', {
@@ -47,9 +42,9 @@ const FIXED_HEADER_BYTES = 8
 export function legacyProduceResponse(frame: Buffer, header: RequestHeader): Buffer[] | null {
   const reader = new Reader(frame, FIXED_HEADER_BYTES)
   reader.nullableString()
-  const body = decodeMessage(legacyRequest, header.apiVersion, reader)
+  const body = decodeMessage(legacyApi.request, header.apiVersion, reader)
   if (body.acks === 0) return null
-  return encodeResponse(legacyResponse, header.apiVersion, header.correlationId, {
+  return encodeResponse(legacyApi.response, header.apiVersion, header.correlationId, {
     responses: body.topicData.map(({ name, partitionData }) => ({
       name,
       partitionResponses: partitionData.map(({ index }) => ({

@@ -4,7 +4,7 @@ import type { Logger } from '../../common/logger.ts'
 import { ApiKey } from '../protocol/api-keys.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import { decodeRequest, decodeRequestHeader, encodeResponse, type RequestHeader } from '../protocol/frame.ts'
-import { apiVersionsResponse } from '../protocol/messages/18-api-versions.ts'
+import { apiVersionsApi } from '../protocol/messages/18-api-versions.ts'
 import { EncodeError, ProtocolError } from '../protocol/wire/errors.ts'
 import { ANONYMOUS_PEER, type Identity } from '../security/identity.ts'
 import type { ApiHandler } from './api-handler.ts'
@@ -112,7 +112,7 @@ export class RequestProcessor {
         maxVersion,
       })),
     }
-    respond(encodeResponse(apiVersionsResponse, 0, header.correlationId, response), NOTHING_HELD)
+    respond(encodeResponse(apiVersionsApi.response, 0, header.correlationId, response), NOTHING_HELD)
     return SEQUENTIAL
   }
 }

@@ -10,7 +10,7 @@ import { authority } from '../../crds/rules/authority.ts'
 import type { HealthReport } from '../../crds/rules/health-report.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts'
+import { fetchApi } from '../protocol/messages/01-fetch.ts'
 import { peerEndpoint } from './peer-endpoint.ts'
 import type { PeerConnection, PeerNetwork } from './peer-network.ts'
 
@@ -37,7 +37,7 @@ interface Peer {
   isProbing: boolean
 }
 
-const FETCH = { apiVersion: 17, request: fetchRequest, response: fetchResponse }
+const FETCH = { ...fetchApi, apiVersion: 17 }
 const TICKS_PER_SESSION = 6
 const MAX_SILENT_TICKS = 3
 

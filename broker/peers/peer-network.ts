@@ -4,13 +4,11 @@
  */
 import type { Endpoint } from '../../crds/types/broker.ts'
 import type { Mirror } from '../../crds/types/mirror.ts'
-import type { Decoded, Input, Message } from '../protocol/schema.ts'
+import type { Api, Decoded, Input, Message } from '../protocol/schema.ts'
 
 /** A request of one API in one version, and how its response is read. */
-export interface PeerApi<Request extends Message, Response extends Message> {
+export interface PeerApi<Request extends Message, Response extends Message> extends Api<Request, Response> {
   readonly apiVersion: number
-  readonly request: Request
-  readonly response: Response
 }
 
 export interface PeerNetwork {

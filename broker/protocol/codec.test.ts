@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict'
 import { decodeMessage, encodeMessage } from './codec.ts'
-import { fetchRequest, fetchResponse } from './messages/01-fetch.ts'
-import { listOffsetsRequest } from './messages/02-list-offsets.ts'
-import { metadataRequest } from './messages/03-metadata.ts'
-import { joinGroupResponse } from './messages/11-join-group.ts'
-import { apiVersionsResponse } from './messages/18-api-versions.ts'
-import { describeClientQuotasResponse } from './messages/48-describe-client-quotas.ts'
-import { consumerGroupHeartbeatResponse } from './messages/68-consumer-group-heartbeat.ts'
-import { describeTopicPartitionsRequest } from './messages/75-describe-topic-partitions.ts'
+import { fetchApi } from './messages/01-fetch.ts'
+import { listOffsetsApi } from './messages/02-list-offsets.ts'
+import { metadataApi } from './messages/03-metadata.ts'
+import { joinGroupApi } from './messages/11-join-group.ts'
+import { apiVersionsApi } from './messages/18-api-versions.ts'
+import { describeClientQuotasApi } from './messages/48-describe-client-quotas.ts'
+import { consumerGroupHeartbeatApi } from './messages/68-consumer-group-heartbeat.ts'
+import { describeTopicPartitionsApi } from './messages/75-describe-topic-partitions.ts'
 import {
   array,
   bytes,
@@ -56,11 +56,11 @@ const TOPIC_ID_HEX = '0102030405060708090a0b0c0d0e0f10'
 describe('the bytes of', () => {
   it('ApiVersionsResponse, fixed and flexible, with tagged fields', () => {
     const apiKeys = [{ apiKey: 1, minVersion: 4, maxVersion: 17 }]
-    assertGolden(apiVersionsResponse, 0, { apiKeys }, '0000 00000001 0001 0004 0011')
+    assertGolden(apiVersionsApi.response, 0, { apiKeys }, '0000 00000001 0001 0004 0011')
     // Compact count, a tag section per entry, throttle time, no tagged fields.
-    assertGolden(apiVersionsResponse, 3, { apiKeys }, '0000 02 0001 0004 0011 00 00000000 00')
+    assertGolden(apiVersionsApi.response, 3, { apiKeys }, '0000 02 0001 0004 0011 00 00000000 00')
     assertGolden(
-      apiVersionsResponse,
+      apiVersionsApi.response,
       3,
       {
         apiKeys,
@@ -73,11 +73,11 @@ describe('the bytes of', () => {
   })
 
   it('MetadataRequest, with null topics, with names that are not ASCII, and by id', () => {
-    assertGolden(metadataRequest, 1, { topics: null }, 'ffffffff')
-    assertGolden(metadataRequest, 9, { topics: null, allowAutoTopicCreation: true }, '00 01 00 00 00')
-    assertGolden(metadataRequest, 1, { topics: [{ name: 'té' }] }, '00000001 0003 74c3a9')
+    assertGolden(metadataApi.request, 1, { topics: null }, 'ffffffff')
+    assertGolden(metadataApi.request, 9, { topics: null, allowAutoTopicCreation: true }, '00 01 00 00 00')
+    assertGolden(metadataApi.request, 1, { topics: [{ name: 'té' }] }, '00000001 0003 74c3a9')
     assertGolden(
-      metadataRequest,
+      metadataApi.request,
       12,
       { topics: [{ topicId: TOPIC_ID, name: null }] },
       `02 ${TOPIC_ID_HEX} 00 00 01 00 00`,
@@ -86,7 +86,7 @@ describe('the bytes of', () => {
 
   it('FetchResponse, with a tagged struct and an offset beyond 32 bits', () => {
     assertGolden(
-      fetchResponse,
+      fetchApi.response,
       12,
       {
         throttleTimeMs: 1,
@@ -114,32 +114,32 @@ describe('the bytes of', () => {
 
   it('FetchRequest, whose high watermark has no limit by default', () => {
     assertGolden(
-      fetchRequest,
+      fetchApi.request,
       15,
       { clusterId: 'c', replicaState: { replicaId: 3, replicaEpoch: 9 }, maxWaitMs: 500, minBytes: 1 },
       '000001f4 00000001 7fffffff 00 00000000 ffffffff 01 01 01 02 00 02 0263 01 0d 00000003 0000000000000009 00',
     )
-    const partition = (highWatermark: number): InputFields<typeof fetchRequest.fields> => ({
+    const partition = (highWatermark: number): InputFields<typeof fetchApi.request.fields> => ({
       topics: [{ partitions: [{ highWatermark }] }],
     })
     const upToTags =
       '00000000 00000000 7fffffff 00 00000000 ffffffff 02 00000000000000000000000000000000 02' +
       '00000000 ffffffff 0000000000000000 ffffffff ffffffffffffffff 00000000'
-    assertGolden(fetchRequest, 18, partition(5), `${upToTags} 01 01 08 0000000000000005 00 01 01 00`)
-    assertGolden(fetchRequest, 18, partition(2 ** 63), `${upToTags} 00 00 01 01 00`)
+    assertGolden(fetchApi.request, 18, partition(5), `${upToTags} 01 01 08 0000000000000005 00 01 01 00`)
+    assertGolden(fetchApi.request, 18, partition(2 ** 63), `${upToTags} 00 00 01 01 00`)
   })
 
   it('nullable structs', () => {
     const input = { topics: [{ name: 't' }], responsePartitionLimit: 10 }
-    assertGolden(describeTopicPartitionsRequest, 0, input, '02 0274 00 0000000a ff 00')
+    assertGolden(describeTopicPartitionsApi.request, 0, input, '02 0274 00 0000000a ff 00')
     assertGolden(
-      describeTopicPartitionsRequest,
+      describeTopicPartitionsApi.request,
       0,
       { ...input, cursor: { topicName: 't', partitionIndex: 3 } },
       '02 0274 00 0000000a 01 0274 00000003 00 00',
     )
     assertGolden(
-      consumerGroupHeartbeatResponse,
+      consumerGroupHeartbeatApi.response,
       0,
       {
         memberId: 'm',
@@ -153,7 +153,7 @@ describe('the bytes of', () => {
 
   it('floating-point numbers', () => {
     assertGolden(
-      describeClientQuotasResponse,
+      describeClientQuotasApi.response,
       1,
       { entries: [{ entity: [{ entityType: 'user', entityName: null }], values: [{ key: 'k', value: 1.5 }] }] },
       '00000000 0000 01 02 02 05 75736572 00 00 02 026b 3ff8000000000000 00 00 00',
@@ -163,7 +163,7 @@ describe('the bytes of', () => {
 
 describe('decoding', () => {
   it('gives every field, with the defaults of those that the version lacks', () => {
-    assert.deepEqual(decode(listOffsetsRequest, 1, 'ffffffff 00000000'), {
+    assert.deepEqual(decode(listOffsetsApi.request, 1, 'ffffffff 00000000'), {
       replicaId: -1,
       isolationLevel: 0,
       includeRecordEnd: false,
@@ -174,13 +174,13 @@ describe('decoding', () => {
 
   it('gives the objects of all versions the same keys in the same order', () => {
     const keys = (version: number, hex: string): string[] =>
-      Object.keys(decode(metadataRequest, version, hex) as object)
+      Object.keys(decode(metadataApi.request, version, hex) as object)
     assert.deepEqual(keys(0, '00000000'), keys(12, '01 00 00 00'))
   })
 
   it('skips unknown tagged fields', () => {
-    const known = decode(metadataRequest, 12, '01 00 00 00')
-    assert.deepEqual(decode(metadataRequest, 12, '01 00 00 02 05 03 aabbcc 8101 00'), known)
+    const known = decode(metadataApi.request, 12, '01 00 00 00')
+    assert.deepEqual(decode(metadataApi.request, 12, '01 00 00 02 05 03 aabbcc 8101 00'), known)
   })
 
   it('refuses a tagged field whose size is not that of its value', () => {
@@ -191,16 +191,16 @@ describe('decoding', () => {
   })
 
   it('refuses null where the version does not allow it', () => {
-    assert.throws(() => decode(metadataRequest, 0, 'ffffffff'), /MetadataRequest v0, byte 4: an array is null/)
+    assert.throws(() => decode(metadataApi.request, 0, 'ffffffff'), /MetadataRequest v0, byte 4: an array is null/)
   })
 
   it('checks counts before it allocates', () => {
     const heap = process.memoryUsage().heapUsed
     for (const count of ['7fffffff', '10000000', '80000000', 'fffffffe']) {
-      assert.throws(() => decode(metadataRequest, 1, count), ProtocolError)
+      assert.throws(() => decode(metadataApi.request, 1, count), ProtocolError)
     }
-    assert.throws(() => decode(metadataRequest, 12, 'ffffffff0f'), ProtocolError)
-    assert.throws(() => decode(metadataRequest, 12, 'ffffffff7f'), /varint/)
+    assert.throws(() => decode(metadataApi.request, 12, 'ffffffff0f'), ProtocolError)
+    assert.throws(() => decode(metadataApi.request, 12, 'ffffffff7f'), /varint/)
     assert.ok(process.memoryUsage().heapUsed - heap < 50e6)
   })
 
@@ -213,7 +213,7 @@ describe('decoding', () => {
   })
 
   it('says which message, version and byte is wrong', () => {
-    assert.throws(() => decode(metadataRequest, 12, '02 01'), {
+    assert.throws(() => decode(metadataApi.request, 12, '02 01'), {
       name: 'ProtocolError',
       message: /^MetadataRequest v12, byte 1: /,
     })
@@ -222,26 +222,26 @@ describe('decoding', () => {
 
 describe('encoding', () => {
   it('refuses a value in a field that the version lacks, unless it is the default or the field is ignorable', () => {
-    assert.throws(() => encode(metadataRequest, 0, { topics: [], includeTopicAuthorizedOperations: true }), {
+    assert.throws(() => encode(metadataApi.request, 0, { topics: [], includeTopicAuthorizedOperations: true }), {
       name: 'EncodeError',
       message: /MetadataRequest v0 has no field 'includeTopicAuthorizedOperations'/,
     })
-    assert.equal(encode(metadataRequest, 0, { topics: [], includeTopicAuthorizedOperations: false }), '00000000')
+    assert.equal(encode(metadataApi.request, 0, { topics: [], includeTopicAuthorizedOperations: false }), '00000000')
     // The throttle time is ignorable.
-    assert.equal(encode(apiVersionsResponse, 0, { throttleTimeMs: 5 }), '0000' + '00000000')
+    assert.equal(encode(apiVersionsApi.response, 0, { throttleTimeMs: 5 }), '0000' + '00000000')
   })
 
   it('cuts an explanation that is too long for a string, since it may quote one that a client sent', () => {
     const errorMessage = `Group ${'ж'.repeat(32_000)} not found.`
-    const encoded = encode(consumerGroupHeartbeatResponse, 1, { errorMessage })
-    const decoded = decode(consumerGroupHeartbeatResponse, 1, encoded) as { errorMessage: string }
+    const encoded = encode(consumerGroupHeartbeatApi.response, 1, { errorMessage })
+    const decoded = decode(consumerGroupHeartbeatApi.response, 1, encoded) as { errorMessage: string }
     assert.equal(decoded.errorMessage, `${errorMessage.slice(0, 9997)}...`)
-    assert.throws(() => encode(consumerGroupHeartbeatResponse, 1, { memberId: errorMessage }), EncodeError)
+    assert.throws(() => encode(consumerGroupHeartbeatApi.response, 1, { memberId: errorMessage }), EncodeError)
   })
 
   it('names the field within its structs', () => {
     const input = { responses: [{ partitions: [{ divergingEpoch: { epoch: 1 } }] }] }
-    assert.throws(() => encode(fetchResponse, 11, input), /'responses\.partitions\.divergingEpoch'/)
+    assert.throws(() => encode(fetchApi.response, 11, input), /'responses\.partitions\.divergingEpoch'/)
   })
 
   it('compares structs, arrays and bytes with their defaults by content', () => {
@@ -263,20 +263,20 @@ describe('encoding', () => {
   })
 
   it('refuses null where the version does not allow it', () => {
-    assert.throws(() => encode(metadataRequest, 0, { topics: null }), EncodeError)
-    assert.throws(() => encode(joinGroupResponse, 6, { protocolName: null }), EncodeError)
-    assert.doesNotThrow(() => encode(joinGroupResponse, 7, { protocolName: null }))
+    assert.throws(() => encode(metadataApi.request, 0, { topics: null }), EncodeError)
+    assert.throws(() => encode(joinGroupApi.response, 6, { protocolName: null }), EncodeError)
+    assert.doesNotThrow(() => encode(joinGroupApi.response, 7, { protocolName: null }))
   })
 
   it('refuses values that their type cannot hold', () => {
     const partition = (partitionIndex: number, highWatermark: number): string =>
-      encode(fetchResponse, 4, { responses: [{ partitions: [{ partitionIndex, highWatermark }] }] })
+      encode(fetchApi.response, 4, { responses: [{ partitions: [{ partitionIndex, highWatermark }] }] })
     assert.throws(() => partition(2 ** 31, 0), EncodeError)
     assert.throws(() => partition(0.5, 0), EncodeError)
     assert.throws(() => partition(0, 2 ** 64), EncodeError)
     assert.throws(() => partition(0, NaN), EncodeError)
-    assert.throws(() => encode(metadataRequest, 10, { topics: [{ topicId: 'short' }] }), EncodeError)
-    assert.throws(() => encode(metadataRequest, 1, { topics: [{ name: 'x'.repeat(0x8000) }] }), EncodeError)
+    assert.throws(() => encode(metadataApi.request, 10, { topics: [{ topicId: 'short' }] }), EncodeError)
+    assert.throws(() => encode(metadataApi.request, 1, { topics: [{ name: 'x'.repeat(0x8000) }] }), EncodeError)
   })
 
   it('keeps a large value of a tagged field in one piece with its size', () => {

@@ -1,6 +1,6 @@
 /**
- * The language in which messages are described: `request`, `response` and `data` define a message, `int32`, `string`,
- * `array`, `struct` and so on its fields. The TypeScript types of a message follow from its description.
+ * The language in which messages are described: `api` defines a request and its response, `data` another message,
+ * `int32`, `string`, `array`, `struct` and so on their fields. The TypeScript types of a message follow from its description.
  *
  * Versions are written as Kafka writes them: `'3+'`, `'0-12'`, `'4'`. A field is one property for all versions of the
  * message; where a version lacks it, decoding gives its default, and encoding anything but its default is an error unless
@@ -202,14 +202,26 @@ interface MessageDefinition<F extends Fields> {
   readonly fields: F
 }
 
-/** Describes the request of an API. */
-export function request<F extends Fields>(apiKey: number, definition: MessageDefinition<F>): Message<F> {
-  return message('request', apiKey, definition)
+/** The request and the response of one API. */
+export interface Api<Request extends Message = Message, Response extends Message = Message> {
+  readonly request: Request
+  readonly response: Response
 }
 
-/** Describes the response of an API. */
-export function response<F extends Fields>(apiKey: number, definition: MessageDefinition<F>): Message<F> {
-  return message('response', apiKey, definition)
+/** Describes an API by its name (`Fetch`), its versions, and the fields of its request and response. */
+export function api<Request extends Fields, Response extends Fields>(
+  apiKey: number,
+  {
+    name,
+    request,
+    response,
+    ...versions
+  }: Omit<MessageDefinition<Fields>, 'fields'> & { request: Request; response: Response },
+): Api<Message<Request>, Message<Response>> {
+  return {
+    request: message('request', apiKey, { ...versions, name: `${name}Request`, fields: request }),
+    response: message('response', apiKey, { ...versions, name: `${name}Response`, fields: response }),
+  }
 }
 
 /** Describes a structure that is no request: the value of a record, or bytes inside of another message. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import { hostOf, TestCluster, TestConnection } from '../testing/test-cluster.ts'
 
@@ -21,13 +21,7 @@ describe('the ends of partitions', () => {
         records: Array.from({ length: index + 1 }, () => ({ timestamp: 1, key: null, value: 'v' })),
       })
       const body = { acks: -1, timeoutMs: 5000, topicData: [{ name: 't', partitionData: [{ index, records }] }] }
-      const produced = await cluster.call(
-        [produceRequest, produceResponse],
-        9,
-        body,
-        new TestConnection(),
-        cluster.brokers[leader],
-      )
+      const produced = await cluster.call(produceApi, 9, body, new TestConnection(), cluster.brokers[leader])
       assert.equal(produced.responses[0]?.partitionResponses[0]?.errorCode, 0)
     }
     for (const { ends } of cluster.brokers) {

@@ -4,7 +4,7 @@
  */
 import { PeerPool, type PeerPoolOptions } from '../peers/peer-pool.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../protocol/messages/02-list-offsets.ts'
+import { listOffsetsApi } from '../protocol/messages/02-list-offsets.ts'
 import { recordEndOf, refreshRecordEnd } from './record-ends.ts'
 import type { ReplicaManager } from './replica-manager.ts'
 
@@ -23,7 +23,7 @@ interface RemoteEnd {
 
 type Partitions = Map<string, number[]>
 
-const LIST_OFFSETS = { apiVersion: 7, request: listOffsetsRequest, response: listOffsetsResponse } as const
+const LIST_OFFSETS = { ...listOffsetsApi, apiVersion: 7 } as const
 const LATEST = -1
 /** Who asks for metrics does not wait for a leader that is gone. */
 const TIMEOUT_MS = 1000

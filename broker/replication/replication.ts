@@ -9,10 +9,7 @@ import type { PartitionEntry } from '../../crds/types/partition-slice.ts'
 import type { ResourceStore } from '../../store/resource-store.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import {
-  offsetForLeaderEpochRequest,
-  offsetForLeaderEpochResponse,
-} from '../protocol/messages/23-offset-for-leader-epoch.ts'
+import { offsetForLeaderEpochApi } from '../protocol/messages/23-offset-for-leader-epoch.ts'
 import { hasSpaceToFollow } from './follower-space.ts'
 import { IsrChanges, type IsrChange } from './isr-changes.ts'
 import { PeerMonitor, type Reachability } from '../peers/peer-monitor.ts'
@@ -40,7 +37,7 @@ export interface ReplicationOptions {
   readonly logger: Logger
 }
 
-const EPOCH_END = { apiVersion: 4, request: offsetForLeaderEpochRequest, response: offsetForLeaderEpochResponse }
+const EPOCH_END = { ...offsetForLeaderEpochApi, apiVersion: 4 }
 const ANSWER_TIMEOUT_MS = 1000
 
 export class Replication {

@@ -9,7 +9,7 @@ import type { BrokerConfig } from '../../config/resolve.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { PeerPool, type PeerPoolOptions } from '../peers/peer-pool.ts'
 import { ErrorCode, errorInfo } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
 import { encodeBatch, type RecordToEncode } from '../protocol/records/encode-batch.ts'
 import { batchPositions, lastOffset, RECORD_BATCH_OVERHEAD } from '../protocol/records/record-batch.ts'
 import { RecordCursor } from '../protocol/records/record.ts'
@@ -50,7 +50,7 @@ interface Original {
   readonly path: string | undefined
 }
 
-const PRODUCE = { apiVersion: 12, request: produceRequest, response: produceResponse }
+const PRODUCE = { ...produceApi, apiVersion: 12 }
 const PRODUCE_TIMEOUT_MS = 5000
 const MAX_BATCH_BYTES = 256 * 1024
 /** The most that a record, or a header, adds to its bytes. */

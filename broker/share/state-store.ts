@@ -2,14 +2,8 @@
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 import { PeerPool, type PeerPoolOptions } from '../peers/peer-pool.ts'
 import { ErrorCode, errorCodeOf } from '../protocol/error-codes.ts'
-import {
-  readShareGroupStateRequest,
-  readShareGroupStateResponse,
-} from '../protocol/messages/84-read-share-group-state.ts'
-import {
-  writeShareGroupStateRequest,
-  writeShareGroupStateResponse,
-} from '../protocol/messages/85-write-share-group-state.ts'
+import { readShareGroupStateApi } from '../protocol/messages/84-read-share-group-state.ts'
+import { writeShareGroupStateApi } from '../protocol/messages/85-write-share-group-state.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { StateBatch } from './delivery-state.ts'
 
@@ -25,8 +19,8 @@ export interface StoredState {
   readonly stateBatches: readonly StateBatch[]
 }
 
-const READ = { apiVersion: 0, request: readShareGroupStateRequest, response: readShareGroupStateResponse }
-const WRITE = { apiVersion: 1, request: writeShareGroupStateRequest, response: writeShareGroupStateResponse }
+const READ = { ...readShareGroupStateApi, apiVersion: 0 }
+const WRITE = { ...writeShareGroupStateApi, apiVersion: 1 }
 /** The coordinator finds in them where an unclean election has replaced records that the state refers to. */
 const REPORTED_EPOCHS = 100
 

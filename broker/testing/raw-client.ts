@@ -2,7 +2,7 @@
 import { createConnection, type Socket } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
 import { decodeResponse, encodeRequest, responseCorrelationId } from '../protocol/frame.ts'
-import type { Decoded, Input, Message } from '../protocol/schema.ts'
+import type { Api, Decoded, Input, Message } from '../protocol/schema.ts'
 
 export interface RawClientOptions {
   /** The client reads nothing until {@link RawClient.startReading}. */
@@ -73,7 +73,7 @@ export class RawClient {
 
   /** A request and its response. */
   async call<Request extends Message, Response extends Message>(
-    [request, response]: readonly [Request, Response],
+    { request, response }: Api<Request, Response>,
     version: number,
     body: Input<Request>,
     timeoutMs = TIMEOUT_MS,

@@ -2,16 +2,13 @@
 import assert from 'node:assert/strict'
 import { createHash, createHmac, pbkdf2Sync } from 'node:crypto'
 import { errorInfo } from '../protocol/error-codes.ts'
-import { saslHandshakeRequest, saslHandshakeResponse } from '../protocol/messages/17-sasl-handshake.ts'
-import { saslAuthenticateRequest, saslAuthenticateResponse } from '../protocol/messages/36-sasl-authenticate.ts'
-import type { Decoded, Input, Message } from '../protocol/schema.ts'
-
-export const HANDSHAKE = [saslHandshakeRequest, saslHandshakeResponse] as const
-export const AUTHENTICATE = [saslAuthenticateRequest, saslAuthenticateResponse] as const
+import { saslHandshakeApi } from '../protocol/messages/17-sasl-handshake.ts'
+import { saslAuthenticateApi } from '../protocol/messages/36-sasl-authenticate.ts'
+import type { Api, Decoded, Input, Message } from '../protocol/schema.ts'
 
 export interface Caller {
   call<Request extends Message, Response extends Message>(
-    api: readonly [Request, Response],
+    api: Api<Request, Response>,
     version: number,
     body: Input<Request>,
   ): Promise<Decoded<Response>>
@@ -24,9 +21,9 @@ export async function saslLogin(
   user: string,
   secret: string,
 ): Promise<{ error: string; errorMessage?: string | null; sessionLifetimeMs?: number }> {
-  const handshake = await client.call(HANDSHAKE, 1, { mechanism })
+  const handshake = await client.call(saslHandshakeApi, 1, { mechanism })
   if (handshake.errorCode !== 0) return { error: errorInfo(handshake.errorCode).name }
-  const send = (message: string) => client.call(AUTHENTICATE, 2, { authBytes: Buffer.from(message) })
+  const send = (message: string) => client.call(saslAuthenticateApi, 2, { authBytes: Buffer.from(message) })
   const bare = `n=${user.replaceAll('=', '=3D').replaceAll(',', '=2C')},r=nonce`
   const first = { PLAIN: `\0${user}\0${secret}`, OAUTHBEARER: `n,,\x01auth=Bearer ${secret}\x01\x01` }[mechanism]
   let response = await send(first ?? `n,,${bare}`)

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { MemoryVerifierStore } from '../../store/testing/memory-verifier-store.ts'
 import { bindingOf, type AclFilter } from '../admin/users/acl-bindings.ts'
-import { createAclsRequest, createAclsResponse } from '../protocol/messages/30-create-acls.ts'
-import { deleteAclsRequest, deleteAclsResponse } from '../protocol/messages/31-delete-acls.ts'
+import { createAclsApi } from '../protocol/messages/30-create-acls.ts'
+import { deleteAclsApi } from '../protocol/messages/31-delete-acls.ts'
 import type { AccessControl } from '../security/access-control.ts'
 import { aclOf, type Acl } from '../security/authorization/acl.ts'
 import { TestCluster, TestConnection } from './test-cluster.ts'
@@ -53,11 +53,11 @@ export async function startSecuredCluster(): Promise<SecuredCluster> {
       const creations = acls
         .map((acl) => bindingOf({ ...aclOf('app', { resourceType: 'Topic', name: 't' }, 'Read'), ...acl }))
         .map((binding) => ({ ...binding, resourcePatternType: binding.patternType }))
-      const { results } = await cluster.call([createAclsRequest, createAclsResponse], 3, { creations }, caller)
+      const { results } = await cluster.call(createAclsApi, 3, { creations }, caller)
       return results.map(({ errorCode }) => errorCode)
     },
     revoke: async (filter) => {
-      const { filterResults } = await cluster.call([deleteAclsRequest, deleteAclsResponse], 3, {
+      const { filterResults } = await cluster.call(deleteAclsApi, 3, {
         filters: [{ ...ANY_ACL, ...filter }],
       })
       return filterResults.flatMap(({ matchingAcls }) => matchingAcls).filter(({ errorCode }) => errorCode === 0).length

@@ -16,8 +16,8 @@ import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { startControllers, type Controllers } from '../../operator/controllers/controller-manager.ts'
 import { mainLoopProbe, type HealthProbe } from '../metadata/health-probe.ts'
 import { decodeResponse, encodeRequest } from '../protocol/frame.ts'
-import { createTopicsRequest, createTopicsResponse } from '../protocol/messages/19-create-topics.ts'
-import type { Decoded, Input, Message } from '../protocol/schema.ts'
+import { createTopicsApi } from '../protocol/messages/19-create-topics.ts'
+import type { Api, Decoded, Input, Message } from '../protocol/schema.ts'
 import type { ObjectStore } from '../storage/remote/object-store.ts'
 import { Broker, type BrokerOptions } from '../broker.ts'
 import type { RequestContext } from '../network/api-handler.ts'
@@ -133,7 +133,7 @@ export class TestCluster {
 
   /** Sends a request and resolves with its response; null where there is none (Produce with acks=0). */
   async call<Request extends Message, Response extends Message>(
-    [request, response]: readonly [Request, Response],
+    { request, response }: Api<Request, Response>,
     version: number,
     body: Input<Request>,
     connection = this.connection,
@@ -146,7 +146,7 @@ export class TestCluster {
 
   /** As {@link call}, but an error that nobody foresaw is thrown: by the handler, or when its pending response is encoded. */
   async callFailing(
-    messages: readonly [Message, Message],
+    messages: Api,
     version: number,
     body: object,
     stage: 'handle' | 'respond' = 'handle',
@@ -163,8 +163,8 @@ export class TestCluster {
       },
     }))
     const processor = new RequestProcessor(handlers, new RequestMetrics(), systemClock, silentLogger)
-    const answer = await this.#send(messages[0], version, body, new TestConnection(), processor)
-    return answer === null ? null : decodeResponse(messages[1], version, answer)
+    const answer = await this.#send(messages.request, version, body, new TestConnection(), processor)
+    return answer === null ? null : decodeResponse(messages.response, version, answer)
   }
 
   /** Sends a request that gets no response. */
@@ -181,7 +181,7 @@ export class TestCluster {
       configs = {},
     }: { partitions?: number; replicas?: number; configs?: Record<string, string> } = {},
   ): Promise<string> {
-    const { topics } = await this.call([createTopicsRequest, createTopicsResponse], 7, {
+    const { topics } = await this.call(createTopicsApi, 7, {
       topics: [
         {
           name,

@@ -3,15 +3,15 @@ import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Broker } from '../broker.ts'
 import { errorInfo } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts'
-import { initProducerIdRequest, initProducerIdResponse } from '../protocol/messages/22-init-producer-id.ts'
-import { addPartitionsToTxnRequest, addPartitionsToTxnResponse } from '../protocol/messages/24-add-partitions-to-txn.ts'
-import { addOffsetsToTxnRequest, addOffsetsToTxnResponse } from '../protocol/messages/25-add-offsets-to-txn.ts'
-import { endTxnRequest, endTxnResponse } from '../protocol/messages/26-end-txn.ts'
-import { txnOffsetCommitRequest, txnOffsetCommitResponse } from '../protocol/messages/28-txn-offset-commit.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
+import { findCoordinatorApi } from '../protocol/messages/10-find-coordinator.ts'
+import { initProducerIdApi } from '../protocol/messages/22-init-producer-id.ts'
+import { addPartitionsToTxnApi } from '../protocol/messages/24-add-partitions-to-txn.ts'
+import { addOffsetsToTxnApi } from '../protocol/messages/25-add-offsets-to-txn.ts'
+import { endTxnApi } from '../protocol/messages/26-end-txn.ts'
+import { txnOffsetCommitApi } from '../protocol/messages/28-txn-offset-commit.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
-import type { Decoded, Input, Message } from '../protocol/schema.ts'
+import type { Api, Decoded, Input, Message } from '../protocol/schema.ts'
 import type { TestCluster } from './test-cluster.ts'
 
 export class TestProducer {
@@ -28,7 +28,7 @@ export class TestProducer {
 
   init(transactionTimeoutMs = 60_000): Promise<string> {
     return withRetries(async () => {
-      const response = await this.callCoordinator([initProducerIdRequest, initProducerIdResponse], 5, {
+      const response = await this.callCoordinator(initProducerIdApi, 5, {
         ...this.identity,
         transactionTimeoutMs,
       })
@@ -47,7 +47,7 @@ export class TestProducer {
 
   add(name: string, partition: number): Promise<string> {
     return withRetries(async () => {
-      const response = await this.callCoordinator([addPartitionsToTxnRequest, addPartitionsToTxnResponse], 3, {
+      const response = await this.callCoordinator(addPartitionsToTxnApi, 3, {
         v3AndBelowTransactionalId: this.identity.transactionalId,
         v3AndBelowProducerId: this.identity.producerId,
         v3AndBelowProducerEpoch: this.identity.producerEpoch,
@@ -68,25 +68,17 @@ export class TestProducer {
     return withRetries(async () => {
       const broker = await this.#find(0, groupId)
       if (!this.#isVersion2) {
-        const { errorCode } = await this.callCoordinator([addOffsetsToTxnRequest, addOffsetsToTxnResponse], 4, body)
+        const { errorCode } = await this.callCoordinator(addOffsetsToTxnApi, 4, body)
         if (errorCode !== 0) return errorCode
       }
-      const { topics } = await cluster.call(
-        [txnOffsetCommitRequest, txnOffsetCommitResponse],
-        this.#isVersion2 ? 5 : 4,
-        body,
-        undefined,
-        broker,
-      )
+      const { topics } = await cluster.call(txnOffsetCommitApi, this.#isVersion2 ? 5 : 4, body, undefined, broker)
       return topics[0]?.partitions[0]?.errorCode ?? -1
     })
   }
 
   end(committed: boolean, version = this.#isVersion2 ? 5 : 4): Promise<string> {
     return withRetries(async () =>
-      this.#adopt(
-        await this.callCoordinator([endTxnRequest, endTxnResponse], version, { ...this.identity, committed }),
-      ),
+      this.#adopt(await this.callCoordinator(endTxnApi, version, { ...this.identity, committed })),
     )
   }
 
@@ -98,7 +90,7 @@ export class TestProducer {
   }
 
   async callCoordinator<Request extends Message, Response extends Message>(
-    messages: readonly [Request, Response],
+    messages: Api<Request, Response>,
     version: number,
     body: Input<Request>,
   ): Promise<Decoded<Response>> {
@@ -106,7 +98,7 @@ export class TestProducer {
   }
 
   async #find(keyType: number, key: string): Promise<Broker | undefined> {
-    const { nodeId } = await this.cluster.call([findCoordinatorRequest, findCoordinatorResponse], 3, { keyType, key })
+    const { nodeId } = await this.cluster.call(findCoordinatorApi, 3, { keyType, key })
     return this.cluster.brokers[nodeId]
   }
 
@@ -131,11 +123,11 @@ export class TestProducer {
       topicData: [{ name, partitionData: [{ index, records }] }],
     }
     const leader = cluster.brokers[cluster.broker.metadata.partition(name, index)?.leader ?? 0]
-    const { responses } = await cluster.call([produceRequest, produceResponse], version, body, undefined, leader)
+    const { responses } = await cluster.call(produceApi, version, body, undefined, leader)
     return responses[0]?.partitionResponses[0]?.errorCode ?? -1
   }
 
-  #adopt({ errorCode, producerId, producerEpoch }: Decoded<typeof endTxnResponse>): number {
+  #adopt({ errorCode, producerId, producerEpoch }: Decoded<typeof endTxnApi.response>): number {
     if (producerId >= 0) Object.assign(this.identity, { producerId, producerEpoch })
     return errorCode
   }

@@ -3,40 +3,25 @@ import { brokerObjectName } from '../../crds/types/broker.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../protocol/messages/02-list-offsets.ts'
-import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts'
-import { createTopicsRequest, createTopicsResponse } from '../protocol/messages/19-create-topics.ts'
-import { deleteTopicsRequest, deleteTopicsResponse } from '../protocol/messages/20-delete-topics.ts'
-import { deleteRecordsRequest, deleteRecordsResponse } from '../protocol/messages/21-delete-records.ts'
-import { initProducerIdRequest, initProducerIdResponse } from '../protocol/messages/22-init-producer-id.ts'
-import {
-  alterReplicaLogDirsRequest,
-  alterReplicaLogDirsResponse,
-} from '../protocol/messages/34-alter-replica-log-dirs.ts'
-import { describeLogDirsRequest, describeLogDirsResponse } from '../protocol/messages/35-describe-log-dirs.ts'
-import { createPartitionsRequest, createPartitionsResponse } from '../protocol/messages/37-create-partitions.ts'
-import { electLeadersRequest, electLeadersResponse } from '../protocol/messages/43-elect-leaders.ts'
-import {
-  alterPartitionReassignmentsRequest,
-  alterPartitionReassignmentsResponse,
-} from '../protocol/messages/45-alter-partition-reassignments.ts'
-import {
-  listPartitionReassignmentsRequest,
-  listPartitionReassignmentsResponse,
-} from '../protocol/messages/46-list-partition-reassignments.ts'
-import { describeProducersRequest, describeProducersResponse } from '../protocol/messages/61-describe-producers.ts'
-import { describeClusterRequest, describeClusterResponse } from '../protocol/messages/60-describe-cluster.ts'
-import { unregisterBrokerRequest, unregisterBrokerResponse } from '../protocol/messages/64-unregister-broker.ts'
-import {
-  listConfigResourcesRequest,
-  listConfigResourcesResponse,
-} from '../protocol/messages/74-list-config-resources.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
+import { listOffsetsApi } from '../protocol/messages/02-list-offsets.ts'
+import { metadataApi } from '../protocol/messages/03-metadata.ts'
+import { createTopicsApi } from '../protocol/messages/19-create-topics.ts'
+import { deleteTopicsApi } from '../protocol/messages/20-delete-topics.ts'
+import { deleteRecordsApi } from '../protocol/messages/21-delete-records.ts'
+import { initProducerIdApi } from '../protocol/messages/22-init-producer-id.ts'
+import { alterReplicaLogDirsApi } from '../protocol/messages/34-alter-replica-log-dirs.ts'
+import { describeLogDirsApi } from '../protocol/messages/35-describe-log-dirs.ts'
+import { createPartitionsApi } from '../protocol/messages/37-create-partitions.ts'
+import { electLeadersApi } from '../protocol/messages/43-elect-leaders.ts'
+import { alterPartitionReassignmentsApi } from '../protocol/messages/45-alter-partition-reassignments.ts'
+import { listPartitionReassignmentsApi } from '../protocol/messages/46-list-partition-reassignments.ts'
+import { describeProducersApi } from '../protocol/messages/61-describe-producers.ts'
+import { describeClusterApi } from '../protocol/messages/60-describe-cluster.ts'
+import { unregisterBrokerApi } from '../protocol/messages/64-unregister-broker.ts'
+import { listConfigResourcesApi } from '../protocol/messages/74-list-config-resources.ts'
 import { encodeBatch, type EncodeBatchOptions } from '../protocol/records/encode-batch.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
-
-const LOG_DIRS = [describeLogDirsRequest, describeLogDirsResponse] as const
-const REASSIGN = [alterPartitionReassignmentsRequest, alterPartitionReassignmentsResponse] as const
 
 describe('administration', () => {
   let cluster: TestCluster
@@ -48,7 +33,7 @@ describe('administration', () => {
       records: Array.from({ length: count }, (_, i) => ({ key: null, value: `value ${i}`, timestamp })),
       ...options,
     })
-    const { responses } = await cluster.call([produceRequest, produceResponse], 9, {
+    const { responses } = await cluster.call(produceApi, 9, {
       acks: -1,
       timeoutMs: 5000,
       topicData: [{ name: topic, partitionData: [{ index: 0, records }] }],
@@ -57,7 +42,7 @@ describe('administration', () => {
   }
 
   async function deleteRecords(offset: number, topic = 't', partitionIndex = 0): Promise<[number, number]> {
-    const { topics } = await cluster.call([deleteRecordsRequest, deleteRecordsResponse], 2, {
+    const { topics } = await cluster.call(deleteRecordsApi, 2, {
       topics: [{ name: topic, partitions: [{ partitionIndex, offset }] }],
       timeoutMs: 5000,
     })
@@ -67,7 +52,7 @@ describe('administration', () => {
   }
 
   async function earliest(): Promise<number | undefined> {
-    const { topics } = await cluster.call([listOffsetsRequest, listOffsetsResponse], 7, {
+    const { topics } = await cluster.call(listOffsetsApi, 7, {
       replicaId: -1,
       topics: [{ name: 't', partitions: [{ partitionIndex: 0, timestamp: -2 }] }],
     })
@@ -112,7 +97,7 @@ describe('administration', () => {
       cluster = await TestCluster.start()
       await cluster.createTopic('t')
       await produce(5)
-      const { topics } = await cluster.call([deleteRecordsRequest, deleteRecordsResponse], 0, {
+      const { topics } = await cluster.call(deleteRecordsApi, 0, {
         topics: [4, 2].map((offset) => ({ name: 't', partitions: [{ partitionIndex: 0, offset }] })),
         timeoutMs: 0,
       })
@@ -126,7 +111,7 @@ describe('administration', () => {
     const [own, other] = cluster.broker.metadata.partition('t', 0)?.leader === 0 ? [0, 1] : [1, 0]
     const move = async (path: string, partition: number): Promise<number | undefined> => {
       const dirs = [{ path, topics: [{ name: 't', partitions: [partition] }] }]
-      const { results } = await cluster.call([alterReplicaLogDirsRequest, alterReplicaLogDirsResponse], 2, { dirs })
+      const { results } = await cluster.call(alterReplicaLogDirsApi, 2, { dirs })
       return results[0]?.partitions[0]?.errorCode
     }
     assert.equal(await move('/data/broker-0', own), ErrorCode.NONE)
@@ -141,7 +126,7 @@ describe('administration', () => {
       await cluster.createTopic('t', { partitions: 2 })
       await cluster.createTopic('u')
       await produce(3)
-      const { results } = await cluster.call(LOG_DIRS, 4, { topics: null })
+      const { results } = await cluster.call(describeLogDirsApi, 4, { topics: null })
       const [dir, ...more] = results
       assert.deepEqual(more, [])
       assert.equal(dir?.errorCode, ErrorCode.NONE)
@@ -165,7 +150,7 @@ describe('administration', () => {
     it('tells only the partitions that were asked for', async () => {
       cluster = await TestCluster.start()
       await cluster.createTopic('t', { partitions: 3 })
-      const { results } = await cluster.call(LOG_DIRS, 1, {
+      const { results } = await cluster.call(describeLogDirsApi, 1, {
         topics: [
           { topic: 't', partitions: [1] },
           { topic: 't', partitions: [2, 7] },
@@ -185,12 +170,12 @@ describe('administration', () => {
       await cluster.createTopic('t')
       disk.setFault((call) => (call.operation === 'datasync' ? 'EIO' : undefined))
       const records = encodeBatch({ records: [{ key: null, value: 'v', timestamp: Date.now() }] })
-      await cluster.call([produceRequest, produceResponse], 9, {
+      await cluster.call(produceApi, 9, {
         acks: -1,
         timeoutMs: 5000,
         topicData: [{ name: 't', partitionData: [{ index: 0, records }] }],
       })
-      const { results } = await cluster.call(LOG_DIRS, 4, { topics: null })
+      const { results } = await cluster.call(describeLogDirsApi, 4, { topics: null })
       assert.deepEqual(
         results.map(({ errorCode, logDir, topics }) => [errorCode, logDir, topics]),
         [[ErrorCode.KAFKA_STORAGE_ERROR, '/data/broker-0', []]],
@@ -202,7 +187,7 @@ describe('administration', () => {
     cluster = await TestCluster.start()
     await cluster.createTopic('t')
     const elect = async (electionType: number, topicPartitions: { topic: string; partitions: number[] }[] | null) =>
-      await cluster.call([electLeadersRequest, electLeadersResponse], 2, { electionType, topicPartitions })
+      await cluster.call(electLeadersApi, 2, { electionType, topicPartitions })
     const wanted = [
       { topic: 't', partitions: [0, 5] },
       { topic: 'missing', partitions: [0] },
@@ -225,13 +210,13 @@ describe('administration', () => {
     await cluster.store.create({ kind: 'Topic', metadata: { namespace: 'shop', name: 'shop.orders' }, spec })
     const { metadata } = cluster.broker
     await metadata.waitFor(() => metadata.isOwnerKnown('shop.orders'))
-    const { responses } = await cluster.call([deleteTopicsRequest, deleteTopicsResponse], 5, {
+    const { responses } = await cluster.call(deleteTopicsApi, 5, {
       topicNames: ['shop.orders'],
       timeoutMs: 5000,
     })
     assert.equal(responses[0]?.errorCode, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
     assert.match(responses[0].errorMessage ?? '', /in the namespace shop: change it there/)
-    const { responses: moves } = await cluster.call(REASSIGN, 0, {
+    const { responses: moves } = await cluster.call(alterPartitionReassignmentsApi, 0, {
       timeoutMs: 5000,
       topics: [{ name: 'shop.orders', partitions: [{ partitionIndex: 0, replicas: [0] }] }],
     })
@@ -246,7 +231,7 @@ describe('administration', () => {
     await metadata.waitFor(() => metadata.isOwnerKnown('t'))
     const remove = async (): Promise<[number | undefined, string | null | undefined]> => {
       const body = { topicNames: ['t'], timeoutMs: 2000 }
-      const { responses } = await cluster.call([deleteTopicsRequest, deleteTopicsResponse], 5, body)
+      const { responses } = await cluster.call(deleteTopicsApi, 5, body)
       return [responses[0]?.errorCode, responses[0]?.errorMessage]
     }
     assert.deepEqual(await remove(), [ErrorCode.NONE, null])
@@ -260,7 +245,7 @@ describe('administration', () => {
   it('clients that ask for a topic do not create it where another namespace has its name', async () => {
     cluster = await TestCluster.start()
     Object.assign(cluster.store, { topicNamespaces: [{ namespace: 'shop', topicPrefix: 'shop.' }] })
-    const { topics } = await cluster.call([metadataRequest, metadataResponse], 12, {
+    const { topics } = await cluster.call(metadataApi, 12, {
       topics: [{ name: 'shop.orders' }, { name: 'orders' }],
       allowAutoTopicCreation: true,
     })
@@ -279,7 +264,7 @@ describe('administration', () => {
     await cluster.createTopic('t', { partitions: 2 })
     const grow = async (count: number, assignments: number[][] | null): Promise<number | undefined> => {
       const wanted = assignments?.map((brokerIds) => ({ brokerIds })) ?? null
-      const { results } = await cluster.call([createPartitionsRequest, createPartitionsResponse], 3, {
+      const { results } = await cluster.call(createPartitionsApi, 3, {
         topics: [{ name: 't', count, assignments: wanted }],
         timeoutMs: 10_000,
       })
@@ -310,7 +295,7 @@ describe('administration', () => {
     cluster = await TestCluster.start({ brokers: 2 })
     const create = async (...assigned: readonly (readonly [number, number])[]): Promise<number | undefined> => {
       const assignments = assigned.map(([partitionIndex, brokerId]) => ({ partitionIndex, brokerIds: [brokerId] }))
-      const { topics } = await cluster.call([createTopicsRequest, createTopicsResponse], 7, {
+      const { topics } = await cluster.call(createTopicsApi, 7, {
         topics: [{ name: 't', numPartitions: -1, replicationFactor: -1, assignments }],
       })
       return topics[0]?.errorCode
@@ -325,7 +310,7 @@ describe('administration', () => {
   it('reassignments: the same replicas are accepted, others are not, and none is under way', async () => {
     cluster = await TestCluster.start()
     await cluster.createTopic('t', { partitions: 5 })
-    const { responses } = await cluster.call(REASSIGN, 1, {
+    const { responses } = await cluster.call(alterPartitionReassignmentsApi, 1, {
       topics: [
         {
           name: 't',
@@ -349,19 +334,19 @@ describe('administration', () => {
         [ErrorCode.UNKNOWN_TOPIC_OR_PARTITION],
       ],
     )
-    const list = [listPartitionReassignmentsRequest, listPartitionReassignmentsResponse] as const
+    const list = listPartitionReassignmentsApi
     assert.deepEqual((await cluster.call(list, 0, { topics: null })).topics, [])
   })
 
   it('DescribeProducers tells the idempotent producers of a partition', async () => {
     cluster = await TestCluster.start()
     await cluster.createTopic('t')
-    const { producerId } = await cluster.call([initProducerIdRequest, initProducerIdResponse], 4, {
+    const { producerId } = await cluster.call(initProducerIdApi, 4, {
       transactionalId: null,
       transactionTimeoutMs: 0,
     })
     await produce(3, { producerId, producerEpoch: 0, baseSequence: 0 })
-    const { topics } = await cluster.call([describeProducersRequest, describeProducersResponse], 0, {
+    const { topics } = await cluster.call(describeProducersApi, 0, {
       topics: [
         { name: 't', partitionIndexes: [0, 0, 9] },
         { name: 'missing', partitionIndexes: [0] },
@@ -380,7 +365,7 @@ describe('administration', () => {
   it('UnregisterBroker is refused with a reason', async () => {
     cluster = await TestCluster.start()
     const unregister = async (brokerId: number): Promise<[number, string | null]> => {
-      const messages = [unregisterBrokerRequest, unregisterBrokerResponse] as const
+      const messages = unregisterBrokerApi
       const { errorCode, errorMessage } = await cluster.call(messages, 0, { brokerId })
       return [errorCode, errorMessage]
     }
@@ -403,7 +388,7 @@ describe('administration', () => {
     )
     await metadata.waitFor(() => metadata.brokers()[1]?.isFenced === true)
     const shown = async (version: number, body: object): Promise<unknown[]> => {
-      const answer = await cluster.call([describeClusterRequest, describeClusterResponse], version, body)
+      const answer = await cluster.call(describeClusterApi, version, body)
       return answer.brokers.map(({ brokerId, isFenced }) => [brokerId, isFenced])
     }
     assert.deepEqual(await shown(1, {}), [[0, false]])
@@ -417,7 +402,7 @@ describe('administration', () => {
   it('ListConfigResources lists what has configs, and no client metrics', async () => {
     cluster = await TestCluster.start()
     await cluster.createTopic('t')
-    const list = [listConfigResourcesRequest, listConfigResourcesResponse] as const
+    const list = listConfigResourcesApi
     assert.deepEqual(await cluster.call(list, 0, {}), { throttleTimeMs: 0, errorCode: 0, configResources: [] })
     const { configResources } = await cluster.call(list, 1, { resourceTypes: [] })
     assert.deepEqual(configResources, [

@@ -5,7 +5,7 @@ import { apiMessages } from '../protocol/registry.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import type { Logger } from '../../common/logger.ts'
 import { silentLogger } from '../../common/logger.ts'
-import { apiVersionsRequest, apiVersionsResponse } from '../protocol/messages/18-api-versions.ts'
+import { apiVersionsApi } from '../protocol/messages/18-api-versions.ts'
 import { apiName } from '../protocol/api-keys.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
 
@@ -398,7 +398,7 @@ describe('every advertised version', () => {
   }
 
   it('of every API is answered without an unexpected error', async () => {
-    const { apiKeys } = await cluster.call([apiVersionsRequest, apiVersionsResponse], 4, {
+    const { apiKeys } = await cluster.call(apiVersionsApi, 4, {
       clientSoftwareName: 'test',
       clientSoftwareVersion: '1',
     })
@@ -412,7 +412,7 @@ describe('every advertised version', () => {
       for (let version = Math.max(minVersion, messages.request.versions.first); version <= maxVersion; version++) {
         for (const body of requests[apiKey]?.(version) ?? []) {
           unexpected.length = 0
-          await cluster.call([messages.request, messages.response], version, body)
+          await cluster.call(messages, version, body)
           assert.deepEqual(unexpected, [], `${apiName(apiKey)} v${version} ${JSON.stringify(body)}`)
         }
       }
@@ -420,7 +420,7 @@ describe('every advertised version', () => {
   })
 
   it('of every API has an error response for the whole request', async () => {
-    const { apiKeys } = await cluster.call([apiVersionsRequest, apiVersionsResponse], 4, {
+    const { apiKeys } = await cluster.call(apiVersionsApi, 4, {
       clientSoftwareName: 'test',
       clientSoftwareVersion: '1',
     })
@@ -429,7 +429,7 @@ describe('every advertised version', () => {
       assert.ok(messages)
       for (let version = Math.max(minVersion, messages.request.versions.first); version <= maxVersion; version++) {
         for (const body of requests[apiKey]?.(version) ?? []) {
-          const response = await cluster.callFailing([messages.request, messages.response], version, body)
+          const response = await cluster.callFailing(messages, version, body)
           // Where the request names nothing, these have no place for an error.
           const hasPlace = !/"topics":(null|\[\])/.test(JSON.stringify(body))
           if (hasPlace)
@@ -444,7 +444,7 @@ describe('every advertised version', () => {
   })
 
   it('is what docs/reference/compatibility.md lists', async () => {
-    const { apiKeys } = await cluster.call([apiVersionsRequest, apiVersionsResponse], 4, {
+    const { apiKeys } = await cluster.call(apiVersionsApi, 4, {
       clientSoftwareName: 'test',
       clientSoftwareVersion: '1',
     })

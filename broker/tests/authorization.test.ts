@@ -1,24 +1,15 @@
 import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
-import { fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts'
-import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts'
-import { deleteAclsRequest, deleteAclsResponse } from '../protocol/messages/31-delete-acls.ts'
-import { alterClientQuotasRequest, alterClientQuotasResponse } from '../protocol/messages/49-alter-client-quotas.ts'
-import {
-  alterUserScramCredentialsRequest,
-  alterUserScramCredentialsResponse,
-} from '../protocol/messages/51-alter-user-scram-credentials.ts'
-import {
-  consumerGroupHeartbeatRequest,
-  consumerGroupHeartbeatResponse,
-} from '../protocol/messages/68-consumer-group-heartbeat.ts'
-import {
-  describeTopicPartitionsRequest,
-  describeTopicPartitionsResponse,
-} from '../protocol/messages/75-describe-topic-partitions.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
+import { fetchApi } from '../protocol/messages/01-fetch.ts'
+import { metadataApi } from '../protocol/messages/03-metadata.ts'
+import { findCoordinatorApi } from '../protocol/messages/10-find-coordinator.ts'
+import { deleteAclsApi } from '../protocol/messages/31-delete-acls.ts'
+import { alterClientQuotasApi } from '../protocol/messages/49-alter-client-quotas.ts'
+import { alterUserScramCredentialsApi } from '../protocol/messages/51-alter-user-scram-credentials.ts'
+import { consumerGroupHeartbeatApi } from '../protocol/messages/68-consumer-group-heartbeat.ts'
+import { describeTopicPartitionsApi } from '../protocol/messages/75-describe-topic-partitions.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import { connectionOf, startSecuredCluster, type SecuredCluster } from '../testing/secured-cluster.ts'
 
@@ -38,22 +29,17 @@ describe('authorization', () => {
   const topicData = (names: string[]) => names.map((name) => ({ name, partitionData: [{ records }] }))
   const produce = async (caller = app, names = ['t']) => {
     const { responses } = await world.cluster.call(
-      [produceRequest, produceResponse],
+      produceApi,
       9,
       { acks: -1, timeoutMs: 5000, topicData: topicData(names) },
       caller,
     )
     return Object.fromEntries(responses.map(({ name, partitionResponses }) => [name, partitionResponses[0]?.errorCode]))
   }
-  const fetch = (body: object, caller = app) => world.cluster.call([fetchRequest, fetchResponse], 16, body, caller)
+  const fetch = (body: object, caller = app) => world.cluster.call(fetchApi, 16, body, caller)
   const openSession = () => fetch({ sessionEpoch: 0, topics: [{ topicId, partitions: [{ partitionMaxBytes: 1000 }] }] })
   const metadata = async (names: string[], version = 12) => {
-    const { topics } = await world.cluster.call(
-      [metadataRequest, metadataResponse],
-      version,
-      { topics: names.map((name) => ({ name })) },
-      app,
-    )
+    const { topics } = await world.cluster.call(metadataApi, version, { topics: names.map((name) => ({ name })) }, app)
     return topics.map(({ name, errorCode }) => [name, errorCode])
   }
 
@@ -62,7 +48,7 @@ describe('authorization', () => {
     await world.grant([{ operation: 'Write' }])
     assert.deepEqual(await produce(app, ['other', 't', 'absent']), { t: NONE, other: DENIED, absent: DENIED })
     const unacknowledged = connectionOf('app')
-    await world.cluster.send(produceRequest, 9, { acks: 0, topicData: topicData(['other', 't']) }, unacknowledged)
+    await world.cluster.send(produceApi.request, 9, { acks: 0, topicData: topicData(['other', 't']) }, unacknowledged)
     assert.ok(unacknowledged.isClosed)
     assert.deepEqual(
       ['t', 'other'].map((name) => world.cluster.broker.replicas.partition(name, 0)?.log.logEndOffset),
@@ -107,19 +93,14 @@ describe('authorization', () => {
     ])
     assert.deepEqual(await metadata([], 0), [['new-a', NONE]])
     assert.deepEqual(await metadata(['t'], 0), [['t', DENIED]])
-    const page = await world.cluster.call(
-      [describeTopicPartitionsRequest, describeTopicPartitionsResponse],
-      0,
-      { responsePartitionLimit: 1 },
-      app,
-    )
+    const page = await world.cluster.call(describeTopicPartitionsApi, 0, { responsePartitionLimit: 1 }, app)
     assert.deepEqual([page.topics.map(({ name }) => name), page.nextCursor], [['new-a'], null])
   })
 
   it('limits a regex subscription to describable topics, and follows ACL changes', async () => {
     const otherId = await world.cluster.createTopic('t2')
     await world.grant([{}, { resourceType: 'Group', name: 'g' }])
-    await world.cluster.call([findCoordinatorRequest, findCoordinatorResponse], 3, { key: 'g' })
+    await world.cluster.call(findCoordinatorApi, 3, { key: 'g' })
     let memberEpoch = 0
     const assigned = async (): Promise<Set<string>> => {
       const body = {
@@ -130,12 +111,7 @@ describe('authorization', () => {
         topicPartitions: [],
       }
       for (;;) {
-        const response = await world.cluster.call(
-          [consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse],
-          1,
-          { ...body, memberEpoch },
-          app,
-        )
+        const response = await world.cluster.call(consumerGroupHeartbeatApi, 1, { ...body, memberEpoch }, app)
         const isNew = response.memberEpoch > memberEpoch
         if (isNew) memberEpoch = response.memberEpoch
         const ids = new Set(response.assignment?.topicPartitions.map((each) => each.topicId))
@@ -169,18 +145,8 @@ describe('authorization', () => {
     for (const authorization of ['Disabled', 'Audit', 'Enforce'] as const) {
       world.access.configure({ authorization, superUsers: users.map((user) => `User:${user}`) })
       for (const caller of [app, ...users.map(connectionOf)]) {
-        const { results } = await world.cluster.call(
-          [alterUserScramCredentialsRequest, alterUserScramCredentialsResponse],
-          0,
-          { deletions: [{}] },
-          caller,
-        )
-        const { filterResults } = await world.cluster.call(
-          [deleteAclsRequest, deleteAclsResponse],
-          3,
-          { filters: [{}] },
-          caller,
-        )
+        const { results } = await world.cluster.call(alterUserScramCredentialsApi, 0, { deletions: [{}] }, caller)
+        const { filterResults } = await world.cluster.call(deleteAclsApi, 3, { filters: [{}] }, caller)
         const errors = [...(await world.grant([{}], caller)), results[0]?.errorCode, filterResults[0]?.errorCode]
         assert.deepEqual(errors, Array(3).fill(CLUSTER_AUTHORIZATION_FAILED))
       }
@@ -192,7 +158,7 @@ describe('authorization', () => {
     const entries = [
       { entity: [{ entityType: 'user', entityName: 'slow' }], ops: [{ key: 'producer_byte_rate', value: 1 }] },
     ]
-    await world.cluster.call([alterClientQuotasRequest, alterClientQuotasResponse], 1, { entries })
+    await world.cluster.call(alterClientQuotasApi, 1, { entries })
     const callers = ['slow', 'fast'].map(connectionOf)
     for (const caller of callers) await produce(caller)
     assert.deepEqual(

@@ -2,13 +2,10 @@ import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { ConfigResourceType } from '../admin/config-resources.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
-import { createTopicsRequest, createTopicsResponse } from '../protocol/messages/19-create-topics.ts'
-import { deleteRecordsRequest, deleteRecordsResponse } from '../protocol/messages/21-delete-records.ts'
-import {
-  incrementalAlterConfigsRequest,
-  incrementalAlterConfigsResponse,
-} from '../protocol/messages/44-incremental-alter-configs.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
+import { createTopicsApi } from '../protocol/messages/19-create-topics.ts'
+import { deleteRecordsApi } from '../protocol/messages/21-delete-records.ts'
+import { incrementalAlterConfigsApi } from '../protocol/messages/44-incremental-alter-configs.ts'
 import { batchOf } from '../storage/testing/log-fixture.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
 
@@ -22,7 +19,7 @@ describe('what Kafka clients cannot change', () => {
   /** A null value deletes the config. */
   async function alter(name: string, value: string | null, resourceName = '') {
     const configs = [{ name, value, configOperation: value === null ? 1 : 0 }]
-    const { responses } = await cluster.call([incrementalAlterConfigsRequest, incrementalAlterConfigsResponse], 1, {
+    const { responses } = await cluster.call(incrementalAlterConfigsApi, 1, {
       resources: [{ resourceType: ConfigResourceType.Broker, resourceName, configs }],
     })
     return responses[0]?.errorCode
@@ -69,7 +66,7 @@ describe('what Kafka clients cannot change', () => {
       await cluster.createTopic('shop.existing')
       Object.assign(cluster.store, { topicNamespaces: [{ namespace: 'shop', topicPrefix: 'shop.' }] })
       for (const validateOnly of [true, false]) {
-        const { topics } = await cluster.call([createTopicsRequest, createTopicsResponse], 7, {
+        const { topics } = await cluster.call(createTopicsApi, 7, {
           topics: ['shop.orders', 'shop.existing', 'shopping'].map((name) => ({
             name,
             numPartitions: 1,
@@ -101,8 +98,8 @@ describe('what Kafka clients cannot change', () => {
         name,
         partitionData: [{ index: 0, records: batchOf(3, { timestamp: Date.now() }) }],
       }))
-      await cluster.call([produceRequest, produceResponse], 9, { acks: -1, timeoutMs: 5000, topicData })
-      const { topics } = await cluster.call([deleteRecordsRequest, deleteRecordsResponse], 2, {
+      await cluster.call(produceApi, 9, { acks: -1, timeoutMs: 5000, topicData })
+      const { topics } = await cluster.call(deleteRecordsApi, 2, {
         topics: names.map((name) => ({ name, partitions: [{ partitionIndex: 0, offset: 2 }] })),
         timeoutMs: 5000,
       })

@@ -2,24 +2,18 @@ import assert from 'node:assert/strict'
 import { HeldDisk } from '../../common/testing/held-disk.ts'
 import { MemoryDisk, type DiskCall, type DiskFault } from '../../common/testing/memory-disk.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse, type ProduceResponse } from '../protocol/messages/00-produce.ts'
-import { fetchRequest, fetchResponse, type FetchResponse } from '../protocol/messages/01-fetch.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../protocol/messages/02-list-offsets.ts'
+import { produceApi, type ProduceResponse } from '../protocol/messages/00-produce.ts'
+import { fetchApi, type FetchResponse } from '../protocol/messages/01-fetch.ts'
+import { listOffsetsApi } from '../protocol/messages/02-list-offsets.ts'
 import { ZERO_UUID } from '../protocol/wire/uuid.ts'
-import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts'
-import { deleteTopicsRequest, deleteTopicsResponse } from '../protocol/messages/20-delete-topics.ts'
-import { initProducerIdRequest, initProducerIdResponse } from '../protocol/messages/22-init-producer-id.ts'
-import {
-  describeTopicPartitionsRequest,
-  describeTopicPartitionsResponse,
-} from '../protocol/messages/75-describe-topic-partitions.ts'
+import { metadataApi } from '../protocol/messages/03-metadata.ts'
+import { deleteTopicsApi } from '../protocol/messages/20-delete-topics.ts'
+import { initProducerIdApi } from '../protocol/messages/22-init-producer-id.ts'
+import { describeTopicPartitionsApi } from '../protocol/messages/75-describe-topic-partitions.ts'
 import { encodeBatch, type EncodeBatchOptions } from '../protocol/records/encode-batch.ts'
 import { decodeRecords } from '../protocol/records/record.ts'
 import * as recordBatch from '../protocol/records/record-batch.ts'
 import { TestCluster, TestConnection } from '../testing/test-cluster.ts'
-
-const PRODUCE = [produceRequest, produceResponse] as const
-const FETCH = [fetchRequest, fetchResponse] as const
 
 type PartitionResult = ProduceResponse['responses'][number]['partitionResponses'][number]
 type FetchedPartition = FetchResponse['responses'][number]['partitions'][number]
@@ -45,7 +39,7 @@ describe('the data path of a broker', () => {
     records: Buffer,
     { acks = -1, topic = 't', partition = 0, version = 9 } = {},
   ): Promise<PartitionResult> {
-    const { responses } = await cluster.call(PRODUCE, version, {
+    const { responses } = await cluster.call(produceApi, version, {
       acks,
       timeoutMs: 5000,
       topicData: [{ name: topic, partitionData: [{ index: partition, records }] }],
@@ -60,7 +54,7 @@ describe('the data path of a broker', () => {
     { maxWaitMs = 0, minBytes = 1, maxBytes = 1_000_000, topic = 't' } = {},
   ): Promise<FetchedPartition> {
     const { responses } = await cluster.call(
-      FETCH,
+      fetchApi,
       12,
       {
         maxWaitMs,
@@ -113,7 +107,7 @@ describe('the data path of a broker', () => {
     cluster = await TestCluster.start()
     await cluster.createTopic('t')
     const topicData = [{ name: 't', partitionData: [{ index: 0, records: batch(['a']) }] }]
-    await cluster.send(produceRequest, 9, { acks: 0, timeoutMs: 1, topicData })
+    await cluster.send(produceApi.request, 9, { acks: 0, timeoutMs: 1, topicData })
     assert.deepEqual(valuesOf(await fetch(0, { maxWaitMs: 5000 })), ['a'])
   })
 
@@ -121,7 +115,7 @@ describe('the data path of a broker', () => {
     cluster = await TestCluster.start()
     const connection = new TestConnection()
     const topicData = [{ name: 'missing', partitionData: [{ index: 0, records: batch(['a']) }] }]
-    await cluster.send(produceRequest, 9, { acks: 0, timeoutMs: 1, topicData }, connection)
+    await cluster.send(produceApi.request, 9, { acks: 0, timeoutMs: 1, topicData }, connection)
     assert.match(connection.failure ?? '', /missing/)
   })
 
@@ -175,7 +169,7 @@ describe('the data path of a broker', () => {
     await cluster.createTopic('t')
     const connection = new TestConnection()
     const topics = [{ topic: 't', partitions: [{ partition: 0, partitionMaxBytes: 1000 }] }]
-    const waiting = cluster.call(FETCH, 12, { maxWaitMs: 60_000, minBytes: 1, topics }, connection)
+    const waiting = cluster.call(fetchApi, 12, { maxWaitMs: 60_000, minBytes: 1, topics }, connection)
     connection.close()
     assert.deepEqual((await waiting).responses, [])
   })
@@ -184,7 +178,7 @@ describe('the data path of a broker', () => {
     cluster = await TestCluster.start()
     await cluster.createTopic('t')
     const waiting = fetch(0, { maxWaitMs: 60_000 })
-    await cluster.call([deleteTopicsRequest, deleteTopicsResponse], 5, { topicNames: ['t'], timeoutMs: 5000 })
+    await cluster.call(deleteTopicsApi, 5, { topicNames: ['t'], timeoutMs: 5000 })
     assert.equal((await waiting).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
     assert.equal((await produce(batch(['a']))).errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
   })
@@ -200,7 +194,7 @@ describe('the data path of a broker', () => {
   it('answers a repeated batch of an idempotent producer with its first offset, as long as that is known, and appends it once', async () => {
     cluster = await TestCluster.start()
     await cluster.createTopic('t')
-    const { producerId, producerEpoch } = await cluster.call([initProducerIdRequest, initProducerIdResponse], 4, {
+    const { producerId, producerEpoch } = await cluster.call(initProducerIdApi, 4, {
       transactionalId: null,
       transactionTimeoutMs: 1000,
     })
@@ -230,7 +224,7 @@ describe('the data path of a broker', () => {
       let disk = new MemoryDisk({ folders: ['/data'] })
       cluster = await TestCluster.start({ disk })
       await cluster.createTopic('t')
-      const { producerId, producerEpoch } = await cluster.call([initProducerIdRequest, initProducerIdResponse], 4, {
+      const { producerId, producerEpoch } = await cluster.call(initProducerIdApi, 4, {
         transactionalId: null,
         transactionTimeoutMs: 1000,
       })
@@ -255,7 +249,7 @@ describe('the data path of a broker', () => {
     cluster = await TestCluster.start({ disk })
     const next = async (): Promise<number> => {
       const body = { transactionalId: null, transactionTimeoutMs: 1000 }
-      return (await cluster.call([initProducerIdRequest, initProducerIdResponse], 4, body)).producerId
+      return (await cluster.call(initProducerIdApi, 4, body)).producerId
     }
     const ids = await Promise.all(Array.from({ length: 2500 }, next))
     await cluster.close()
@@ -269,7 +263,7 @@ describe('the data path of a broker', () => {
     await cluster.createTopic('t', { partitions: 2 })
     const broken = batch(['a'])
     broken[broken.length - 1] = (broken[broken.length - 1] ?? 0) ^ 1
-    const { responses } = await cluster.call(PRODUCE, 9, {
+    const { responses } = await cluster.call(produceApi, 9, {
       acks: -1,
       timeoutMs: 5000,
       topicData: [
@@ -294,7 +288,7 @@ describe('the data path of a broker', () => {
     await cluster.createTopic('t', { partitions: 2 })
     const partitionData = [1, 0].map((index) => ({ index, records: batch(['a']) }))
     const body = { acks: -1, timeoutMs: 5000, topicData: [{ name: 't', partitionData }] }
-    const { responses } = (await cluster.callFailing(PRODUCE, 9, body, 'respond')) as ProduceResponse
+    const { responses } = (await cluster.callFailing(produceApi, 9, body, 'respond')) as ProduceResponse
     assert.deepEqual(
       responses[0]?.partitionResponses.map(({ index, errorCode }) => [index, errorCode]),
       [1, 0].map((index) => [index, ErrorCode.UNKNOWN_SERVER_ERROR]),
@@ -356,13 +350,13 @@ describe('the data path of a broker', () => {
     cluster = await TestCluster.start()
     const oldId = await cluster.createTopic('t')
     await produce(batch(['old']))
-    await cluster.call([deleteTopicsRequest, deleteTopicsResponse], 5, { topicNames: ['t'], timeoutMs: 5000 })
+    await cluster.call(deleteTopicsApi, 5, { topicNames: ['t'], timeoutMs: 5000 })
     const newId = await cluster.createTopic('t')
     assert.notEqual(newId, oldId)
     assert.equal((await produce(batch(['new']))).baseOffset, 0)
     assert.deepEqual(valuesOf(await fetch(0)), ['new'])
     const byId = async (topicId: string): Promise<number | undefined> => {
-      const { responses } = await cluster.call(FETCH, 13, {
+      const { responses } = await cluster.call(fetchApi, 13, {
         maxWaitMs: 0,
         minBytes: 1,
         topics: [{ topicId, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1000 }] }],
@@ -411,7 +405,7 @@ describe('the data path of a broker', () => {
       await produce(encodeBatch({ records: [{ key: null, value: 'x', timestamp }] }))
     }
     const offsetAt = async (timestamp: number): Promise<number | undefined> => {
-      const { topics } = await cluster.call([listOffsetsRequest, listOffsetsResponse], 7, {
+      const { topics } = await cluster.call(listOffsetsApi, 7, {
         replicaId: -1,
         topics: [{ name: 't', partitions: [{ partitionIndex: 0, timestamp }] }],
       })
@@ -428,7 +422,7 @@ describe('the data path of a broker', () => {
     await cluster.createTopic('t', { partitions: 2 })
     for (const partition of [0, 1]) await produce(batch(['a']), { partition })
     isBroken = true
-    const { topics } = await cluster.call([listOffsetsRequest, listOffsetsResponse], 7, {
+    const { topics } = await cluster.call(listOffsetsApi, 7, {
       replicaId: -1,
       topics: [{ name: 't', partitions: [0, 1].map((partitionIndex) => ({ partitionIndex, timestamp: 1 })) }],
     })
@@ -448,7 +442,7 @@ describe('the data path of a broker', () => {
       { index: 0, records: batch(['a']) },
       { index: 0, records: batch(['b']) },
     ]
-    const { responses } = await cluster.call(PRODUCE, 9, { acks: -1, topicData: [{ name: 't', partitionData }] })
+    const { responses } = await cluster.call(produceApi, 9, { acks: -1, topicData: [{ name: 't', partitionData }] })
     assert.deepEqual(
       responses[0]?.partitionResponses.map(({ errorCode }) => errorCode),
       [ErrorCode.INVALID_REQUEST, ErrorCode.INVALID_REQUEST],
@@ -468,7 +462,7 @@ describe('the data path of a broker', () => {
     cluster = await TestCluster.start()
     const topicId = await cluster.createTopic('t')
     const ask = async (topics: { topicId?: string; name: string | null }[]): Promise<(string | null)[]> => {
-      const response = await cluster.call([metadataRequest, metadataResponse], 13, { topics })
+      const response = await cluster.call(metadataApi, 13, { topics })
       return response.topics.map(({ name, errorCode }) => (errorCode === ErrorCode.NONE ? name : `error ${errorCode}`))
     }
     assert.deepEqual(await ask([{ topicId, name: null }]), ['t'])
@@ -491,12 +485,12 @@ describe('the data path of a broker', () => {
     const unsubscribe = metadata.subscribe(() => {
       counts.add(metadata.topic('t')?.partitions.size ?? 0)
       for (const topics of [[{ name: 't' }], []]) {
-        const described = cluster.call([describeTopicPartitionsRequest, describeTopicPartitionsResponse], 0, { topics })
+        const described = cluster.call(describeTopicPartitionsApi, 0, { topics })
         answers.push(described.then((answer) => answer.topics[0]?.partitions.length))
       }
       const { topicId } = metadata.topic('t') ?? {}
       for (const topics of [[{ name: 't' }], null, topicId === undefined ? [] : [{ topicId, name: null }]]) {
-        const asked = cluster.call([metadataRequest, metadataResponse], 12, { topics, allowAutoTopicCreation: false })
+        const asked = cluster.call(metadataApi, 12, { topics, allowAutoTopicCreation: false })
         answers.push(asked.then((answer) => answer.topics[0]?.partitions.length))
       }
     })
@@ -510,7 +504,7 @@ describe('the data path of a broker', () => {
     cluster = await TestCluster.start()
     const topicId = 'abcdefghijklmnopqrstuw'
     for (const version of [10, 11, 12]) {
-      const { topics } = await cluster.call([metadataRequest, metadataResponse], version, {
+      const { topics } = await cluster.call(metadataApi, version, {
         topics: [{ topicId, name: null }],
       })
       assert.deepEqual(

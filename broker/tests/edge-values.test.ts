@@ -4,13 +4,13 @@ import { HeldDisk } from '../../common/testing/held-disk.ts'
 import { brokerObjectName } from '../../crds/types/broker.ts'
 import { supportsFullInt64 } from '../metadata/int64-support-0.1.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
-import { fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../protocol/messages/02-list-offsets.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../protocol/messages/08-offset-commit.ts'
-import { offsetFetchRequest, offsetFetchResponse } from '../protocol/messages/09-offset-fetch.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts'
-import { describeConfigsRequest, describeConfigsResponse } from '../protocol/messages/32-describe-configs.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
+import { fetchApi } from '../protocol/messages/01-fetch.ts'
+import { listOffsetsApi } from '../protocol/messages/02-list-offsets.ts'
+import { offsetCommitApi } from '../protocol/messages/08-offset-commit.ts'
+import { offsetFetchApi } from '../protocol/messages/09-offset-fetch.ts'
+import { findCoordinatorApi } from '../protocol/messages/10-find-coordinator.ts'
+import { describeConfigsApi } from '../protocol/messages/32-describe-configs.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import { updateCrc } from '../protocol/records/record-batch.ts'
 import type { Int64 } from '../protocol/wire/int64.ts'
@@ -49,7 +49,7 @@ describe('edge values', () => {
     })
     records.writeBigInt64BE(timestamp, 27)
     updateCrc(records, 0)
-    const { responses } = await cluster.call([produceRequest, produceResponse], 9, {
+    const { responses } = await cluster.call(produceApi, 9, {
       acks: -1,
       timeoutMs,
       topicData: [{ name: 't', partitionData: [{ records }] }],
@@ -58,14 +58,14 @@ describe('edge values', () => {
   }
 
   async function search(timestamp: Int64) {
-    const { topics } = await cluster.call([listOffsetsRequest, listOffsetsResponse], 7, {
+    const { topics } = await cluster.call(listOffsetsApi, 7, {
       topics: [{ name: 't', partitions: [{ timestamp }] }],
     })
     return topics[0]?.partitions.flatMap((found) => [found.offset, found.timestamp])
   }
 
   async function commit(committedOffset: Int64) {
-    const { topics } = await cluster.call([offsetCommitRequest, offsetCommitResponse], 2, {
+    const { topics } = await cluster.call(offsetCommitApi, 2, {
       groupId: 'g',
       retentionTimeMs: Number(MAX),
       topics: [{ name: 't', partitions: [{ committedOffset }] }],
@@ -74,9 +74,9 @@ describe('edge values', () => {
   }
 
   async function committed() {
-    await cluster.call([findCoordinatorRequest, findCoordinatorResponse], 3, { key: 'g' })
+    await cluster.call(findCoordinatorApi, 3, { key: 'g' })
     for (let attempt = 0; attempt < 200; attempt++) {
-      const { errorCode, topics } = await cluster.call([offsetFetchRequest, offsetFetchResponse], 7, {
+      const { errorCode, topics } = await cluster.call(offsetFetchApi, 7, {
         groupId: 'g',
         topics: null,
       })
@@ -88,7 +88,7 @@ describe('edge values', () => {
 
   it('a fetch at the largest offset fails only its own partition', async () => {
     const partitions = [{ partition: 0, fetchOffset: Number(MAX) }, { partition: 1 }]
-    const { responses } = await cluster.call([fetchRequest, fetchResponse], 18, { topics: [{ topicId, partitions }] })
+    const { responses } = await cluster.call(fetchApi, 18, { topics: [{ topicId, partitions }] })
     assert.deepEqual(
       responses[0]?.partitions.map(({ errorCode }) => errorCode),
       [ErrorCode.OFFSET_OUT_OF_RANGE, ErrorCode.NONE],
@@ -129,7 +129,7 @@ describe('edge values', () => {
   it('a repeated resource is described once, with the keys of all its mentions', async () => {
     const described = async (...keys: (string[] | null)[]): Promise<string[][]> => {
       const resources = keys.map((configurationKeys) => ({ resourceType: 4, resourceName: '0', configurationKeys }))
-      const { results } = await cluster.call([describeConfigsRequest, describeConfigsResponse], 4, { resources })
+      const { results } = await cluster.call(describeConfigsApi, 4, { resources })
       return results.map(({ configs }) => configs.map(({ name }) => name).sort())
     }
     assert.deepEqual(await described(['node.id'], ['log.dirs'], ['node.id']), [['log.dirs', 'node.id']])
@@ -138,7 +138,7 @@ describe('edge values', () => {
 
   it('a broker describes its identity as read-only configs', async () => {
     const resources = [{ resourceType: 4, resourceName: '0', configurationKeys: ['log.dirs', 'node.id'] }]
-    const { results } = await cluster.call([describeConfigsRequest, describeConfigsResponse], 4, { resources })
+    const { results } = await cluster.call(describeConfigsApi, 4, { resources })
     assert.deepEqual(
       results[0]?.configs.map(({ value, readOnly }) => [value, readOnly]),
       [

@@ -5,8 +5,8 @@ import { clusterStateRef } from '../../crds/types/cluster-state.ts'
 import { finalizableFeatures } from '../../crds/rules/features.ts'
 import { TRANSACTION_STATE_TOPIC } from '../../crds/types/topic.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts'
-import { apiVersionsRequest, apiVersionsResponse } from '../protocol/messages/18-api-versions.ts'
+import { findCoordinatorApi } from '../protocol/messages/10-find-coordinator.ts'
+import { apiVersionsApi } from '../protocol/messages/18-api-versions.ts'
 import { LogDir } from '../storage/log-dir.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
 import { TestProducer } from '../testing/test-producer.ts'
@@ -25,7 +25,7 @@ describe('transaction.version', () => {
   afterEach(() => cluster.close())
 
   const apiVersions = (version = 4) =>
-    cluster.call([apiVersionsRequest, apiVersionsResponse], version, {
+    cluster.call(apiVersionsApi, version, {
       clientSoftwareName: 'a',
       clientSoftwareVersion: '1',
     })
@@ -36,7 +36,7 @@ describe('transaction.version', () => {
   }
 
   it('stays off while it is held, and the data directory keeps its version', async () => {
-    const { errorCode } = await cluster.call([findCoordinatorRequest, findCoordinatorResponse], 3, {
+    const { errorCode } = await cluster.call(findCoordinatorApi, 3, {
       keyType: 1,
       key: 'a',
     })

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
 import { waitFor } from '../../common/testing/wait.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
 
@@ -24,7 +24,7 @@ describe('a follower below the disk floor', () => {
     const produce = async (acks: number): Promise<void> => {
       const records = encodeBatch({ records: [{ key: null, value: 'v', timestamp: Date.now() }] })
       const body = { acks, timeoutMs: 5000, topicData: [{ name: 't', partitionData: [{ index: 0, records }] }] }
-      const { responses } = await cluster.call([produceRequest, produceResponse], 9, body, cluster.connection, leader)
+      const { responses } = await cluster.call(produceApi, 9, body, cluster.connection, leader)
       assert.equal(responses[0]?.partitionResponses[0]?.errorCode, ErrorCode.NONE)
     }
     await produce(-1)

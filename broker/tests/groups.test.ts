@@ -6,29 +6,20 @@ import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { GROUP_METADATA_TOPIC } from '../../crds/types/topic.ts'
 import { groupPartition } from '../coordinator/group/group-coordinator.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../protocol/messages/08-offset-commit.ts'
-import { offsetFetchRequest, offsetFetchResponse } from '../protocol/messages/09-offset-fetch.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts'
-import { joinGroupRequest, joinGroupResponse, type JoinGroupResponse } from '../protocol/messages/11-join-group.ts'
-import { heartbeatRequest, heartbeatResponse } from '../protocol/messages/12-heartbeat.ts'
-import { leaveGroupRequest, leaveGroupResponse } from '../protocol/messages/13-leave-group.ts'
-import { syncGroupRequest, syncGroupResponse, type SyncGroupResponse } from '../protocol/messages/14-sync-group.ts'
-import { describeGroupsRequest, describeGroupsResponse } from '../protocol/messages/15-describe-groups.ts'
-import { listGroupsRequest, listGroupsResponse } from '../protocol/messages/16-list-groups.ts'
-import { deleteTopicsRequest, deleteTopicsResponse } from '../protocol/messages/20-delete-topics.ts'
-import { deleteGroupsRequest, deleteGroupsResponse } from '../protocol/messages/42-delete-groups.ts'
-import {
-  consumerGroupHeartbeatRequest,
-  consumerGroupHeartbeatResponse,
-} from '../protocol/messages/68-consumer-group-heartbeat.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
+import { offsetCommitApi } from '../protocol/messages/08-offset-commit.ts'
+import { offsetFetchApi } from '../protocol/messages/09-offset-fetch.ts'
+import { findCoordinatorApi } from '../protocol/messages/10-find-coordinator.ts'
+import { joinGroupApi, type JoinGroupResponse } from '../protocol/messages/11-join-group.ts'
+import { heartbeatApi } from '../protocol/messages/12-heartbeat.ts'
+import { leaveGroupApi } from '../protocol/messages/13-leave-group.ts'
+import { syncGroupApi, type SyncGroupResponse } from '../protocol/messages/14-sync-group.ts'
+import { describeGroupsApi } from '../protocol/messages/15-describe-groups.ts'
+import { listGroupsApi } from '../protocol/messages/16-list-groups.ts'
+import { deleteTopicsApi } from '../protocol/messages/20-delete-topics.ts'
+import { deleteGroupsApi } from '../protocol/messages/42-delete-groups.ts'
+import { consumerGroupHeartbeatApi } from '../protocol/messages/68-consumer-group-heartbeat.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
 import { TestCluster, TestConnection } from '../testing/test-cluster.ts'
-
-const JOIN = [joinGroupRequest, joinGroupResponse] as const
-const SYNC = [syncGroupRequest, syncGroupResponse] as const
-const HEARTBEAT = [heartbeatRequest, heartbeatResponse] as const
-const COMMIT = [offsetCommitRequest, offsetCommitResponse] as const
-const FETCH = [offsetFetchRequest, offsetFetchResponse] as const
 
 /** Groups as clients meet them, through the codec, the coordinator and the log. */
 describe('groups', () => {
@@ -51,7 +42,7 @@ describe('groups', () => {
 
   async function loaded(groupId: string): Promise<void> {
     for (;;) {
-      const { groups } = await cluster.call(FETCH, 9, { groups: [{ groupId, topics: [] }] })
+      const { groups } = await cluster.call(offsetFetchApi, 9, { groups: [{ groupId, topics: [] }] })
       if (groups[0]?.errorCode === ErrorCode.NONE) return
       assert.equal(groups[0]?.errorCode, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS)
       await new Promise((resolve) => setImmediate(resolve))
@@ -61,7 +52,7 @@ describe('groups', () => {
   beforeEach(async () => {
     await start()
     await cluster.createTopic('t', { partitions: 4 })
-    const { coordinators } = await cluster.call([findCoordinatorRequest, findCoordinatorResponse], 6, {
+    const { coordinators } = await cluster.call(findCoordinatorApi, 6, {
       keyType: 0,
       coordinatorKeys: ['g'],
     })
@@ -93,21 +84,21 @@ describe('groups', () => {
       protocols: [{ name: 'range', metadata: subscription('t') }],
       ...more,
     }
-    const response = await cluster.call(JOIN, 9, request, new TestConnection())
+    const response = await cluster.call(joinGroupApi, 9, request, new TestConnection())
     if (response.errorCode !== ErrorCode.MEMBER_ID_REQUIRED) return response
-    return await cluster.call(JOIN, 9, { ...request, memberId: response.memberId }, new TestConnection())
+    return await cluster.call(joinGroupApi, 9, { ...request, memberId: response.memberId }, new TestConnection())
   }
 
   const sync = (memberId: string, generationId: number, assignments: { memberId: string; assignment: Buffer }[] = []) =>
     cluster.call(
-      SYNC,
+      syncGroupApi,
       5,
       { groupId: 'g', memberId, generationId, protocolType: 'consumer', protocolName: 'range', assignments },
       new TestConnection(),
     )
 
   const commit = async (offset: number, member: { memberId?: string; generationIdOrMemberEpoch?: number } = {}) => {
-    const { topics } = await cluster.call(COMMIT, 9, {
+    const { topics } = await cluster.call(offsetCommitApi, 9, {
       groupId: 'g',
       ...member,
       topics: [{ name: 't', partitions: [{ partitionIndex: 0, committedOffset: offset, committedMetadata: 'm' }] }],
@@ -116,7 +107,7 @@ describe('groups', () => {
   }
 
   const committed = async (): Promise<number | bigint | undefined> => {
-    const { groups } = await cluster.call(FETCH, 9, {
+    const { groups } = await cluster.call(offsetFetchApi, 9, {
       groups: [{ groupId: 'g', topics: [{ name: 't', partitionIndexes: [0] }] }],
     })
     return groups[0]?.topics[0]?.partitions[0]?.committedOffset
@@ -134,7 +125,7 @@ describe('groups', () => {
     const synced = await sync(memberId, generationId, [{ memberId, assignment: Buffer.from('assigned') }])
     assert.equal(synced.errorCode, ErrorCode.NONE)
     assert.deepEqual(synced.assignment, Buffer.from('assigned'))
-    assert.deepEqual(await cluster.call(HEARTBEAT, 4, { groupId: 'g', generationId, memberId }), {
+    assert.deepEqual(await cluster.call(heartbeatApi, 4, { groupId: 'g', generationId, memberId }), {
       throttleTimeMs: 0,
       errorCode: ErrorCode.NONE,
     })
@@ -143,7 +134,7 @@ describe('groups', () => {
     assert.equal(await committed(), 7)
     assert.equal(await commit(9, { ...as, generationIdOrMemberEpoch: generationId + 1 }), ErrorCode.ILLEGAL_GENERATION)
     assert.equal(await commit(9, { ...as, memberId: 'stranger' }), ErrorCode.UNKNOWN_MEMBER_ID)
-    const left = await cluster.call([leaveGroupRequest, leaveGroupResponse], 5, {
+    const left = await cluster.call(leaveGroupApi, 5, {
       groupId: 'g',
       members: [{ memberId }],
     })
@@ -156,7 +147,7 @@ describe('groups', () => {
     await sync(first.memberId, first.generationId, [{ memberId: first.memberId, assignment: Buffer.from('all') }])
     const secondJoins = join()
     for (;;) {
-      const { errorCode } = await cluster.call(HEARTBEAT, 4, { groupId: 'g', ...first })
+      const { errorCode } = await cluster.call(heartbeatApi, 4, { groupId: 'g', ...first })
       if (errorCode === ErrorCode.REBALANCE_IN_PROGRESS) break
       assert.equal(errorCode, ErrorCode.NONE)
     }
@@ -182,10 +173,10 @@ describe('groups', () => {
     await commit(5, { memberId, generationIdOrMemberEpoch: generationId })
     await restart()
     assert.equal(await committed(), 5)
-    const { groups } = await cluster.call([describeGroupsRequest, describeGroupsResponse], 6, { groups: ['g'] })
+    const { groups } = await cluster.call(describeGroupsApi, 6, { groups: ['g'] })
     assert.equal(groups[0]?.groupState, 'Stable')
     assert.equal(groups[0].members[0]?.memberAssignment.toString(), 'assigned')
-    const { errorCode } = await cluster.call(HEARTBEAT, 4, { groupId: 'g', generationId, memberId })
+    const { errorCode } = await cluster.call(heartbeatApi, 4, { groupId: 'g', generationId, memberId })
     assert.equal(errorCode, ErrorCode.NONE)
   })
 
@@ -194,11 +185,11 @@ describe('groups', () => {
     await cluster.close()
     await start(held.disk, { 'offsets.commit.timeout.ms': '20' })
     await cluster.createTopic('t')
-    await cluster.call([findCoordinatorRequest, findCoordinatorResponse], 6, { keyType: 0, coordinatorKeys: ['g'] })
+    await cluster.call(findCoordinatorApi, 6, { keyType: 0, coordinatorKeys: ['g'] })
     await loaded('g')
     held.isHeld = ({ operation }) => operation === 'datasync'
     const errorCode = await commit(7)
-    const { groups } = await cluster.call(FETCH, 8, { groups: [{ groupId: 'g', topics: null }] })
+    const { groups } = await cluster.call(offsetFetchApi, 8, { groups: [{ groupId: 'g', topics: null }] })
     held.release()
     assert.equal(errorCode, ErrorCode.COORDINATOR_NOT_AVAILABLE)
     assert.equal(groups[0]?.errorCode, ErrorCode.NOT_COORDINATOR)
@@ -228,12 +219,12 @@ describe('groups', () => {
     const more = { 'offsets.topic.num.partitions': '3', 'replica.fetch.wait.max.ms': '50' }
     cluster = await TestCluster.start({ brokers: 3, config: { ...config, ...more } })
     await cluster.createTopic('t')
-    await cluster.call([findCoordinatorRequest, findCoordinatorResponse], 6, { keyType: 0, coordinatorKeys: ['a'] })
+    await cluster.call(findCoordinatorApi, 6, { keyType: 0, coordinatorKeys: ['a'] })
     const groupId = ['a', 'b', 'c'].find((id) => cluster.broker.groups.coordinatorOf(id) === 0)
     assert.ok(groupId !== undefined)
     await loaded(groupId)
     const { memberId, generationId } = await join('', { groupId })
-    const heartbeat = async () => (await cluster.call(HEARTBEAT, 4, { groupId, generationId, memberId })).errorCode
+    const heartbeat = async () => (await cluster.call(heartbeatApi, 4, { groupId, generationId, memberId })).errorCode
     assert.equal(await heartbeat(), ErrorCode.NONE)
     for (const { replication } of cluster.brokers.slice(1)) replication.close()
     const partition = cluster.broker.replicas.partition(GROUP_METADATA_TOPIC, groupPartition(groupId, 3))
@@ -243,7 +234,7 @@ describe('groups', () => {
 
   it('end no broker by a time that is none', async () => {
     const heartbeat = (memberId: string, more: object = {}) =>
-      cluster.call([consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse], 1, {
+      cluster.call(consumerGroupHeartbeatApi, 1, {
         groupId: 'g',
         memberId,
         memberEpoch: 0,
@@ -263,12 +254,12 @@ describe('groups', () => {
     await commit(1)
     // Other shards of the new topic may still be loading.
     for (;;) {
-      const { errorCode } = await cluster.call([listGroupsRequest, listGroupsResponse], 5, {})
+      const { errorCode } = await cluster.call(listGroupsApi, 5, {})
       if (errorCode !== ErrorCode.COORDINATOR_LOAD_IN_PROGRESS) break
       await new Promise((resolve) => setImmediate(resolve))
     }
     const list = async (filters: object = {}) => {
-      const { groups, errorCode } = await cluster.call([listGroupsRequest, listGroupsResponse], 5, filters)
+      const { groups, errorCode } = await cluster.call(listGroupsApi, 5, filters)
       assert.equal(errorCode, ErrorCode.NONE)
       return groups.map(({ groupId, groupState, groupType }) => `${groupId} ${groupState} ${groupType}`)
     }
@@ -276,7 +267,7 @@ describe('groups', () => {
     assert.deepEqual(await list({ statesFilter: ['EMPTY'], typesFilter: ['Classic'] }), ['g Empty classic'])
     assert.deepEqual(await list({ statesFilter: ['Stable'] }), [])
     assert.deepEqual(await list({ typesFilter: ['consumer'] }), [])
-    const { results } = await cluster.call([deleteGroupsRequest, deleteGroupsResponse], 2, {
+    const { results } = await cluster.call(deleteGroupsApi, 2, {
       groupsNames: ['g', 'unknown'],
     })
     assert.deepEqual(
@@ -291,7 +282,7 @@ describe('groups', () => {
 
   it('lose the offsets of a topic with it, and not a moment before', async () => {
     await commit(4)
-    await cluster.call([deleteTopicsRequest, deleteTopicsResponse], 5, { topicNames: ['t'], timeoutMs: 5000 })
+    await cluster.call(deleteTopicsApi, 5, { topicNames: ['t'], timeoutMs: 5000 })
     await cluster.createTopic('t', { partitions: 4 })
     while ((await committed()) !== -1) await new Promise((resolve) => setImmediate(resolve))
     await commit(1)
@@ -301,7 +292,7 @@ describe('groups', () => {
   })
 
   it('have a topic that clients see as internal and may not write to', async () => {
-    const { responses } = await cluster.call([produceRequest, produceResponse], 9, {
+    const { responses } = await cluster.call(produceApi, 9, {
       acks: -1,
       timeoutMs: 1000,
       topicData: [{ name: '__consumer_offsets', partitionData: [{ index: 0, records: Buffer.alloc(0) }] }],

@@ -3,18 +3,15 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
 import { brokerObjectName } from '../../crds/types/broker.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
-import { fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../protocol/messages/02-list-offsets.ts'
-import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts'
-import { deleteRecordsRequest, deleteRecordsResponse } from '../protocol/messages/21-delete-records.ts'
-import { describeAclsRequest, describeAclsResponse } from '../protocol/messages/29-describe-acls.ts'
-import { createAclsRequest, createAclsResponse } from '../protocol/messages/30-create-acls.ts'
-import { deleteAclsRequest, deleteAclsResponse } from '../protocol/messages/31-delete-acls.ts'
-import {
-  describeTopicPartitionsRequest,
-  describeTopicPartitionsResponse,
-} from '../protocol/messages/75-describe-topic-partitions.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
+import { fetchApi } from '../protocol/messages/01-fetch.ts'
+import { listOffsetsApi } from '../protocol/messages/02-list-offsets.ts'
+import { metadataApi } from '../protocol/messages/03-metadata.ts'
+import { deleteRecordsApi } from '../protocol/messages/21-delete-records.ts'
+import { describeAclsApi } from '../protocol/messages/29-describe-acls.ts'
+import { createAclsApi } from '../protocol/messages/30-create-acls.ts'
+import { deleteAclsApi } from '../protocol/messages/31-delete-acls.ts'
+import { describeTopicPartitionsApi } from '../protocol/messages/75-describe-topic-partitions.ts'
 import { batchOf } from '../storage/testing/log-fixture.ts'
 import { TEST_LISTENER, TestCluster } from '../testing/test-cluster.ts'
 
@@ -25,13 +22,13 @@ describe('compatibility with Kafka in edge cases', () => {
   async function produce(count: number, broker = cluster.broker) {
     const topicData = [{ name: 't', partitionData: [{ index: 0, records: batchOf(count, { timestamp: Date.now() }) }] }]
     const body = { acks: -1, timeoutMs: 5000, topicData }
-    const { responses } = await cluster.call([produceRequest, produceResponse], 9, body, undefined, broker)
+    const { responses } = await cluster.call(produceApi, 9, body, undefined, broker)
     return responses[0]?.partitionResponses[0]?.errorCode
   }
 
   async function fetch(version: number, position: { fetchOffset: number; lastFetchedEpoch?: number }) {
     const topics = [{ topic: 't', partitions: [{ partition: 0, partitionMaxBytes: 1000, ...position }] }]
-    const { responses } = await cluster.call([fetchRequest, fetchResponse], version, {
+    const { responses } = await cluster.call(fetchApi, version, {
       maxWaitMs: 0,
       minBytes: 1,
       topics,
@@ -61,9 +58,9 @@ describe('compatibility with Kafka in edge cases', () => {
       ...allowRead,
     }
     for (const version of [1, 2, 3]) {
-      const described = await cluster.call([describeAclsRequest, describeAclsResponse], version, filter)
-      const created = await cluster.call([createAclsRequest, createAclsResponse], version, { creations: [acl, acl] })
-      const deleted = await cluster.call([deleteAclsRequest, deleteAclsResponse], version, {
+      const described = await cluster.call(describeAclsApi, version, filter)
+      const created = await cluster.call(createAclsApi, version, { creations: [acl, acl] })
+      const deleted = await cluster.call(deleteAclsApi, version, {
         filters: [filter, filter],
       })
       const errors = [described, ...created.results, ...deleted.filterResults].map(({ errorCode }) => errorCode)
@@ -80,9 +77,9 @@ describe('compatibility with Kafka in edge cases', () => {
     while (cluster.broker.metadata.aliveBrokers(TEST_LISTENER).length > 1) await sleep(1)
     const body = { topics: [{ name: 't' }] }
     const responses = [
-      await cluster.call([metadataRequest, metadataResponse], 6, body),
-      await cluster.call([metadataRequest, metadataResponse], 5, body),
-      await cluster.call([describeTopicPartitionsRequest, describeTopicPartitionsResponse], 0, {
+      await cluster.call(metadataApi, 6, body),
+      await cluster.call(metadataApi, 5, body),
+      await cluster.call(describeTopicPartitionsApi, 0, {
         ...body,
         cursor: null,
       }),
@@ -102,7 +99,7 @@ describe('compatibility with Kafka in edge cases', () => {
     const { leader, follower } = await startReplicated()
     const latest = async (replicaId: number, broker: typeof leader) => {
       const body = { replicaId, topics: [{ name: 't', partitions: [{ partitionIndex: 0, timestamp: -1 }] }] }
-      const { topics } = await cluster.call([listOffsetsRequest, listOffsetsResponse], 7, body, undefined, broker)
+      const { topics } = await cluster.call(listOffsetsApi, 7, body, undefined, broker)
       return [topics[0]?.partitions[0]?.errorCode, topics[0]?.partitions[0]?.offset]
     }
     assert.equal(await produce(3, leader), ErrorCode.NONE)
@@ -124,7 +121,7 @@ describe('compatibility with Kafka in edge cases', () => {
     assert.deepEqual([diverged.errorCode, diverged.divergingEpoch.endOffset], [ErrorCode.NONE, 3])
     assert.equal((await fetch(12, { fetchOffset: 4, lastFetchedEpoch: 99 })).errorCode, ErrorCode.OFFSET_OUT_OF_RANGE)
     const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset: 2 }] }]
-    await cluster.call([deleteRecordsRequest, deleteRecordsResponse], 2, { topics, timeoutMs: 5000 })
+    await cluster.call(deleteRecordsApi, 2, { topics, timeoutMs: 5000 })
     assert.equal((await fetch(12, { fetchOffset: 1, lastFetchedEpoch: 1 })).errorCode, ErrorCode.OFFSET_OUT_OF_RANGE)
   })
 

@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import { TestCluster, TestConnection } from '../testing/test-cluster.ts'
 
-const PRODUCE = [produceRequest, produceResponse] as const
 const PARTITIONS = 300
 
 describe('replication of many partitions', function () {
@@ -23,7 +22,7 @@ describe('replication of many partitions', function () {
     const answers = Array.from(byLeader, async ([leader, led]) => {
       const topicData = [{ name: 't', partitionData: led.map((index) => ({ index, records })) }]
       const body = { acks: -1, timeoutMs: 10_000, topicData }
-      const { responses } = await cluster.call(PRODUCE, 9, body, new TestConnection(), cluster.brokers[leader])
+      const { responses } = await cluster.call(produceApi, 9, body, new TestConnection(), cluster.brokers[leader])
       return responses.flatMap(({ partitionResponses }) => partitionResponses)
     })
     for (const { errorCode } of (await Promise.all(answers)).flat()) assert.equal(errorCode, 0)

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
 import { waitFor } from '../../common/testing/wait.ts'
 import { errorInfo } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
 
@@ -20,7 +20,7 @@ describe('the batches that an idempotent producer has in flight', () => {
       const record = { key: null, value, timestamp: Date.now() }
       const records = encodeBatch({ producerId, producerEpoch, baseSequence, records: [record] })
       const body = { acks: -1, timeoutMs: 5000, topicData: [{ name: 't', partitionData: [{ index: 0, records }] }] }
-      const { responses } = await cluster.call([produceRequest, produceResponse], 9, body)
+      const { responses } = await cluster.call(produceApi, 9, body)
       errors.push(errorInfo(responses[0]?.partitionResponses[0]?.errorCode ?? -1).name)
     }
     return errors

@@ -1,18 +1,14 @@
 import assert from 'node:assert/strict'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse, type ProduceResponse } from '../protocol/messages/00-produce.ts'
-import { fetchRequest, fetchResponse, type FetchResponse } from '../protocol/messages/01-fetch.ts'
-import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts'
-import { createTopicsRequest, createTopicsResponse } from '../protocol/messages/19-create-topics.ts'
-import { createPartitionsRequest, createPartitionsResponse } from '../protocol/messages/37-create-partitions.ts'
+import { produceApi, type ProduceResponse } from '../protocol/messages/00-produce.ts'
+import { fetchApi, type FetchResponse } from '../protocol/messages/01-fetch.ts'
+import { metadataApi } from '../protocol/messages/03-metadata.ts'
+import { createTopicsApi } from '../protocol/messages/19-create-topics.ts'
+import { createPartitionsApi } from '../protocol/messages/37-create-partitions.ts'
+import { describeClientQuotasApi } from '../protocol/messages/48-describe-client-quotas.ts'
 import {
-  describeClientQuotasRequest,
-  describeClientQuotasResponse,
-} from '../protocol/messages/48-describe-client-quotas.ts'
-import {
-  alterClientQuotasRequest,
-  alterClientQuotasResponse,
+  alterClientQuotasApi,
   type AlterClientQuotasRequestInput,
 } from '../protocol/messages/49-alter-client-quotas.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
@@ -35,7 +31,7 @@ describe('quotas of clients', () => {
     ops: Entry['ops'],
     validateOnly = false,
   ): Promise<[errorCode: number | undefined, message: string | null | undefined]> {
-    const { entries } = await cluster.call([alterClientQuotasRequest, alterClientQuotasResponse], 1, {
+    const { entries } = await cluster.call(alterClientQuotasApi, 1, {
       entries: [{ entity, ops }],
       validateOnly,
     })
@@ -43,7 +39,7 @@ describe('quotas of clients', () => {
   }
 
   async function describeQuotas(filters: readonly Filter[], strict = false): Promise<string[] | number> {
-    const { errorCode, entries } = await cluster.call([describeClientQuotasRequest, describeClientQuotasResponse], 1, {
+    const { errorCode, entries } = await cluster.call(describeClientQuotasApi, 1, {
       components: filters.map(([entityType, matchType, match]) => ({ entityType, matchType, match })),
       strict,
     })
@@ -59,7 +55,7 @@ describe('quotas of clients', () => {
   const produce = (bytes: number, connection = new TestConnection()): Promise<ProduceResponse> => {
     const records = encodeBatch({ records: [{ key: null, value: 'x'.repeat(bytes), timestamp: Date.now() }] })
     return cluster.call(
-      [produceRequest, produceResponse],
+      produceApi,
       9,
       { acks: -1, timeoutMs: 5000, topicData: [{ name: 't', partitionData: [{ index: 0, records }] }] },
       connection,
@@ -68,7 +64,7 @@ describe('quotas of clients', () => {
 
   const fetch = (connection: TestConnection, session: object = {}): Promise<FetchResponse> =>
     cluster.call(
-      [fetchRequest, fetchResponse],
+      fetchApi,
       12,
       {
         maxWaitMs: 0,
@@ -178,7 +174,7 @@ describe('quotas of clients', () => {
     const connection = new TestConnection()
     const records = encodeBatch({ records: [{ key: null, value: 'x'.repeat(100), timestamp: Date.now() }] })
     const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }]
-    await cluster.send(produceRequest, 9, { acks: 0, timeoutMs: 5000, topicData }, connection)
+    await cluster.send(produceApi.request, 9, { acks: 0, timeoutMs: 5000, topicData }, connection)
     assert.ok(connection.throttledMs > 1000, String(connection.throttledMs))
   })
 
@@ -213,12 +209,7 @@ describe('quotas of clients', () => {
     await alter(ALL_USERS, [{ key: 'request_percentage', value: 0.000001 }])
     const call = async (version: number): Promise<[number, boolean]> => {
       const connection = new TestConnection()
-      const { throttleTimeMs } = await cluster.call(
-        [metadataRequest, metadataResponse],
-        version,
-        { topics: [] },
-        connection,
-      )
+      const { throttleTimeMs } = await cluster.call(metadataApi, version, { topics: [] }, connection)
       return [throttleTimeMs, connection.throttledMs > 0]
     }
     assert.deepEqual(await call(12), [1000, true])
@@ -229,7 +220,7 @@ describe('quotas of clients', () => {
     cluster = await TestCluster.start()
     await alter(ALL_USERS, [{ key: 'controller_mutation_rate', value: 0.1 }])
     const create = (version: number, name: string) =>
-      cluster.call([createTopicsRequest, createTopicsResponse], version, {
+      cluster.call(createTopicsApi, version, {
         topics: [{ name, numPartitions: 5, replicationFactor: 1 }],
         timeoutMs: 5000,
       })
@@ -247,7 +238,7 @@ describe('quotas of clients', () => {
     cluster = await TestCluster.start()
     await alter(ALL_USERS, [{ key: 'controller_mutation_rate', value: 0.1 }])
     const topics = ['a', 'b', 'c', 'd'].map((name) => ({ name }))
-    const answer = await cluster.call([metadataRequest, metadataResponse], 12, { topics, allowAutoTopicCreation: true })
+    const answer = await cluster.call(metadataApi, 12, { topics, allowAutoTopicCreation: true })
     assert.deepEqual(
       answer.topics.map(({ errorCode }) => errorCode),
       [ErrorCode.NONE, ErrorCode.NONE, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION],
@@ -258,7 +249,7 @@ describe('quotas of clients', () => {
     cluster = await TestCluster.start()
     await cluster.createTopic('__consumer_offsets')
     await alter(ALL_USERS, [{ key: 'controller_mutation_rate', value: 0.1 }])
-    const { results } = await cluster.call([createPartitionsRequest, createPartitionsResponse], 3, {
+    const { results } = await cluster.call(createPartitionsApi, 3, {
       topics: [{ name: '__consumer_offsets', count: 5, assignments: null }],
       timeoutMs: 5000,
     })

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { untilAsync } from '../../operator/controllers/testing/world.ts'
 import { partitionMetrics } from '../metrics/partition-metrics.ts'
-import { fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts'
+import { fetchApi } from '../protocol/messages/01-fetch.ts'
 import { baseOffsets } from '../storage/testing/log-fixture.ts'
 import { write } from '../storage/testing/transaction-fixture.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
@@ -29,13 +29,7 @@ describe('a partition with a committed, an aborted and an open transaction', () 
   it('is fetched up to the last stable offset from every replica', async () => {
     const topics = [{ topic: 't', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1e6 }] }]
     for (const broker of cluster.brokers) {
-      const { responses } = await cluster.call(
-        [fetchRequest, fetchResponse],
-        12,
-        { isolationLevel: 1, topics },
-        undefined,
-        broker,
-      )
+      const { responses } = await cluster.call(fetchApi, 12, { isolationLevel: 1, topics }, undefined, broker)
       const fetched = responses[0]?.partitions[0] ?? assert.fail('no partition')
       assert.deepEqual(fetched.abortedTransactions, [{ producerId: 1, firstOffset: 2 }])
       assert.deepEqual([fetched.lastStableOffset, baseOffsets(fetched.records ?? Buffer.alloc(0))], [4, [0, 1, 2, 3]])

@@ -2,24 +2,13 @@ import assert from 'node:assert/strict'
 import { partitionKey, type PartitionEntry } from '../../crds/types/partition-slice.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
-import { electLeadersRequest, electLeadersResponse } from '../protocol/messages/43-elect-leaders.ts'
-import {
-  alterPartitionReassignmentsRequest,
-  alterPartitionReassignmentsResponse,
-} from '../protocol/messages/45-alter-partition-reassignments.ts'
-import {
-  listPartitionReassignmentsRequest,
-  listPartitionReassignmentsResponse,
-} from '../protocol/messages/46-list-partition-reassignments.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
+import { electLeadersApi } from '../protocol/messages/43-elect-leaders.ts'
+import { alterPartitionReassignmentsApi } from '../protocol/messages/45-alter-partition-reassignments.ts'
+import { listPartitionReassignmentsApi } from '../protocol/messages/46-list-partition-reassignments.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import { partitionMetrics } from '../metrics/partition-metrics.ts'
 import { hostOf, TestCluster, TestConnection } from '../testing/test-cluster.ts'
-
-const PRODUCE = [produceRequest, produceResponse] as const
-const REASSIGN = [alterPartitionReassignmentsRequest, alterPartitionReassignmentsResponse] as const
-const LIST = [listPartitionReassignmentsRequest, listPartitionReassignmentsResponse] as const
-const ELECT = [electLeadersRequest, electLeadersResponse] as const
 
 describe('moves of replicas', function () {
   this.timeout(60_000)
@@ -57,7 +46,7 @@ describe('moves of replicas', function () {
     const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }]
     const body = { acks: -1, timeoutMs: 5000, topicData }
     const { responses } = await cluster.call(
-      PRODUCE,
+      produceApi,
       9,
       body,
       new TestConnection(),
@@ -72,18 +61,22 @@ describe('moves of replicas', function () {
     partitionIndex = 0,
   ): Promise<number> {
     const topics = [{ name: 't', partitions: [{ partitionIndex, replicas }] }]
-    const answer = await cluster.call(REASSIGN, 1, { topics, allowReplicationFactorChange, timeoutMs: 5000 })
+    const answer = await cluster.call(alterPartitionReassignmentsApi, 1, {
+      topics,
+      allowReplicationFactorChange,
+      timeoutMs: 5000,
+    })
     return answer.responses[0]?.partitions[0]?.errorCode ?? -1
   }
 
   async function listed(wanted: { name: string; partitionIndexes: number[] }[] | null = null): Promise<unknown> {
-    const { topics } = await cluster.call(LIST, 0, { topics: wanted, timeoutMs: 5000 })
+    const { topics } = await cluster.call(listPartitionReassignmentsApi, 0, { topics: wanted, timeoutMs: 5000 })
     return topics[0]?.partitions
   }
 
   async function elect(): Promise<number> {
     const topicPartitions = [{ topic: 't', partitions: [0] }]
-    const answer = await cluster.call(ELECT, 2, { topicPartitions, electionType: 0, timeoutMs: 5000 })
+    const answer = await cluster.call(electLeadersApi, 2, { topicPartitions, electionType: 0, timeoutMs: 5000 })
     return answer.replicaElectionResults[0]?.partitionResult[0]?.errorCode ?? -1
   }
 
@@ -101,7 +94,7 @@ describe('moves of replicas', function () {
     await start(2, 1)
     const target = entry().replicas[0] === 0 ? 1 : 0
     const topics = [{ name: 't', partitions: [{ partitionIndex: 0, replicas: [target] }] }]
-    const { responses } = await cluster.call(REASSIGN, 1, { topics, timeoutMs: -1 })
+    const { responses } = await cluster.call(alterPartitionReassignmentsApi, 1, { topics, timeoutMs: -1 })
     // It may have begun by then.
     const errorCode = responses[0]?.partitions[0]?.errorCode
     assert.ok(errorCode === ErrorCode.NONE || errorCode === ErrorCode.REQUEST_TIMED_OUT)

@@ -4,10 +4,10 @@ import { clientQuotaObjectName } from '../../crds/types/client-quota.ts'
 import { entryPointer, partitionKey, type PartitionEntry } from '../../crds/types/partition-slice.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse, type ProduceResponse } from '../protocol/messages/00-produce.ts'
-import { fetchRequest, fetchResponse, type FetchResponse } from '../protocol/messages/01-fetch.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../protocol/messages/02-list-offsets.ts'
-import { deleteRecordsRequest, deleteRecordsResponse } from '../protocol/messages/21-delete-records.ts'
+import { produceApi, type ProduceResponse } from '../protocol/messages/00-produce.ts'
+import { fetchApi, type FetchResponse } from '../protocol/messages/01-fetch.ts'
+import { listOffsetsApi } from '../protocol/messages/02-list-offsets.ts'
+import { deleteRecordsApi } from '../protocol/messages/21-delete-records.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import { decodeRecords } from '../protocol/records/record.ts'
 import * as recordBatch from '../protocol/records/record-batch.ts'
@@ -15,10 +15,6 @@ import type { Partition } from '../replication/partition.ts'
 import type { Broker } from '../broker.ts'
 import { hostOf, TestCluster, TestConnection } from '../testing/test-cluster.ts'
 
-const PRODUCE = [produceRequest, produceResponse] as const
-const FETCH = [fetchRequest, fetchResponse] as const
-const LIST_OFFSETS = [listOffsetsRequest, listOffsetsResponse] as const
-const DELETE_RECORDS = [deleteRecordsRequest, deleteRecordsResponse] as const
 const LATEST = -1
 
 type PartitionResult = ProduceResponse['responses'][number]['partitionResponses'][number]
@@ -67,7 +63,7 @@ describe('the data path of replicated partitions', function () {
     const records = encodeBatch({ records: values.map((value) => ({ key: null, value, timestamp: Date.now() })) })
     const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }]
     const body = { acks, timeoutMs, topicData }
-    const { responses } = await cluster.call(PRODUCE, 9, body, new TestConnection(), broker)
+    const { responses } = await cluster.call(produceApi, 9, body, new TestConnection(), broker)
     const result = responses[0]?.partitionResponses[0]
     assert.ok(result)
     return result
@@ -81,7 +77,7 @@ describe('the data path of replicated partitions', function () {
     const { topicId } = entry()
     const topics = [version >= 13 ? { topicId, partitions } : { topic: 't', partitions }]
     const body = { maxWaitMs, minBytes: 1, rackId, topics, ...(version >= 15 && { replicaState }) }
-    const { responses } = await cluster.call(FETCH, version, body, new TestConnection(), broker)
+    const { responses } = await cluster.call(fetchApi, version, body, new TestConnection(), broker)
     const result = responses[0]?.partitions[0]
     assert.ok(result)
     return result
@@ -334,7 +330,7 @@ describe('the data path of replicated partitions', function () {
     await change(({ leaderEpoch }) => ({ leaderEpoch: leaderEpoch + 1 }))
     const errorOf = async (version: number, timestamp = LATEST): Promise<number | undefined> => {
       const topics = [{ name: 't', partitions: [{ partitionIndex: 0, timestamp }] }]
-      const listed = await cluster.call(LIST_OFFSETS, version, { topics }, new TestConnection(), leader())
+      const listed = await cluster.call(listOffsetsApi, version, { topics }, new TestConnection(), leader())
       return listed.topics[0]?.partitions[0]?.errorCode
     }
     assert.equal(await errorOf(7), ErrorCode.OFFSET_NOT_AVAILABLE)
@@ -398,7 +394,7 @@ describe('the data path of replicated partitions', function () {
     await start({ 'replica.lag.time.max.ms': '10000' })
     const deleteBefore = async (offset: number, timeoutMs: number): Promise<[number, number]> => {
       const topics = [{ name: 't', partitions: [{ partitionIndex: 0, offset }] }]
-      const answer = await cluster.call(DELETE_RECORDS, 2, { timeoutMs, topics }, new TestConnection(), leader())
+      const answer = await cluster.call(deleteRecordsApi, 2, { timeoutMs, topics }, new TestConnection(), leader())
       const result = answer.topics[0]?.partitions[0]
       assert.ok(result)
       return [result.errorCode, result.lowWatermark]

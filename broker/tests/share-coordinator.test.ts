@@ -1,37 +1,19 @@
 import assert from 'node:assert/strict'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../protocol/messages/08-offset-commit.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts'
-import { joinGroupRequest, joinGroupResponse } from '../protocol/messages/11-join-group.ts'
-import { listGroupsRequest, listGroupsResponse } from '../protocol/messages/16-list-groups.ts'
-import { deleteGroupsRequest, deleteGroupsResponse } from '../protocol/messages/42-delete-groups.ts'
-import { offsetDeleteRequest, offsetDeleteResponse } from '../protocol/messages/47-offset-delete.ts'
-import {
-  consumerGroupHeartbeatRequest,
-  consumerGroupHeartbeatResponse,
-} from '../protocol/messages/68-consumer-group-heartbeat.ts'
-import {
-  shareGroupHeartbeatRequest,
-  shareGroupHeartbeatResponse,
-} from '../protocol/messages/76-share-group-heartbeat.ts'
-import { shareGroupDescribeRequest, shareGroupDescribeResponse } from '../protocol/messages/77-share-group-describe.ts'
-import {
-  readShareGroupStateRequest,
-  readShareGroupStateResponse,
-} from '../protocol/messages/84-read-share-group-state.ts'
-import {
-  describeShareGroupOffsetsRequest,
-  describeShareGroupOffsetsResponse,
-} from '../protocol/messages/90-describe-share-group-offsets.ts'
-import {
-  alterShareGroupOffsetsRequest,
-  alterShareGroupOffsetsResponse,
-} from '../protocol/messages/91-alter-share-group-offsets.ts'
-import {
-  deleteShareGroupOffsetsRequest,
-  deleteShareGroupOffsetsResponse,
-} from '../protocol/messages/92-delete-share-group-offsets.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
+import { offsetCommitApi } from '../protocol/messages/08-offset-commit.ts'
+import { findCoordinatorApi } from '../protocol/messages/10-find-coordinator.ts'
+import { joinGroupApi } from '../protocol/messages/11-join-group.ts'
+import { listGroupsApi } from '../protocol/messages/16-list-groups.ts'
+import { deleteGroupsApi } from '../protocol/messages/42-delete-groups.ts'
+import { offsetDeleteApi } from '../protocol/messages/47-offset-delete.ts'
+import { consumerGroupHeartbeatApi } from '../protocol/messages/68-consumer-group-heartbeat.ts'
+import { shareGroupHeartbeatApi } from '../protocol/messages/76-share-group-heartbeat.ts'
+import { shareGroupDescribeApi } from '../protocol/messages/77-share-group-describe.ts'
+import { readShareGroupStateApi } from '../protocol/messages/84-read-share-group-state.ts'
+import { describeShareGroupOffsetsApi } from '../protocol/messages/90-describe-share-group-offsets.ts'
+import { alterShareGroupOffsetsApi } from '../protocol/messages/91-alter-share-group-offsets.ts'
+import { deleteShareGroupOffsetsApi } from '../protocol/messages/92-delete-share-group-offsets.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import { connectionOf, startSecuredCluster } from '../testing/secured-cluster.ts'
 import { TestCluster, type TestConnection } from '../testing/test-cluster.ts'
@@ -47,30 +29,23 @@ describe("a share group's coordinator", () => {
   async function use(started: TestCluster, isEnabled = true): Promise<void> {
     cluster = started
     topicId = await cluster.createTopic('t')
-    await cluster.call([findCoordinatorRequest, findCoordinatorResponse], 6, { coordinatorKeys: ['g'] })
+    await cluster.call(findCoordinatorApi, 6, { coordinatorKeys: ['g'] })
     while (cluster.broker.groups.shardCounts.active === 0) await new Promise(setImmediate)
     while (isEnabled && !(await cluster.broker.features.request('share.version'))) continue
   }
 
   const heartbeat = async (memberEpoch = 0, caller?: TestConnection, groupId = 'g') => {
     const body = { groupId, memberId: 'm', memberEpoch, subscribedTopicNames: ['t'] }
-    return (await cluster.call([shareGroupHeartbeatRequest, shareGroupHeartbeatResponse], 1, body, caller)).errorCode
+    return (await cluster.call(shareGroupHeartbeatApi, 1, body, caller)).errorCode
   }
   const reset = async (topicNames: string[], caller?: TestConnection) => {
     const topics = topicNames.map((topicName) => ({ topicName, partitions: [{ partitionIndex: 0, startOffset: 2 }] }))
-    const { errorCode, responses } = await cluster.call(
-      [alterShareGroupOffsetsRequest, alterShareGroupOffsetsResponse],
-      0,
-      { groupId: 'g', topics },
-      caller,
-    )
+    const { errorCode, responses } = await cluster.call(alterShareGroupOffsetsApi, 0, { groupId: 'g', topics }, caller)
     return errorCode || responses.map(({ partitions }) => partitions[0]?.errorCode)
   }
   const offsets = async (topicNames: string[] | null, caller?: TestConnection) => {
     const groups = [{ groupId: 'g', topics: topicNames?.map((topicName) => ({ topicName, partitions: [0] })) ?? null }]
-    const [group] = (
-      await cluster.call([describeShareGroupOffsetsRequest, describeShareGroupOffsetsResponse], 1, { groups }, caller)
-    ).groups
+    const [group] = (await cluster.call(describeShareGroupOffsetsApi, 1, { groups }, caller)).groups
     return group?.topics.map(({ topicName, partitions: [first] }) => [
       topicName,
       first?.errorCode,
@@ -80,8 +55,7 @@ describe("a share group's coordinator", () => {
   }
   const commit = async (groupId: string) => {
     const body = { groupId, topics: [{ name: 't', partitions: [{ partitionIndex: 0 }] }] }
-    return (await cluster.call([offsetCommitRequest, offsetCommitResponse], 9, body)).topics[0]?.partitions[0]
-      ?.errorCode
+    return (await cluster.call(offsetCommitApi, 9, body)).topics[0]?.partitions[0]?.errorCode
   }
 
   it('has share.version finalized by the first group, and not before', async () => {
@@ -101,30 +75,30 @@ describe("a share group's coordinator", () => {
     assert.deepEqual([await heartbeat(), await heartbeat(-1), await commit('g')], [NONE, NONE, GROUP_ID_NOT_FOUND])
     const member = { groupId: 'g', rebalanceTimeoutMs: 1000 }
     const refusals = [
-      await cluster.call([joinGroupRequest, joinGroupResponse], 9, {
+      await cluster.call(joinGroupApi, 9, {
         ...member,
         sessionTimeoutMs: 10_000,
         protocolType: 'consumer',
         protocols: [{ name: 'range' }],
       }),
-      await cluster.call([consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse], 1, {
+      await cluster.call(consumerGroupHeartbeatApi, 1, {
         ...member,
         memberId: 'm',
         subscribedTopicNames: ['t'],
         topicPartitions: [],
       }),
-      await cluster.call([offsetDeleteRequest, offsetDeleteResponse], 0, { groupId: 'g' }),
+      await cluster.call(offsetDeleteApi, 0, { groupId: 'g' }),
     ]
     assert.deepEqual(
       refusals.map(({ errorCode }) => errorCode),
       [ErrorCode.INCONSISTENT_GROUP_PROTOCOL, GROUP_ID_NOT_FOUND, GROUP_ID_NOT_FOUND],
     )
-    const { groups } = await cluster.call([listGroupsRequest, listGroupsResponse], 5, { typesFilter: ['Share'] })
+    const { groups } = await cluster.call(listGroupsApi, 5, { typesFilter: ['Share'] })
     assert.deepEqual(
       groups.map((group) => ({ ...group })),
       [{ groupId: 'g', protocolType: 'share', groupState: 'Empty', groupType: 'share' }],
     )
-    await cluster.call([deleteGroupsRequest, deleteGroupsResponse], 2, { groupsNames: ['g'] })
+    await cluster.call(deleteGroupsApi, 2, { groupsNames: ['g'] })
     assert.deepEqual([await offsets(null), await commit('g')], [[], NONE])
   })
 
@@ -139,7 +113,7 @@ describe("a share group's coordinator", () => {
     const records = encodeBatch({
       records: Array.from({ length: 10 }, () => ({ timestamp: 1, key: null, value: 'v' })),
     })
-    await cluster.call([produceRequest, produceResponse], 9, {
+    await cluster.call(produceApi, 9, {
       acks: -1,
       timeoutMs: 5000,
       topicData: [{ name: 't', partitionData: [{ records }] }],
@@ -173,12 +147,7 @@ describe("a share group's coordinator", () => {
     )
     assert.equal(await heartbeat(0, app), TOPIC_AUTHORIZATION_FAILED)
     await heartbeat()
-    const { groups } = await cluster.call(
-      [shareGroupDescribeRequest, shareGroupDescribeResponse],
-      1,
-      { groupIds: ['g'] },
-      app,
-    )
+    const { groups } = await cluster.call(shareGroupDescribeApi, 1, { groupIds: ['g'] }, app)
     assert.deepEqual([groups[0]?.errorCode, groups[0]?.members], [TOPIC_AUTHORIZATION_FAILED, []])
     await heartbeat(-1)
     await world.grant([{}])
@@ -186,13 +155,13 @@ describe("a share group's coordinator", () => {
     assert.deepEqual(await offsets(null, app), [['t', NONE, 2, 0]])
     assert.deepEqual(await offsets(['secret'], app), [['secret', TOPIC_AUTHORIZATION_FAILED, -1, -1]])
     await cluster.call(
-      [deleteShareGroupOffsetsRequest, deleteShareGroupOffsetsResponse],
+      deleteShareGroupOffsetsApi,
       0,
       { groupId: 'g', topics: [{ topicName: 't' }, { topicName: 'secret' }] },
       app,
     )
     assert.deepEqual(await offsets(null), [['secret', NONE, 2, 0]])
-    const { results } = await cluster.call([readShareGroupStateRequest, readShareGroupStateResponse], 0, {
+    const { results } = await cluster.call(readShareGroupStateApi, 0, {
       groupId: 'g',
       topics: [{ topicId, partitions: [{}] }],
     })

@@ -3,20 +3,14 @@ import { untilAsync } from '../../operator/controllers/testing/world.ts'
 import { REPLICATION_LISTENER } from '../../crds/types/security-settings.ts'
 import { groupMetrics } from '../metrics/group-metrics.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
-import { fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts'
-import {
-  incrementalAlterConfigsRequest,
-  incrementalAlterConfigsResponse,
-} from '../protocol/messages/44-incremental-alter-configs.ts'
-import { alterClientQuotasRequest, alterClientQuotasResponse } from '../protocol/messages/49-alter-client-quotas.ts'
-import { shareFetchRequest, shareFetchResponse } from '../protocol/messages/78-share-fetch.ts'
-import { shareAcknowledgeRequest, shareAcknowledgeResponse } from '../protocol/messages/79-share-acknowledge.ts'
-import {
-  alterShareGroupOffsetsRequest,
-  alterShareGroupOffsetsResponse,
-} from '../protocol/messages/91-alter-share-group-offsets.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
+import { fetchApi } from '../protocol/messages/01-fetch.ts'
+import { findCoordinatorApi } from '../protocol/messages/10-find-coordinator.ts'
+import { incrementalAlterConfigsApi } from '../protocol/messages/44-incremental-alter-configs.ts'
+import { alterClientQuotasApi } from '../protocol/messages/49-alter-client-quotas.ts'
+import { shareFetchApi } from '../protocol/messages/78-share-fetch.ts'
+import { shareAcknowledgeApi } from '../protocol/messages/79-share-acknowledge.ts'
+import { alterShareGroupOffsetsApi } from '../protocol/messages/91-alter-share-group-offsets.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import { batchPositions } from '../protocol/records/record-batch.ts'
 import { decodeRecords } from '../protocol/records/record.ts'
@@ -58,7 +52,7 @@ describe('delivery to share groups', () => {
   async function produce(name: string, values: string[], connection = cluster.connection): Promise<number | undefined> {
     const records = encodeBatch({ records: values.map((value) => ({ timestamp: Date.now(), key: 'k', value })) })
     const request = { acks: -1, timeoutMs: 10_000, topicData: [{ name, partitionData: [{ records }] }] }
-    const { responses } = await cluster.call([produceRequest, produceResponse], 9, request, connection, leaderOf(name))
+    const { responses } = await cluster.call(produceApi, 9, request, connection, leaderOf(name))
     return responses[0]?.partitionResponses[0]?.errorCode
   }
 
@@ -66,11 +60,11 @@ describe('delivery to share groups', () => {
   async function startGroup(topicName: string, configs: Record<string, string> = {}, groupId = 'g'): Promise<void> {
     const entries = Object.entries(configs).map(([name, value]) => ({ name, value }))
     const resources = [{ resourceType: 32, resourceName: groupId, configs: entries }]
-    await cluster.call([incrementalAlterConfigsRequest, incrementalAlterConfigsResponse], 1, { resources })
+    await cluster.call(incrementalAlterConfigsApi, 1, { resources })
     await untilAsync(async () => {
-      await cluster.call([findCoordinatorRequest, findCoordinatorResponse], 3, { key: groupId })
+      await cluster.call(findCoordinatorApi, 3, { key: groupId })
       const request = { groupId, topics: [{ topicName, partitions: [{ startOffset: 0 }] }] }
-      const messages = [alterShareGroupOffsetsRequest, alterShareGroupOffsetsResponse] as const
+      const messages = alterShareGroupOffsetsApi
       const response = await cluster.call(messages, 0, request, undefined, leaderOf('__consumer_offsets'))
       return response.errorCode === NONE && response.responses[0]?.partitions[0]?.errorCode === NONE
     })
@@ -83,23 +77,17 @@ describe('delivery to share groups', () => {
       const batch = { firstOffset, lastOffset: firstOffset + acknowledgeTypes.length - 1, acknowledgeTypes }
       return [{ topicId, partitions: [{ acknowledgementBatches: acknowledgeTypes.length > 0 ? [batch] : [] }] }]
     }
-    const call = (changes: Input<typeof shareFetchRequest> = {}, broker = leaderOf(topic)) => {
+    const call = (changes: Input<typeof shareFetchApi.request> = {}, broker = leaderOf(topic)) => {
       const request = { groupId, memberId, maxWaitMs: 15_000, maxRecords: 100, topics: topicsOf(0, []), ...changes }
       const shareSessionEpoch = changes.shareSessionEpoch ?? epoch++
-      return cluster.call(
-        [shareFetchRequest, shareFetchResponse],
-        2,
-        { ...request, shareSessionEpoch },
-        connection,
-        broker,
-      )
+      return cluster.call(shareFetchApi, 2, { ...request, shareSessionEpoch }, connection, broker)
     }
     return {
       connection,
       call,
       topicsOf,
       /** Offsets and delivery counts, or the error. */
-      fetch: async (changes?: Input<typeof shareFetchRequest>) => {
+      fetch: async (changes?: Input<typeof shareFetchApi.request>) => {
         const { errorCode, responses } = await call(changes)
         const partition = responses[0]?.partitions[0]
         const ranges = partition?.acquiredRecords.map(
@@ -109,7 +97,7 @@ describe('delivery to share groups', () => {
       },
       acknowledge: async (firstOffset: number, types: number[], shareSessionEpoch = epoch++) => {
         const request = { groupId, memberId, shareSessionEpoch, topics: topicsOf(firstOffset, types) }
-        const messages = [shareAcknowledgeRequest, shareAcknowledgeResponse] as const
+        const messages = shareAcknowledgeApi
         const { errorCode, responses } = await cluster.call(messages, 2, request, connection, leaderOf(topic))
         return errorCode || responses[0]?.partitions[0]?.errorCode
       },
@@ -118,7 +106,7 @@ describe('delivery to share groups', () => {
 
   async function lettersIn(topic: string): Promise<Record<string, string | undefined>[]> {
     const topics = [{ topic, partitions: [{ partitionMaxBytes: 1e6 }] }]
-    const { responses } = await cluster.call([fetchRequest, fetchResponse], 12, { topics }, undefined, leaderOf(topic))
+    const { responses } = await cluster.call(fetchApi, 12, { topics }, undefined, leaderOf(topic))
     const records = responses[0]?.partitions[0]?.records ?? Buffer.alloc(0)
     return [...batchPositions(records)]
       .flatMap((position) => decodeRecords(records, position))
@@ -237,7 +225,7 @@ describe('delivery to share groups', () => {
     const entries = [
       { entity: [{ entityType: 'client-id', entityName: 'test' }], ops: [{ key: 'consumer_byte_rate', value: 10 }] },
     ]
-    await cluster.call([alterClientQuotasRequest, alterClientQuotasResponse], 1, { entries })
+    await cluster.call(alterClientQuotasApi, 1, { entries })
     const a = member('a')
     assert.deepEqual([await a.fetch(), a.connection.throttledMs], ['0-0x1', 0])
     assert.equal(await a.fetch({ topics: a.topicsOf(0, [Accept]) }), '')

@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { silentLogger, type Logger } from '../../common/logger.ts'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { fetchRequest, fetchResponse } from '../protocol/messages/01-fetch.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../protocol/messages/02-list-offsets.ts'
+import { fetchApi } from '../protocol/messages/01-fetch.ts'
+import { listOffsetsApi } from '../protocol/messages/02-list-offsets.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import { refreshRecordEnd } from '../replication/record-ends.ts'
 import type { UnifiedLog } from '../storage/log/unified-log.ts'
@@ -88,7 +88,7 @@ describe('tiered storage', function () {
   async function fetch(fetchOffset: number, maxWaitMs: number) {
     const partitions = [{ partition: 0, fetchOffset, partitionMaxBytes: 1_000_000 }]
     const body = { maxWaitMs, minBytes: 1, topics: [{ topic: 't', partitions }] }
-    const { responses } = await cluster.call([fetchRequest, fetchResponse], 12, body)
+    const { responses } = await cluster.call(fetchApi, 12, body)
     const { errorCode, records } = responses[0]?.partitions[0] ?? {}
     return { errorCode, sizeBytes: records?.length ?? 0 }
   }
@@ -103,7 +103,7 @@ describe('tiered storage', function () {
 
   async function offsetFor(timestamp: number) {
     const body = { replicaId: -1, topics: [{ name: 't', partitions: [{ partitionIndex: 0, timestamp }] }] }
-    const { topics } = await cluster.call([listOffsetsRequest, listOffsetsResponse], 11, body)
+    const { topics } = await cluster.call(listOffsetsApi, 11, body)
     assert.equal(topics[0]?.partitions[0]?.errorCode, 0)
     return topics[0].partitions[0].offset
   }
@@ -153,7 +153,7 @@ describe('tiered storage', function () {
     await whenOffloaded()
     objectStore.before = (call) => (call === 'read' ? new Promise(() => undefined) : undefined)
     const topics = ['t', 'u'].map((name) => ({ name, partitions: [{ partitionIndex: 0, timestamp: 0 }] }))
-    const response = await cluster.call([listOffsetsRequest, listOffsetsResponse], 11, {
+    const response = await cluster.call(listOffsetsApi, 11, {
       replicaId: -1,
       timeoutMs: 20,
       topics,

@@ -1,18 +1,17 @@
 import assert from 'node:assert/strict'
 import { waitFor } from '../../common/testing/wait.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../protocol/messages/08-offset-commit.ts'
-import { offsetFetchRequest, offsetFetchResponse } from '../protocol/messages/09-offset-fetch.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts'
-import { deleteTopicsRequest, deleteTopicsResponse } from '../protocol/messages/20-delete-topics.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
+import { offsetCommitApi } from '../protocol/messages/08-offset-commit.ts'
+import { offsetFetchApi } from '../protocol/messages/09-offset-fetch.ts'
+import { findCoordinatorApi } from '../protocol/messages/10-find-coordinator.ts'
+import { deleteTopicsApi } from '../protocol/messages/20-delete-topics.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import { ZERO_UUID } from '../protocol/wire/uuid.ts'
 import { connectionOf, startSecuredCluster, type SecuredCluster } from '../testing/secured-cluster.ts'
 
 const { NONE, UNKNOWN_TOPIC_ID, TOPIC_AUTHORIZATION_FAILED: DENIED } = ErrorCode
 const UNKNOWN = 'AAAAAAAAAAAAAAAAAAABAA'
-const OFFSET_FETCH = [offsetFetchRequest, offsetFetchResponse] as const
 
 describe('topics named by id', () => {
   const app = connectionOf('app')
@@ -24,17 +23,17 @@ describe('topics named by id', () => {
   const produce = async (...ids: string[]) => {
     const topicData = ids.map((topicId) => ({ topicId, partitionData: [{ records: batch() }] }))
     const body = { acks: -1, timeoutMs: 5000, topicData }
-    const { responses } = await world.cluster.call([produceRequest, produceResponse], 13, body, app)
+    const { responses } = await world.cluster.call(produceApi, 13, body, app)
     return Object.fromEntries(responses.map((each) => [each.topicId, each.partitionResponses[0]?.errorCode]))
   }
   const commit = async (...ids: string[]) => {
     const body = { groupId: 'g', topics: ids.map((topicId) => ({ topicId, partitions: [{ committedOffset: 7 }] })) }
-    const { topics } = await world.cluster.call([offsetCommitRequest, offsetCommitResponse], 10, body, app)
+    const { topics } = await world.cluster.call(offsetCommitApi, 10, body, app)
     return Object.fromEntries(topics.map(({ topicId, partitions }) => [topicId, partitions[0]?.errorCode]))
   }
   const committed = async (...ids: string[]) => {
     const topics = ids.length === 0 ? null : ids.map((topicId) => ({ topicId, partitionIndexes: [0] }))
-    const { groups } = await world.cluster.call(OFFSET_FETCH, 10, { groups: [{ groupId: 'g', topics }] }, app)
+    const { groups } = await world.cluster.call(offsetFetchApi, 10, { groups: [{ groupId: 'g', topics }] }, app)
     return Object.fromEntries(
       groups
         .flatMap((group) => group.topics)
@@ -47,7 +46,7 @@ describe('topics named by id', () => {
     id = await world.cluster.createTopic('t')
     hiddenId = await world.cluster.createTopic('hidden')
     await world.grant([{ operation: 'All' }, { resourceType: 'Group', name: 'g' }])
-    await world.cluster.call([findCoordinatorRequest, findCoordinatorResponse], 3, { key: 'g' })
+    await world.cluster.call(findCoordinatorApi, 3, { key: 'g' })
     await waitFor('the coordinator', 10_000, async () => (await committed(id))[id], 5)
   })
   afterEach(() => world.cluster.close())
@@ -72,7 +71,7 @@ describe('topics named by id', () => {
   it('never stand for a later topic of the same name', async () => {
     const { cluster } = world
     await commit(id)
-    await cluster.call([deleteTopicsRequest, deleteTopicsResponse], 5, { topicNames: ['t'], timeoutMs: 10_000 })
+    await cluster.call(deleteTopicsApi, 5, { topicNames: ['t'], timeoutMs: 10_000 })
     const nextId = await cluster.createTopic('t')
     const check = async (): Promise<void> => {
       assert.deepEqual(await produce(id), { [id]: UNKNOWN_TOPIC_ID })
@@ -90,7 +89,7 @@ describe('topics named by id', () => {
 
   it('are denied in every mention of a repeated group', async () => {
     const groups = [hiddenId, id].map((topicId) => ({ groupId: 'g', topics: [{ topicId, partitionIndexes: [0] }] }))
-    const response = await world.cluster.call(OFFSET_FETCH, 10, { groups }, app)
+    const response = await world.cluster.call(offsetFetchApi, 10, { groups }, app)
     assert.deepEqual(
       response.groups.map(({ topics }) => topics[0]?.partitions[0]?.errorCode),
       [DENIED, NONE],

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { metadataRequest, metadataResponse } from '../protocol/messages/03-metadata.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../protocol/messages/10-find-coordinator.ts'
-import { deleteTopicsRequest, deleteTopicsResponse } from '../protocol/messages/20-delete-topics.ts'
-import { createPartitionsRequest, createPartitionsResponse } from '../protocol/messages/37-create-partitions.ts'
+import { metadataApi } from '../protocol/messages/03-metadata.ts'
+import { findCoordinatorApi } from '../protocol/messages/10-find-coordinator.ts'
+import { deleteTopicsApi } from '../protocol/messages/20-delete-topics.ts'
+import { createPartitionsApi } from '../protocol/messages/37-create-partitions.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
 
 describe('the total limits on topics and partitions', () => {
@@ -15,11 +15,11 @@ describe('the total limits on topics and partitions', () => {
 
   it('count concurrent auto-creations, and free the place of a deleted topic', async () => {
     const topics = ['a', 'b', 'c', 'd'].map((name) => ({ name }))
-    await cluster.call([metadataRequest, metadataResponse], 12, { topics, allowAutoTopicCreation: true })
+    await cluster.call(metadataApi, 12, { topics, allowAutoTopicCreation: true })
     assert.deepEqual([...cluster.broker.metadata.topicNames()].sort(), ['a', 'b'])
     await assert.rejects(cluster.createTopic('c'), /44 The cluster would have 3 topics, but ottla.topics.max is 2/)
     await assert.rejects(cluster.createTopic('a'), /already exists/)
-    await cluster.call([deleteTopicsRequest, deleteTopicsResponse], 5, { topicNames: ['a'], timeoutMs: 10_000 })
+    await cluster.call(deleteTopicsApi, 5, { topicNames: ['a'], timeoutMs: 10_000 })
     await cluster.createTopic('c')
   })
 
@@ -28,12 +28,12 @@ describe('the total limits on topics and partitions', () => {
     await assert.rejects(cluster.createTopic('b', { partitions: 3 }), /ottla.partitions.max is 5/)
     const grow = async (count: number, validateOnly = false): Promise<number | undefined> => {
       const body = { topics: [{ name: 'a', count, assignments: null }], timeoutMs: 10_000, validateOnly }
-      return (await cluster.call([createPartitionsRequest, createPartitionsResponse], 3, body)).results[0]?.errorCode
+      return (await cluster.call(createPartitionsApi, 3, body)).results[0]?.errorCode
     }
     assert.equal(await grow(6, true), ErrorCode.POLICY_VIOLATION)
     assert.equal(await grow(6), ErrorCode.POLICY_VIOLATION)
     assert.equal(await grow(5), ErrorCode.NONE)
-    await cluster.call([findCoordinatorRequest, findCoordinatorResponse], 6, { keyType: 0, coordinatorKeys: ['g'] })
+    await cluster.call(findCoordinatorApi, 6, { keyType: 0, coordinatorKeys: ['g'] })
     assert.ok(cluster.broker.metadata.topicResource('__consumer_offsets'))
   })
 })

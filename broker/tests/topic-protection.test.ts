@@ -5,16 +5,10 @@ import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { GROUP_METADATA_TOPIC, topicObjectName } from '../../crds/types/topic.ts'
 import { annotate } from '../../store/annotations.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { deleteTopicsRequest, deleteTopicsResponse } from '../protocol/messages/20-delete-topics.ts'
-import { createPartitionsRequest, createPartitionsResponse } from '../protocol/messages/37-create-partitions.ts'
-import {
-  incrementalAlterConfigsRequest,
-  incrementalAlterConfigsResponse,
-} from '../protocol/messages/44-incremental-alter-configs.ts'
-import {
-  alterPartitionReassignmentsRequest,
-  alterPartitionReassignmentsResponse,
-} from '../protocol/messages/45-alter-partition-reassignments.ts'
+import { deleteTopicsApi } from '../protocol/messages/20-delete-topics.ts'
+import { createPartitionsApi } from '../protocol/messages/37-create-partitions.ts'
+import { incrementalAlterConfigsApi } from '../protocol/messages/44-incremental-alter-configs.ts'
+import { alterPartitionReassignmentsApi } from '../protocol/messages/45-alter-partition-reassignments.ts'
 import { PartitionDirectories } from '../storage/partition-directories.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
 
@@ -25,7 +19,7 @@ describe('topic protection', () => {
   afterEach(() => cluster.close())
 
   async function deleteTopic(name: string): Promise<number | undefined> {
-    const { responses } = await cluster.call([deleteTopicsRequest, deleteTopicsResponse], 5, {
+    const { responses } = await cluster.call(deleteTopicsApi, 5, {
       topicNames: [name],
       timeoutMs: 5000,
     })
@@ -38,18 +32,18 @@ describe('topic protection', () => {
     const { spec } = await cluster.store.patch('Topic', ref('t'), [
       { op: 'add', path: '/spec/adminAccess', value: 'ReadOnly' },
     ])
-    const grown = await cluster.call([createPartitionsRequest, createPartitionsResponse], 3, {
+    const grown = await cluster.call(createPartitionsApi, 3, {
       topics: [{ name: 't', count: 2, assignments: null }],
       timeoutMs: 5000,
       validateOnly: false,
     })
-    const altered = await cluster.call([incrementalAlterConfigsRequest, incrementalAlterConfigsResponse], 1, {
+    const altered = await cluster.call(incrementalAlterConfigsApi, 1, {
       resources: [
         { resourceType: 2, resourceName: 't', configs: [{ name: 'retention.ms', configOperation: 0, value: '1' }] },
       ],
       validateOnly: false,
     })
-    const moved = await cluster.call([alterPartitionReassignmentsRequest, alterPartitionReassignmentsResponse], 0, {
+    const moved = await cluster.call(alterPartitionReassignmentsApi, 0, {
       topics: [{ name: 't', partitions: [{ partitionIndex: 0, replicas: [0, 1] }] }],
       timeoutMs: 5000,
     })

@@ -7,18 +7,11 @@ import type { Marker } from '../coordinator/transaction/marker-writer.ts'
 import { TransactionVerifier } from '../coordinator/transaction/transaction-verifier.ts'
 import { addTransactionCoordinatorMetrics } from '../metrics/transaction-coordinator-metrics.ts'
 import { ErrorCode, errorInfo } from '../protocol/error-codes.ts'
-import { offsetFetchRequest, offsetFetchResponse } from '../protocol/messages/09-offset-fetch.ts'
-import { deleteTopicsRequest, deleteTopicsResponse } from '../protocol/messages/20-delete-topics.ts'
-import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../protocol/messages/27-write-txn-markers.ts'
-import {
-  describeTransactionsRequest,
-  describeTransactionsResponse,
-} from '../protocol/messages/65-describe-transactions.ts'
-import {
-  listTransactionsRequest,
-  listTransactionsResponse,
-  type ListTransactionsRequestInput,
-} from '../protocol/messages/66-list-transactions.ts'
+import { offsetFetchApi } from '../protocol/messages/09-offset-fetch.ts'
+import { deleteTopicsApi } from '../protocol/messages/20-delete-topics.ts'
+import { writeTxnMarkersApi } from '../protocol/messages/27-write-txn-markers.ts'
+import { describeTransactionsApi } from '../protocol/messages/65-describe-transactions.ts'
+import { listTransactionsApi, type ListTransactionsRequestInput } from '../protocol/messages/66-list-transactions.ts'
 import { readEndTransactionMarker } from '../protocol/records/control-record.ts'
 import { batchPositions, isControlBatch } from '../protocol/records/record-batch.ts'
 import { RecordCursor } from '../protocol/records/record.ts'
@@ -72,11 +65,7 @@ describe('transactions', () => {
   }
 
   async function describeId(producer: TestProducer, id = 'app') {
-    const { transactionStates } = await producer.callCoordinator(
-      [describeTransactionsRequest, describeTransactionsResponse],
-      0,
-      { transactionalIds: [id] },
-    )
+    const { transactionStates } = await producer.callCoordinator(describeTransactionsApi, 0, { transactionalIds: [id] })
     return transactionStates[0] ?? assert.fail()
   }
 
@@ -96,13 +85,7 @@ describe('transactions', () => {
         for (const index of [0, 1, 2]) assert.equal(await stable(index), 'v0 COMMIT v1 COMMIT v2 ABORT')
         assert.equal(producer.identity.producerEpoch, version === 2 ? 3 : 0)
         const body = { groupId: 'g', topics: null, requireStable: true }
-        const { topics } = await cluster.call(
-          [offsetFetchRequest, offsetFetchResponse],
-          7,
-          body,
-          undefined,
-          leader('__consumer_offsets'),
-        )
+        const { topics } = await cluster.call(offsetFetchApi, 7, body, undefined, leader('__consumer_offsets'))
         assert.equal(topics[0]?.partitions[0]?.committedOffset, 1)
       })
 
@@ -222,7 +205,7 @@ describe('transactions', () => {
     await cluster.createTopic('gone')
     await producer.send('gone', 0, 'a')
     await producer.send('t', 0, 'a')
-    await cluster.call([deleteTopicsRequest, deleteTopicsResponse], 5, { topicNames: ['gone'], timeoutMs: 5000 })
+    await cluster.call(deleteTopicsApi, 5, { topicNames: ['gone'], timeoutMs: 5000 })
     await producer.end(true)
     await reaches(producer, 'CompleteCommit')
     assert.equal(await stable(), 'a COMMIT')
@@ -232,8 +215,7 @@ describe('transactions', () => {
     const idle = await start(2, undefined, 'idle')
     const producer = await start(2)
     await producer.send('t', 0, 'a')
-    const list = (body: ListTransactionsRequestInput) =>
-      producer.callCoordinator([listTransactionsRequest, listTransactionsResponse], 2, body)
+    const list = (body: ListTransactionsRequestInput) => producer.callCoordinator(listTransactionsApi, 2, body)
     const ids = async (body: ListTransactionsRequestInput) =>
       (await list(body)).transactionStates.map(({ transactionalId }) => transactionalId).join()
     assert.equal(await ids({}), 'idle,app')
@@ -248,15 +230,9 @@ describe('transactions', () => {
     const markers = [{ ...producer.identity, topics: [{ name: 't', partitionIndexes: [0] }] }]
     cluster.connection.identity = ANONYMOUS
     const commit = { markers: [{ ...markers[0], transactionResult: true }] }
-    const refused = await cluster.call(
-      [writeTxnMarkersRequest, writeTxnMarkersResponse],
-      1,
-      commit,
-      undefined,
-      leader('t'),
-    )
+    const refused = await cluster.call(writeTxnMarkersApi, 1, commit, undefined, leader('t'))
     assert.equal(refused.markers[0]?.topics[0]?.partitions[0]?.errorCode, ErrorCode.CLUSTER_AUTHORIZATION_FAILED)
-    await cluster.call([writeTxnMarkersRequest, writeTxnMarkersResponse], 1, { markers }, undefined, leader('t'))
+    await cluster.call(writeTxnMarkersApi, 1, { markers }, undefined, leader('t'))
     assert.equal(await stable(), 'a ABORT')
   })
 

@@ -3,8 +3,8 @@ import { NO_LEADER, entryPointer, type PartitionEntry } from '../../crds/types/p
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import type { HealthProbe } from '../metadata/health-probe.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../protocol/messages/00-produce.ts'
-import { electLeadersRequest, electLeadersResponse } from '../protocol/messages/43-elect-leaders.ts'
+import { produceApi } from '../protocol/messages/00-produce.ts'
+import { electLeadersApi } from '../protocol/messages/43-elect-leaders.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import type { Broker } from '../broker.ts'
 import { hostOf, TestCluster, TestConnection } from '../testing/test-cluster.ts'
@@ -87,13 +87,7 @@ describe('elections by the ends of logs', function () {
       const records = encodeBatch({ records: [{ key: null, value, timestamp: Date.now() }] })
       const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }]
       const body = { acks, timeoutMs: 5000, topicData }
-      const answer = await cluster.call(
-        [produceRequest, produceResponse],
-        9,
-        body,
-        new TestConnection(),
-        broker(brokerId),
-      )
+      const answer = await cluster.call(produceApi, 9, body, new TestConnection(), broker(brokerId))
       const { errorCode } = answer.responses[0]?.partitionResponses[0] ?? {}
       if (errorCode === ErrorCode.NONE) return
       assert.equal(errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
@@ -104,7 +98,7 @@ describe('elections by the ends of logs', function () {
 
   async function elect(electionType: number): Promise<number | undefined> {
     const topicPartitions = [{ topic: 't', partitions: [0] }]
-    const messages = [electLeadersRequest, electLeadersResponse] as const
+    const messages = electLeadersApi
     const connection = new TestConnection()
     const { replicaElectionResults } = await cluster.call(
       messages,

@@ -3,15 +3,9 @@ import { pbkdf2Sync } from 'node:crypto'
 import type { UserSpec } from '../../crds/types/user.ts'
 import { matchesPassword } from '../../store/verifiers/scram-verifier.ts'
 import { ErrorCode, errorInfo } from '../protocol/error-codes.ts'
-import { describeAclsRequest, describeAclsResponse } from '../protocol/messages/29-describe-acls.ts'
-import {
-  describeUserScramCredentialsRequest,
-  describeUserScramCredentialsResponse,
-} from '../protocol/messages/50-describe-user-scram-credentials.ts'
-import {
-  alterUserScramCredentialsRequest,
-  alterUserScramCredentialsResponse,
-} from '../protocol/messages/51-alter-user-scram-credentials.ts'
+import { describeAclsApi } from '../protocol/messages/29-describe-acls.ts'
+import { describeUserScramCredentialsApi } from '../protocol/messages/50-describe-user-scram-credentials.ts'
+import { alterUserScramCredentialsApi } from '../protocol/messages/51-alter-user-scram-credentials.ts'
 import { ANY_ACL, startSecuredCluster, type SecuredCluster } from '../testing/secured-cluster.ts'
 
 describe('the ACL and SCRAM admin APIs', () => {
@@ -33,11 +27,7 @@ describe('the ACL and SCRAM admin APIs', () => {
     saltedPassword: pbkdf2Sync('secret', salt, 4096, 32 * mechanism, `sha${256 * mechanism}`),
   })
   const alter = async (body: object): Promise<string> => {
-    const { results } = await world.cluster.call(
-      [alterUserScramCredentialsRequest, alterUserScramCredentialsResponse],
-      0,
-      body,
-    )
+    const { results } = await world.cluster.call(alterUserScramCredentialsApi, 0, body)
     return results.map(({ errorCode }) => errorInfo(errorCode).name).join()
   }
 
@@ -80,7 +70,7 @@ describe('the ACL and SCRAM admin APIs', () => {
       [3, 'ab'],
       [4, ''],
     ] as const) {
-      const { resources } = await world.cluster.call([describeAclsRequest, describeAclsResponse], 3, {
+      const { resources } = await world.cluster.call(describeAclsApi, 3, {
         ...ANY_ACL,
         resourceNameFilter: 'ab',
         patternTypeFilter,
@@ -110,11 +100,7 @@ describe('the ACL and SCRAM admin APIs', () => {
         ),
       )
     }
-    const { results } = await world.cluster.call(
-      [describeUserScramCredentialsRequest, describeUserScramCredentialsResponse],
-      0,
-      { users: null },
-    )
+    const { results } = await world.cluster.call(describeUserScramCredentialsApi, 0, { users: null })
     assert.deepEqual(
       results.map(({ user, credentialInfos }) => [user, credentialInfos.length]),
       [['b', 2]],

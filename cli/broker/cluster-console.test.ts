@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { BrokerServer } from '../../broker/broker-server.ts'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
-import { describeClusterRequest, describeClusterResponse } from '../../broker/protocol/messages/60-describe-cluster.ts'
+import { describeClusterApi } from '../../broker/protocol/messages/60-describe-cluster.ts'
 import { waitFor } from '../../common/testing/wait.ts'
 import { createTopic } from './testing/requests.ts'
 import { SecuredPods } from './testing/secured-pods.ts'
@@ -67,7 +67,7 @@ describe('the console of two pods while they are secured', function () {
     assert.match(await call(0, 'reader', 'groups'), /Broker 1 has not restarted with security/)
     for (const listener of ['PLAINTEXT', 'TLS'] as const) {
       const client = await pods.connect(listener)
-      const { errorCode } = await client.call([describeClusterRequest, describeClusterResponse], 0, {
+      const { errorCode } = await client.call(describeClusterApi, 0, {
         consoleQuery: Buffer.from('{}'),
       })
       assert.equal(errorCode, ErrorCode.CLUSTER_AUTHORIZATION_FAILED)

@@ -17,7 +17,7 @@ import { BrokerConfig } from '../../config/resolve.ts'
 import { openLocalStore } from '../../store/local/local-store.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import type { ResourceStore } from '../../store/resource-store.ts'
-import { metadataRequest, metadataResponse } from '../../broker/protocol/messages/03-metadata.ts'
+import { metadataApi } from '../../broker/protocol/messages/03-metadata.ts'
 import { BrokerServer, defaultListener } from '../../broker/broker-server.ts'
 import { PeerClient } from '../../broker/network/peer-client.ts'
 import { startControllers, type Controllers } from '../../operator/controllers/controller-manager.ts'
@@ -130,7 +130,7 @@ describe('a broker in its pod', () => {
     await createClusterState()
     await start()
     const connection = new PeerClient({ clientId: 'test', maxFrameBytes: 1e6, timers }).connect({ host: HOST, port })
-    const api = { apiVersion: 9, request: metadataRequest, response: metadataResponse }
+    const api = { ...metadataApi, apiVersion: 9 }
     const request = { topics: [{ name: 'a' }, { name: 'b' }], allowAutoTopicCreation: false }
     await new Promise((resolve) => connection.send(api, request, 5000, resolve))
     connection.close()
@@ -221,7 +221,7 @@ describe('a broker in its pod', () => {
     const nodes = (at: number): Promise<string[]> =>
       new Promise((resolve, reject) => {
         const connection = peers.connect({ host: HOST, port: at })
-        const api = { apiVersion: 9, request: metadataRequest, response: metadataResponse }
+        const api = { ...metadataApi, apiVersion: 9 }
         connection.send(api, { topics: [] }, 5000, (outcome) => {
           connection.close()
           if (outcome.ok) resolve(outcome.response.brokers.map((node) => `${node.host}:${node.port}`))

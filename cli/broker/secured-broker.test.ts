@@ -3,7 +3,9 @@ import { randomBytes } from 'node:crypto'
 import { TLSSocket } from 'node:tls'
 import type { BrokerServer } from '../../broker/broker-server.ts'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
-import { AUTHENTICATE, HANDSHAKE, saslLogin } from '../../broker/testing/sasl-client.ts'
+import { saslHandshakeApi } from '../../broker/protocol/messages/17-sasl-handshake.ts'
+import { saslAuthenticateApi } from '../../broker/protocol/messages/36-sasl-authenticate.ts'
+import { saslLogin } from '../../broker/testing/sasl-client.ts'
 import { DAY_MS, fingerprintOf } from '../../common/certificates.ts'
 import { REPLICATION_NAME } from '../../crds/types/security-settings.ts'
 import type { UserSpec } from '../../crds/types/user.ts'
@@ -104,8 +106,8 @@ describe('a secured broker', () => {
       const client = await pods.connect('SASL')
       const authBytes = Buffer.from(`\0admin\0${password}`)
       const replies = [
-        client.call(HANDSHAKE, 1, { mechanism: 'PLAIN' }),
-        client.call(AUTHENTICATE, 1, { authBytes }),
+        client.call(saslHandshakeApi, 1, { mechanism: 'PLAIN' }),
+        client.call(saslAuthenticateApi, 1, { authBytes }),
         describeTopic(client),
       ]
       return (await Promise.all(replies))[2]
@@ -139,7 +141,7 @@ describe('a secured broker', () => {
 
   it('serves nothing in the middle of a reauthentication', async () => {
     const client = await loggedIn('PLAIN', 'admin', PASSWORD)
-    await client.send(frameOf(HANDSHAKE[0], 1, { mechanism: 'PLAIN' }))
+    await client.send(frameOf(saslHandshakeApi.request, 1, { mechanism: 'PLAIN' }))
     await client.nextFrame()
     await assert.rejects(describeTopic(client), CLOSED)
   })

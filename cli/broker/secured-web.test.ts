@@ -5,8 +5,8 @@ import { get } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { BrokerServer } from '../../broker/broker-server.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../../broker/protocol/messages/08-offset-commit.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../broker/protocol/messages/10-find-coordinator.ts'
+import { offsetCommitApi } from '../../broker/protocol/messages/08-offset-commit.ts'
+import { findCoordinatorApi } from '../../broker/protocol/messages/10-find-coordinator.ts'
 import { saslLogin } from '../../broker/testing/sasl-client.ts'
 import type { AclRule, UserSpec } from '../../crds/types/user.ts'
 import { waitFor } from '../../common/testing/wait.ts'
@@ -62,8 +62,8 @@ describe('the web console of a secured broker', function () {
     await createTopic(admin, 1)
     await produce(admin, Buffer.from('confidential'))
     await waitFor('a commit', 20_000, async () => {
-      await admin.call([findCoordinatorRequest, findCoordinatorResponse], 3, { key: 'g' })
-      const { topics } = await admin.call([offsetCommitRequest, offsetCommitResponse], 8, {
+      await admin.call(findCoordinatorApi, 3, { key: 'g' })
+      const { topics } = await admin.call(offsetCommitApi, 8, {
         groupId: 'g',
         topics: [{ name: 't', partitions: [{}] }],
       })

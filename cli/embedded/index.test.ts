@@ -4,8 +4,8 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../../broker/protocol/messages/00-produce.ts'
-import { metadataRequest, metadataResponse } from '../../broker/protocol/messages/03-metadata.ts'
+import { produceApi } from '../../broker/protocol/messages/00-produce.ts'
+import { metadataApi } from '../../broker/protocol/messages/03-metadata.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import { RawClient } from '../../broker/testing/raw-client.ts'
 import testing from './index.cts'
@@ -31,7 +31,7 @@ function produce(cluster: Cluster, brokerId: number): Promise<{ errorCode?: numb
   const records = encodeBatch({ records: [{ key: null, value: 'order', timestamp: Date.now() }] })
   const body = { acks: -1, timeoutMs: 15_000, topicData: [{ name: 'orders', partitionData: [{ index: 0, records }] }] }
   return withClient(cluster, brokerId, async (client) => {
-    const { responses } = await client.call([produceRequest, produceResponse], 9, body)
+    const { responses } = await client.call(produceApi, 9, body)
     const { errorCode = -1, baseOffset = -1 } = responses[0]?.partitionResponses[0] ?? {}
     return errorCode === ErrorCode.NONE ? { baseOffset } : { errorCode }
   })
@@ -39,7 +39,7 @@ function produce(cluster: Cluster, brokerId: number): Promise<{ errorCode?: numb
 
 function metadataAt(cluster: Cluster, brokerId: number): Promise<object> {
   return withClient(cluster, brokerId, async (client) => {
-    const { brokers, topics } = await client.call([metadataRequest, metadataResponse], 12, { topics: null })
+    const { brokers, topics } = await client.call(metadataApi, 12, { topics: null })
     const { leaderId, isrNodes = [] } = topics[0]?.partitions[0] ?? {}
     return { brokers: brokers.map(({ nodeId }) => nodeId), leaderId, isr: isrNodes.toSorted() }
   })

@@ -8,10 +8,10 @@ import { clusterStateRef } from '../../crds/types/cluster-state.ts'
 import { BrokerConfig } from '../../config/resolve.ts'
 import { openLocalStore, type LocalStore } from '../../store/local/local-store.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
-import { produceRequest, produceResponse } from '../../broker/protocol/messages/00-produce.ts'
-import { metadataRequest, metadataResponse } from '../../broker/protocol/messages/03-metadata.ts'
-import { createTopicsRequest, createTopicsResponse } from '../../broker/protocol/messages/19-create-topics.ts'
-import { electLeadersRequest, electLeadersResponse } from '../../broker/protocol/messages/43-elect-leaders.ts'
+import { produceApi } from '../../broker/protocol/messages/00-produce.ts'
+import { metadataApi } from '../../broker/protocol/messages/03-metadata.ts'
+import { createTopicsApi } from '../../broker/protocol/messages/19-create-topics.ts'
+import { electLeadersApi } from '../../broker/protocol/messages/43-elect-leaders.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import { BrokerServer, defaultListener } from '../../broker/broker-server.ts'
 import type { BrokersView, BrokerSummary } from '../../broker/web/api/brokers.ts'
@@ -118,7 +118,7 @@ describe('a failover in one process', function () {
 
   it('is seen over HTTP: leaders move, nothing acknowledged is lost, leaders come back', async () => {
     await withClient(async (client) => {
-      const { topics } = await client.call([createTopicsRequest, createTopicsResponse], 7, {
+      const { topics } = await client.call(createTopicsApi, 7, {
         topics: [{ name: TOPIC, numPartitions: PARTITIONS, replicationFactor: -1 }],
         timeoutMs: WAIT_MS,
       })
@@ -164,7 +164,7 @@ describe('a failover in one process', function () {
       })
       // They would come back by themselves, a minute later.
       await withClient(async (client) => {
-        const { errorCode } = await client.call([electLeadersRequest, electLeadersResponse], 2, {
+        const { errorCode } = await client.call(electLeadersApi, 2, {
           electionType: 0,
           topicPartitions: null,
           timeoutMs: WAIT_MS,
@@ -242,7 +242,7 @@ class Producer {
       if (leader === undefined) throw new Error('the leader is not known')
       const client = await this.#client(leader)
       const records = encodeBatch({ records: [{ timestamp: Date.now(), key: null, value }] })
-      const { responses } = await client.call([produceRequest, produceResponse], 9, {
+      const { responses } = await client.call(produceApi, 9, {
         acks: -1,
         timeoutMs: 5000,
         topicData: [{ name: TOPIC, partitionData: [{ index, records }] }],
@@ -269,7 +269,7 @@ class Producer {
     for (const brokerId of [0, 1, 2]) {
       try {
         const client = await this.#client(brokerId)
-        const { topics } = await client.call([metadataRequest, metadataResponse], 9, { topics: [{ name: TOPIC }] })
+        const { topics } = await client.call(metadataApi, 9, { topics: [{ name: TOPIC }] })
         this.#leaders = new Map(topics[0]?.partitions.map(({ partitionIndex, leaderId }) => [partitionIndex, leaderId]))
         return
       } catch {

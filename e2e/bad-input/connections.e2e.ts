@@ -1,8 +1,8 @@
 /** Clients that are slow, many, greedy, or gone. */
 import assert from 'node:assert/strict'
-import { produceRequest, produceResponse } from '../../broker/protocol/messages/00-produce.ts'
-import { fetchRequest } from '../../broker/protocol/messages/01-fetch.ts'
-import { apiVersionsRequest } from '../../broker/protocol/messages/18-api-versions.ts'
+import { produceApi } from '../../broker/protocol/messages/00-produce.ts'
+import { fetchApi } from '../../broker/protocol/messages/01-fetch.ts'
+import { apiVersionsApi } from '../../broker/protocol/messages/18-api-versions.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import { SeededRandom, randomInt } from '../../common/random.ts'
 import { sleep, waitFor } from '../../common/testing/wait.ts'
@@ -15,7 +15,7 @@ function batch(valueBytes: number): Buffer {
 
 function produceFrame(id: number, records: Buffer): Buffer {
   return frameOf(
-    produceRequest,
+    produceApi.request,
     9,
     { acks: -1, timeoutMs: 30_000, topicData: [{ name: TOPIC, partitionData: [{ records }] }] },
     id,
@@ -25,7 +25,7 @@ function produceFrame(id: number, records: Buffer): Buffer {
 function fetchFrame(id: number, maxWaitMs = 0): Buffer {
   const partitions = [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 0x7fffffff }]
   return frameOf(
-    fetchRequest,
+    fetchApi.request,
     12,
     { maxBytes: 0x7fffffff, minBytes: 1, maxWaitMs, sessionEpoch: -1, topics: [{ topic: TOPIC, partitions }] },
     id,
@@ -48,7 +48,7 @@ describe('connections', () => {
   it('stops reading from a client that fetches and never reads', async () => {
     const writer = await world().connect()
     for (let i = 0; i < 20; i++) {
-      await writer.call([produceRequest, produceResponse], 9, {
+      await writer.call(produceApi, 9, {
         acks: -1,
         timeoutMs: 30_000,
         topicData: [{ name: TOPIC, partitionData: [{ records: batch(1_000_000) }] }],
@@ -71,7 +71,7 @@ describe('connections', () => {
     const clients = await Promise.all(Array.from({ length: 30 }, () => world().connect({ isPaused: true })))
     await Promise.all(clients.map((client) => client.send(fetchFrame(1))))
     const other = await world().connect()
-    await other.send(frameOf(apiVersionsRequest, 0, {}))
+    await other.send(frameOf(apiVersionsApi.request, 0, {}))
     assert.ok(await other.nextFrame())
     await sleep(500)
     assert.ok(world().ottla.residentMib() < 1000, `${world().ottla.residentMib()} MiB are resident`)
@@ -87,14 +87,14 @@ describe('connections', () => {
     assert.ok(grown < 100, `2,000 connections take ${grown} MiB`)
     const last = clients.at(-1)
     assert.ok(last)
-    await last.send(frameOf(apiVersionsRequest, 0, {}))
+    await last.send(frameOf(apiVersionsApi.request, 0, {}))
     assert.ok(await last.nextFrame())
     await world().expectProblems()
   })
 
   it('survives connections that come and go, in the middle of anything', async () => {
     const random = new SeededRandom(5)
-    const frames = [produceFrame(1, batch(5000)), fetchFrame(2, 60_000), frameOf(apiVersionsRequest, 0, {})]
+    const frames = [produceFrame(1, batch(5000)), fetchFrame(2, 60_000), frameOf(apiVersionsApi.request, 0, {})]
     for (let round = 0; round < 40; round++) {
       await Promise.all(
         Array.from({ length: 25 }, async () => {
@@ -117,7 +117,7 @@ describe('connections', () => {
       const client = await world().connect()
       const body = { maxWaitMs: 0x7fffffff, minBytes: 0x7fffffff, maxBytes: 0x7fffffff, sessionEpoch: -1 }
       const topics = [{ topic: TOPIC, partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 0x7fffffff }] }]
-      await client.send(frameOf(fetchRequest, 12, { ...body, topics }))
+      await client.send(frameOf(fetchApi.request, 12, { ...body, topics }))
       client.socket.resetAndDestroy()
     }
     await world().expectProblems()
@@ -125,7 +125,7 @@ describe('connections', () => {
 
   it('bears many clients that send a byte now and then', async () => {
     const clients = await Promise.all(Array.from({ length: 200 }, () => world().connect()))
-    const frame = frameOf(apiVersionsRequest, 0, {})
+    const frame = frameOf(apiVersionsApi.request, 0, {})
     for (const byte of frame) {
       await Promise.all(clients.map((client) => client.send(Buffer.from([byte]))))
       await sleep(10)

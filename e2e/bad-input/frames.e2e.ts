@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { ApiKey } from '../../broker/protocol/api-keys.ts'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
 import { decodeMessage } from '../../broker/protocol/codec.ts'
-import { apiVersionsRequest, apiVersionsResponse } from '../../broker/protocol/messages/18-api-versions.ts'
+import { apiVersionsApi } from '../../broker/protocol/messages/18-api-versions.ts'
 import { allApiMessages } from '../../broker/protocol/registry.ts'
 import { Reader } from '../../broker/protocol/wire/reader.ts'
 import { SeededRandom } from '../../common/random.ts'
@@ -68,17 +68,17 @@ describe('frames', () => {
       }
     }
     await world().expectProblems(...lines)
-    for (const version of [apiVersionsRequest.versions.last + 1, 0x7fff, -1]) {
+    for (const version of [apiVersionsApi.request.versions.last + 1, 0x7fff, -1]) {
       const client = await world().connect()
       await client.send(framed(header(ApiKey.ApiVersions, version, 77)))
       const frame = await client.nextFrame()
       assert.ok(frame)
       assert.equal(frame.readInt32BE(0), 77)
-      const body = decodeMessage(apiVersionsResponse, 0, new Reader(frame, 4))
+      const body = decodeMessage(apiVersionsApi.response, 0, new Reader(frame, 4))
       assert.equal(body.errorCode, ErrorCode.UNSUPPORTED_VERSION)
       assert.ok(body.apiKeys.some(({ apiKey, maxVersion }) => apiKey === ApiKey.ApiVersions && maxVersion >= 4))
       // The client goes on with a version that it was told, on the same connection.
-      const answer = await client.call([apiVersionsRequest, apiVersionsResponse], 3, {
+      const answer = await client.call(apiVersionsApi, 3, {
         clientSoftwareName: 'bad-input',
         clientSoftwareVersion: '1',
       })
@@ -88,7 +88,7 @@ describe('frames', () => {
 
   it('keeps a frame that is sent byte by byte', async () => {
     const client = await world().connect()
-    for (const byte of frameOf(apiVersionsRequest, 0, {})) await client.send(Buffer.from([byte]))
+    for (const byte of frameOf(apiVersionsApi.request, 0, {})) await client.send(Buffer.from([byte]))
     assert.ok(await client.nextFrame())
     await world().expectProblems()
   })
@@ -102,7 +102,7 @@ describe('frames', () => {
 
   it('answers what was complete before a client ended its side', async () => {
     const client = await world().connect()
-    client.socket.end(frameOf(apiVersionsRequest, 0, {}))
+    client.socket.end(frameOf(apiVersionsApi.request, 0, {}))
     assert.ok(await client.nextFrame())
     await client.ended()
     await world().expectProblems()

@@ -4,34 +4,30 @@
  */
 import assert from 'node:assert/strict'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../../broker/protocol/messages/08-offset-commit.ts'
-import { offsetFetchRequest, offsetFetchResponse } from '../../broker/protocol/messages/09-offset-fetch.ts'
-import { joinGroupRequest, joinGroupResponse } from '../../broker/protocol/messages/11-join-group.ts'
-import { heartbeatRequest, heartbeatResponse } from '../../broker/protocol/messages/12-heartbeat.ts'
-import { leaveGroupRequest, leaveGroupResponse } from '../../broker/protocol/messages/13-leave-group.ts'
-import { syncGroupRequest, syncGroupResponse } from '../../broker/protocol/messages/14-sync-group.ts'
-import { listGroupsRequest, listGroupsResponse } from '../../broker/protocol/messages/16-list-groups.ts'
-import { deleteGroupsRequest, deleteGroupsResponse } from '../../broker/protocol/messages/42-delete-groups.ts'
-import {
-  consumerGroupHeartbeatRequest,
-  consumerGroupHeartbeatResponse,
-} from '../../broker/protocol/messages/68-consumer-group-heartbeat.ts'
+import { offsetCommitApi } from '../../broker/protocol/messages/08-offset-commit.ts'
+import { offsetFetchApi } from '../../broker/protocol/messages/09-offset-fetch.ts'
+import { joinGroupApi } from '../../broker/protocol/messages/11-join-group.ts'
+import { heartbeatApi } from '../../broker/protocol/messages/12-heartbeat.ts'
+import { leaveGroupApi } from '../../broker/protocol/messages/13-leave-group.ts'
+import { syncGroupApi } from '../../broker/protocol/messages/14-sync-group.ts'
+import { listGroupsApi } from '../../broker/protocol/messages/16-list-groups.ts'
+import { deleteGroupsApi } from '../../broker/protocol/messages/42-delete-groups.ts'
+import { consumerGroupHeartbeatApi } from '../../broker/protocol/messages/68-consumer-group-heartbeat.ts'
 import type { Decoded, Input } from '../../broker/protocol/schema.ts'
 import { waitForCoordinator } from '../lib/coordinator.ts'
 import type { RawClient } from '../../broker/testing/raw-client.ts'
 import { TOPIC, world } from './world.ts'
 
-type Joined = Decoded<typeof joinGroupResponse>
+type Joined = Decoded<typeof joinGroupApi.response>
 
 const MANY_MEMBERS = 1000
 const MANY_GROUPS = 10_000
 /** Requests of one connection that wait for their answers at a time; the broker allows for 256. */
 const WINDOW = 200
-const CONSUMER_HEARTBEAT = [consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse] as const
 
-function join(client: RawClient, groupId: string, body: Input<typeof joinGroupRequest> = {}): Promise<Joined> {
+function join(client: RawClient, groupId: string, body: Input<typeof joinGroupApi.request> = {}): Promise<Joined> {
   return client.call(
-    [joinGroupRequest, joinGroupResponse],
+    joinGroupApi,
     9,
     {
       ...{ groupId, sessionTimeoutMs: 30_000, rebalanceTimeoutMs: 60_000, protocolType: 'consumer' },
@@ -43,7 +39,11 @@ function join(client: RawClient, groupId: string, body: Input<typeof joinGroupRe
 }
 
 /** Joins with the id that the first answer brings. */
-async function joinNew(client: RawClient, groupId: string, body: Input<typeof joinGroupRequest> = {}): Promise<Joined> {
+async function joinNew(
+  client: RawClient,
+  groupId: string,
+  body: Input<typeof joinGroupApi.request> = {},
+): Promise<Joined> {
   const { errorCode, memberId } = await join(client, groupId, body)
   assert.equal(errorCode, ErrorCode.MEMBER_ID_REQUIRED)
   return join(client, groupId, { ...body, memberId })
@@ -53,15 +53,15 @@ async function sync(
   client: RawClient,
   groupId: string,
   { memberId, generationId, members, protocolType, protocolName }: Joined,
-): Promise<Decoded<typeof syncGroupResponse>> {
+): Promise<Decoded<typeof syncGroupApi.response>> {
   const assignments = members.map((member) => ({ memberId: member.memberId, assignment: Buffer.from(member.memberId) }))
   const body = { groupId, memberId, generationId, protocolType, protocolName, assignments }
-  return client.call([syncGroupRequest, syncGroupResponse], 5, body)
+  return client.call(syncGroupApi, 5, body)
 }
 
 async function heartbeat(client: RawClient, groupId: string, { memberId, generationId }: Joined): Promise<number> {
   const body = { groupId, memberId, generationId }
-  return (await client.call([heartbeatRequest, heartbeatResponse], 4, body)).errorCode
+  return (await client.call(heartbeatApi, 4, body)).errorCode
 }
 
 /** Runs `action` for the numbers below `count`, a window of them at a time. */
@@ -125,7 +125,7 @@ describe('groups', () => {
     assert.ok(client !== undefined)
     const everybody = joined.map(({ memberId }) => ({ memberId }))
     const body = { groupId, members: everybody }
-    const left = await client.call([leaveGroupRequest, leaveGroupResponse], 5, body)
+    const left = await client.call(leaveGroupApi, 5, body)
     assert.ok(left.members.every(({ errorCode }) => errorCode === ErrorCode.NONE))
     await world().expectProblems()
   })
@@ -137,11 +137,11 @@ describe('groups', () => {
     const joining = { memberEpoch: 0, rebalanceTimeoutMs: 60_000, subscribedTopicNames: [TOPIC], topicPartitions: [] }
     await forMany(MANY_MEMBERS, async (i) => {
       const body = { groupId, memberId: `member-${i}`, ...joining }
-      assert.equal((await client.call(CONSUMER_HEARTBEAT, 1, body)).errorCode, ErrorCode.NONE)
+      assert.equal((await client.call(consumerGroupHeartbeatApi, 1, body)).errorCode, ErrorCode.NONE)
     })
     await forMany(MANY_MEMBERS, async (i) => {
       const body = { groupId, memberId: `member-${i}`, memberEpoch: -1 }
-      assert.equal((await client.call(CONSUMER_HEARTBEAT, 1, body)).errorCode, ErrorCode.NONE)
+      assert.equal((await client.call(consumerGroupHeartbeatApi, 1, body)).errorCode, ErrorCode.NONE)
     })
     await world().expectProblems()
   })
@@ -153,14 +153,14 @@ describe('groups', () => {
     const beforeMib = world().ottla.residentMib()
     await forMany(MANY_GROUPS, async (i) => {
       const identity = { groupId: groupIds[i] ?? '', memberId: 'member' }
-      const joined = await client.call(CONSUMER_HEARTBEAT, 1, {
+      const joined = await client.call(consumerGroupHeartbeatApi, 1, {
         ...{ ...identity, memberEpoch: 0, rebalanceTimeoutMs: 60_000 },
         ...{ subscribedTopicNames: [TOPIC], topicPartitions: [] },
       })
       assert.equal(joined.errorCode, ErrorCode.NONE)
     })
     await forMany(MANY_GROUPS, async (i) => {
-      const committed = await client.call([offsetCommitRequest, offsetCommitResponse], 9, {
+      const committed = await client.call(offsetCommitApi, 9, {
         ...{ groupId: groupIds[i] ?? '', memberId: 'member', generationIdOrMemberEpoch: 1 },
         topics: [{ name: TOPIC, partitions: [{ partitionIndex: 0, committedOffset: i, committedMetadata: '' }] }],
       })
@@ -168,10 +168,10 @@ describe('groups', () => {
     })
     const grownMib = world().ottla.residentMib() - beforeMib
     assert.ok(grownMib < 400, `${MANY_GROUPS} groups took ${grownMib} MiB`)
-    const { groups } = await client.call([listGroupsRequest, listGroupsResponse], 5, {})
+    const { groups } = await client.call(listGroupsApi, 5, {})
     const known = new Set(groups.map(({ groupId }) => groupId))
     assert.ok(groupIds.every((groupId) => known.has(groupId)))
-    const fetched = await client.call([offsetFetchRequest, offsetFetchResponse], 9, {
+    const fetched = await client.call(offsetFetchApi, 9, {
       groups: groupIds.map((groupId) => ({ groupId, topics: null })),
     })
     assert.deepEqual(
@@ -180,9 +180,9 @@ describe('groups', () => {
     )
     await forMany(MANY_GROUPS, async (i) => {
       const body = { groupId: groupIds[i] ?? '', memberId: 'member', memberEpoch: -1 }
-      assert.equal((await client.call(CONSUMER_HEARTBEAT, 1, body)).errorCode, ErrorCode.NONE)
+      assert.equal((await client.call(consumerGroupHeartbeatApi, 1, body)).errorCode, ErrorCode.NONE)
     })
-    const deletion = [deleteGroupsRequest, deleteGroupsResponse] as const
+    const deletion = deleteGroupsApi
     const { results } = await client.call(deletion, 2, { groupsNames: groupIds }, 60_000)
     assert.deepEqual(new Set(results.map(({ errorCode }) => errorCode)), new Set([ErrorCode.NONE]))
     await world().expectProblems()

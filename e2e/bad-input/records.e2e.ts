@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict'
 import { gzipSync, zstdCompressSync } from 'node:zlib'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../../broker/protocol/messages/00-produce.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../../broker/protocol/messages/02-list-offsets.ts'
+import { produceApi } from '../../broker/protocol/messages/00-produce.ts'
+import { listOffsetsApi } from '../../broker/protocol/messages/02-list-offsets.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import * as recordBatch from '../../broker/protocol/records/record-batch.ts'
 import { SeededRandom, randomInt } from '../../common/random.ts'
@@ -48,7 +48,7 @@ function legacyMessage(magic: number): Buffer {
 }
 
 async function produce(client: RawClient, records: Buffer | null, partition = 0, acks = -1): Promise<number> {
-  const { responses } = await client.call([produceRequest, produceResponse], 9, {
+  const { responses } = await client.call(produceApi, 9, {
     acks,
     timeoutMs: 5000,
     topicData: [{ name: TOPIC, partitionData: [{ index: partition, records }] }],
@@ -57,7 +57,7 @@ async function produce(client: RawClient, records: Buffer | null, partition = 0,
 }
 
 async function endOffset(client: RawClient): Promise<number> {
-  const { topics } = await client.call([listOffsetsRequest, listOffsetsResponse], 7, {
+  const { topics } = await client.call(listOffsetsApi, 7, {
     replicaId: -1,
     topics: [{ name: TOPIC, partitions: [{ partitionIndex: 0, timestamp: -1 }] }],
   })
@@ -137,7 +137,7 @@ describe('records', () => {
     const client = await world().connect()
     const records = compressedBatch(4, zstdCompressSync(Buffer.alloc(200_000_000)))
     const partitionData = Array.from({ length: 1000 }, () => ({ records }))
-    const { responses } = await client.call([produceRequest, produceResponse], 9, {
+    const { responses } = await client.call(produceApi, 9, {
       acks: -1,
       timeoutMs: 5000,
       topicData: [{ name: TOPIC, partitionData }],
@@ -152,7 +152,7 @@ describe('records', () => {
     const client = await world().connect()
     const records = compressedBatch(4, zstdCompressSync(Buffer.alloc(200_000_000)))
     const topicData = [{ name: TOPIC, partitionData: [{ records }] }]
-    const frames = Array.from({ length: 20 }, (_, id) => frameOf(produceRequest, 9, { acks: -1, topicData }, id))
+    const frames = Array.from({ length: 20 }, (_, id) => frameOf(produceApi.request, 9, { acks: -1, topicData }, id))
     await client.send(Buffer.concat(frames))
     for (let id = 0; id < frames.length; id++) assert.equal((await client.nextFrame())?.readInt32BE(0), id)
     await world().expectProblems()
@@ -161,7 +161,7 @@ describe('records', () => {
   it('closes the connection of a producer with acks=0 whose records are bad', async () => {
     const client = await world().connect()
     await client.send(
-      frameOf(produceRequest, 9, {
+      frameOf(produceApi.request, 9, {
         acks: 0,
         topicData: [{ name: TOPIC, partitionData: [{ records: withFlippedBit(batch(), 70) }] }],
       }),

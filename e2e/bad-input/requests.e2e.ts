@@ -1,27 +1,22 @@
 /** Whole requests that ask for too much, or for nonsense. */
 import assert from 'node:assert/strict'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
-import { produceRequest } from '../../broker/protocol/messages/00-produce.ts'
-import { fetchRequest, fetchResponse } from '../../broker/protocol/messages/01-fetch.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../../broker/protocol/messages/02-list-offsets.ts'
-import { metadataRequest, metadataResponse } from '../../broker/protocol/messages/03-metadata.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../broker/protocol/messages/10-find-coordinator.ts'
-import { apiVersionsRequest, apiVersionsResponse } from '../../broker/protocol/messages/18-api-versions.ts'
-import { describeConfigsRequest, describeConfigsResponse } from '../../broker/protocol/messages/32-describe-configs.ts'
-import {
-  describeTopicPartitionsRequest,
-  describeTopicPartitionsResponse,
-} from '../../broker/protocol/messages/75-describe-topic-partitions.ts'
+import { produceApi } from '../../broker/protocol/messages/00-produce.ts'
+import { fetchApi } from '../../broker/protocol/messages/01-fetch.ts'
+import { listOffsetsApi } from '../../broker/protocol/messages/02-list-offsets.ts'
+import { metadataApi } from '../../broker/protocol/messages/03-metadata.ts'
+import { findCoordinatorApi } from '../../broker/protocol/messages/10-find-coordinator.ts'
+import { apiVersionsApi } from '../../broker/protocol/messages/18-api-versions.ts'
+import { describeConfigsApi } from '../../broker/protocol/messages/32-describe-configs.ts'
+import { describeTopicPartitionsApi } from '../../broker/protocol/messages/75-describe-topic-partitions.ts'
 import type { Input } from '../../broker/protocol/schema.ts'
 import { frameOf, framed, header, int16, int32 } from '../../broker/testing/raw-client.ts'
 import { TOPIC, world } from './world.ts'
 
-const FETCH = [fetchRequest, fetchResponse] as const
-
 function fetchOf(
   partitions: Partial<FetchPartition>[],
-  options: Input<typeof fetchRequest> = {},
-): Input<typeof fetchRequest> {
+  options: Input<typeof fetchApi.request> = {},
+): Input<typeof fetchApi.request> {
   return {
     maxBytes: 1_000_000,
     sessionEpoch: -1,
@@ -47,9 +42,9 @@ describe('requests', () => {
     const client = await world().connect()
     const errorOf = async (
       partition: Partial<FetchPartition>,
-      options: Input<typeof fetchRequest> = {},
+      options: Input<typeof fetchApi.request> = {},
     ): Promise<number> => {
-      const { errorCode, responses } = await client.call(FETCH, 12, fetchOf([partition], options))
+      const { errorCode, responses } = await client.call(fetchApi, 12, fetchOf([partition], options))
       assert.equal(errorCode, 0)
       return responses[0]?.partitions[0]?.errorCode ?? -2
     }
@@ -69,7 +64,7 @@ describe('requests', () => {
 
   it('waits for ever for no client that is gone', async () => {
     const client = await world().connect()
-    await client.send(frameOf(fetchRequest, 12, fetchOf([{}], { maxWaitMs: 0x7fffffff, minBytes: 1_000_000 })))
+    await client.send(frameOf(fetchApi.request, 12, fetchOf([{}], { maxWaitMs: 0x7fffffff, minBytes: 1_000_000 })))
     client.socket.end()
     assert.ok(await client.nextFrame(), 'the end of the client ends the wait')
     await client.ended()
@@ -78,7 +73,7 @@ describe('requests', () => {
 
   it('reads a partition once that a fetch names many times', async () => {
     const client = await world().connect()
-    const { responses } = await client.call(FETCH, 12, fetchOf(Array.from({ length: 10_000 }, () => ({}))))
+    const { responses } = await client.call(fetchApi, 12, fetchOf(Array.from({ length: 10_000 }, () => ({}))))
     assert.deepEqual(
       responses.map(({ partitions }) => partitions.length),
       [1],
@@ -90,7 +85,7 @@ describe('requests', () => {
     const client = await world().connect()
     for (let i = 0; i < 5; i++) {
       const partitions = Array.from({ length: 90_000 }, (_, partition) => ({ partition: partition + 1 }))
-      const { sessionId, responses } = await client.call(FETCH, 12, fetchOf(partitions, { sessionEpoch: 0 }))
+      const { sessionId, responses } = await client.call(fetchApi, 12, fetchOf(partitions, { sessionEpoch: 0 }))
       assert.equal(responses[0]?.partitions.length, 90_000)
       assert.equal(sessionId === 0, i >= 2, 'two such sessions are all that is remembered')
     }
@@ -100,7 +95,7 @@ describe('requests', () => {
   it('refuses duplicate partitions in ListOffsets', async () => {
     const client = await world().connect()
     const partitions = [0, 0].map((partitionIndex) => ({ partitionIndex, timestamp: -1 }))
-    const { topics } = await client.call([listOffsetsRequest, listOffsetsResponse], 7, {
+    const { topics } = await client.call(listOffsetsApi, 7, {
       replicaId: -1,
       topics: [{ name: TOPIC, partitions }],
     })
@@ -114,9 +109,9 @@ describe('requests', () => {
   it('answers a topic once that Metadata and DescribeTopicPartitions name many times', async () => {
     const client = await world().connect()
     const topics = Array.from({ length: 90_000 }, () => ({ name: TOPIC }))
-    const metadata = await client.call([metadataRequest, metadataResponse], 9, { topics })
+    const metadata = await client.call(metadataApi, 9, { topics })
     assert.equal(metadata.topics.length, 1)
-    const described = await client.call([describeTopicPartitionsRequest, describeTopicPartitionsResponse], 0, {
+    const described = await client.call(describeTopicPartitionsApi, 0, {
       topics,
     })
     assert.equal(described.topics.length, 1)
@@ -131,7 +126,7 @@ describe('requests', () => {
       resourceName: TOPIC,
       configurationKeys,
     }))
-    const { results } = await client.call([describeConfigsRequest, describeConfigsResponse], 4, {
+    const { results } = await client.call(describeConfigsApi, 4, {
       resources,
       includeDocumentation: true,
       includeSynonyms: true,
@@ -146,7 +141,7 @@ describe('requests', () => {
   it('answers 10,000 unknown topics in one Metadata request', async () => {
     const client = await world().connect()
     const topics = Array.from({ length: 10_000 }, (_, i) => ({ name: `unknown-${i}` }))
-    const answer = await client.call([metadataRequest, metadataResponse], 12, { topics, allowAutoTopicCreation: false })
+    const answer = await client.call(metadataApi, 12, { topics, allowAutoTopicCreation: false })
     assert.equal(answer.topics.length, 10_000)
     assert.ok(answer.topics.every(({ errorCode }) => errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION))
     await world().expectProblems()
@@ -155,7 +150,7 @@ describe('requests', () => {
   it('answers 90,000 keys of coordinators', async () => {
     const client = await world().connect()
     const coordinatorKeys = Array.from({ length: 90_000 }, () => '')
-    const { coordinators } = await client.call([findCoordinatorRequest, findCoordinatorResponse], 4, {
+    const { coordinators } = await client.call(findCoordinatorApi, 4, {
       coordinatorKeys,
     })
     assert.equal(coordinators.length, 90_000)
@@ -210,9 +205,10 @@ describe('requests', () => {
     const frames: Buffer[] = []
     const count = 6000
     for (let id = 1; id <= count; id++) {
-      if (id % 3 === 0) frames.push(frameOf(fetchRequest, 12, fetchOf([{}], { maxBytes: 100 }), id))
-      else if (id % 3 === 1) frames.push(frameOf(metadataRequest, 9, { topics: [{ name: TOPIC }] }, id))
-      else frames.push(frameOf(produceRequest, 9, { acks: 1, topicData: [{ name: 'no', partitionData: [{}] }] }, id))
+      if (id % 3 === 0) frames.push(frameOf(fetchApi.request, 12, fetchOf([{}], { maxBytes: 100 }), id))
+      else if (id % 3 === 1) frames.push(frameOf(metadataApi.request, 9, { topics: [{ name: TOPIC }] }, id))
+      else
+        frames.push(frameOf(produceApi.request, 9, { acks: 1, topicData: [{ name: 'no', partitionData: [{}] }] }, id))
     }
     const sent = client.send(Buffer.concat(frames))
     for (let id = 1; id <= count; id++) {
@@ -227,7 +223,7 @@ describe('requests', () => {
     const client = await world().connect()
     const names = ['', '-', 'a b', '\u0000', 'x'.repeat(30_000)]
     for (const clientSoftwareName of names) {
-      const { errorCode } = await client.call([apiVersionsRequest, apiVersionsResponse], 3, {
+      const { errorCode } = await client.call(apiVersionsApi, 3, {
         clientSoftwareName,
         clientSoftwareVersion: '1',
       })

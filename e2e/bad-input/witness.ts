@@ -2,8 +2,8 @@
  * A well-behaved client that produces and consumes while the broker is under attack: nothing that it was told is stored
  * may be missing, and it may not wait long.
  */
-import { fetchRequest, fetchResponse } from '../../broker/protocol/messages/01-fetch.ts'
-import { produceRequest, produceResponse } from '../../broker/protocol/messages/00-produce.ts'
+import { fetchApi } from '../../broker/protocol/messages/01-fetch.ts'
+import { produceApi } from '../../broker/protocol/messages/00-produce.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import * as recordBatch from '../../broker/protocol/records/record-batch.ts'
 import { decodeRecords } from '../../broker/protocol/records/record.ts'
@@ -81,7 +81,7 @@ export class Witness {
       const value = `${this.#acknowledged}:`.padEnd(VALUE_BYTES, 'x')
       const records = encodeBatch({ records: [{ key: null, value, timestamp: Date.now() }] })
       this.#waitsSinceMs = performance.now()
-      const { responses } = await this.#producer.call([produceRequest, produceResponse], 9, {
+      const { responses } = await this.#producer.call(produceApi, 9, {
         acks: -1,
         timeoutMs: 30_000,
         topicData: [{ name: TOPIC, partitionData: [{ index: 0, records }] }],
@@ -99,7 +99,7 @@ export class Witness {
 
   async #consume(): Promise<void> {
     while (this.#isProducing || this.#consumed < this.#acknowledged) {
-      const { responses } = await this.#consumer.call([fetchRequest, fetchResponse], 12, {
+      const { responses } = await this.#consumer.call(fetchApi, 12, {
         maxWaitMs: 100,
         minBytes: 1,
         maxBytes: 1_000_000,

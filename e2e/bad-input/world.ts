@@ -1,6 +1,6 @@
 /** What the tests of this suite share: one broker under attack, and a well-behaved client of it. */
 import assert from 'node:assert/strict'
-import { createTopicsRequest, createTopicsResponse } from '../../broker/protocol/messages/19-create-topics.ts'
+import { createTopicsApi } from '../../broker/protocol/messages/19-create-topics.ts'
 import { waitFor } from '../../common/testing/wait.ts'
 import { Ottla } from './ottla.ts'
 import { RawClient, type RawClientOptions } from '../../broker/testing/raw-client.ts'
@@ -29,7 +29,7 @@ export class World {
   static async open(): Promise<World> {
     const ottla = await Ottla.start()
     const admin = await RawClient.connect(ottla.port)
-    await admin.call([createTopicsRequest, createTopicsResponse], 7, {
+    await admin.call(createTopicsApi, 7, {
       topics: [TOPIC, Witness.topic].map((name) => ({ name, numPartitions: 1, replicationFactor: 1 })),
       timeoutMs: 10_000,
     })

@@ -5,10 +5,7 @@
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
-import {
-  incrementalAlterConfigsRequest,
-  incrementalAlterConfigsResponse,
-} from '../../broker/protocol/messages/44-incremental-alter-configs.ts'
+import { incrementalAlterConfigsApi } from '../../broker/protocol/messages/44-incremental-alter-configs.ts'
 import { runProgramOk } from '../../common/testing/process.ts'
 import { sleep } from '../../common/testing/wait.ts'
 import type { Contestant } from './contestants.ts'
@@ -187,7 +184,7 @@ async function alterConfig(
   value: string,
 ): Promise<void> {
   const client = await WireClient.connect(contestant.broker)
-  const answer = await client.call([incrementalAlterConfigsRequest, incrementalAlterConfigsResponse], 1, {
+  const answer = await client.call(incrementalAlterConfigsApi, 1, {
     resources: [{ resourceType, resourceName, configs: [{ name, configOperation: SET, value }] }],
     validateOnly: false,
   })

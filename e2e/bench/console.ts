@@ -1,6 +1,6 @@
 /** The console on three brokers with many partitions: response times, and what an open console adds to produce latency. */
 import assert from 'node:assert/strict'
-import { produceRequest, produceResponse } from '../../broker/protocol/messages/00-produce.ts'
+import { produceApi } from '../../broker/protocol/messages/00-produce.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import { parseBootstrap } from '../lib/bootstrap.ts'
 import { sleep } from '../../common/testing/wait.ts'
@@ -81,7 +81,7 @@ function produceLatencies({ name, leaders: [leader] }: Topic): Promise<number[]>
       Array.from({ length: REFRESH_MS / PRODUCE_INTERVAL_MS }, async (_, index) => {
         await sleep(index * PRODUCE_INTERVAL_MS)
         const startMs = performance.now()
-        const { responses } = await client.call([produceRequest, produceResponse], 9, request)
+        const { responses } = await client.call(produceApi, 9, request)
         assert.equal(responses[0]?.partitionResponses[0]?.errorCode, 0)
         return performance.now() - startMs
       }),

@@ -4,8 +4,8 @@
  * tell when it judges a broker dead.
  */
 import { join } from 'node:path'
-import { createTopicsRequest, createTopicsResponse } from '../../broker/protocol/messages/19-create-topics.ts'
-import { electLeadersRequest, electLeadersResponse } from '../../broker/protocol/messages/43-elect-leaders.ts'
+import { createTopicsApi } from '../../broker/protocol/messages/19-create-topics.ts'
+import { electLeadersApi } from '../../broker/protocol/messages/43-elect-leaders.ts'
 import { isFenced } from '../../crds/types/broker.ts'
 import { parseBootstrap } from '../lib/bootstrap.ts'
 import { sleep, waitFor } from '../../common/testing/wait.ts'
@@ -80,7 +80,7 @@ async function createTopics({ admin }: Replicated): Promise<void> {
   const shared = { numPartitions: -1, replicationFactor: -1, configs }
   const followedBy = (index: number): number[] => (index % 2 === 0 ? [VICTIM, 1, 2] : [VICTIM, 2, 1])
   const spread = (index: number): number[] => [index % 3, (index + 1) % 3, (index + 2) % 3]
-  const { topics } = await admin.call(1, [createTopicsRequest, createTopicsResponse], 7, {
+  const { topics } = await admin.call(1, createTopicsApi, 7, {
     topics: [
       { ...shared, name: TOPIC, assignments: assigned(PARTITIONS, followedBy) },
       { ...shared, name: WARM_UP_TOPIC, assignments: assigned(WARM_UP_PARTITIONS, spread) },
@@ -126,7 +126,7 @@ async function electPreferred(
   preferredOf: (index: number) => number,
 ): Promise<void> {
   const count = topic === TOPIC ? PARTITIONS : WARM_UP_PARTITIONS
-  await admin.call(1, [electLeadersRequest, electLeadersResponse], 2, {
+  await admin.call(1, electLeadersApi, 2, {
     electionType: 0,
     topicPartitions: [{ topic, partitions: Array.from({ length: count }, (_, index) => index) }],
     timeoutMs: 60_000,

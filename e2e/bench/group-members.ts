@@ -1,14 +1,11 @@
 /** Members of groups as raw requests, many in one process: of the classic protocol, and of the consumer protocol (KIP-848). */
 import { randomUUID } from 'node:crypto'
 
-import {
-  consumerGroupHeartbeatRequest,
-  consumerGroupHeartbeatResponse,
-} from '../../broker/protocol/messages/68-consumer-group-heartbeat.ts'
-import { heartbeatRequest, heartbeatResponse } from '../../broker/protocol/messages/12-heartbeat.ts'
-import { joinGroupRequest, joinGroupResponse } from '../../broker/protocol/messages/11-join-group.ts'
-import { leaveGroupRequest, leaveGroupResponse } from '../../broker/protocol/messages/13-leave-group.ts'
-import { syncGroupRequest, syncGroupResponse } from '../../broker/protocol/messages/14-sync-group.ts'
+import { consumerGroupHeartbeatApi } from '../../broker/protocol/messages/68-consumer-group-heartbeat.ts'
+import { heartbeatApi } from '../../broker/protocol/messages/12-heartbeat.ts'
+import { joinGroupApi } from '../../broker/protocol/messages/11-join-group.ts'
+import { leaveGroupApi } from '../../broker/protocol/messages/13-leave-group.ts'
+import { syncGroupApi } from '../../broker/protocol/messages/14-sync-group.ts'
 import type { Decoded, Input } from '../../broker/protocol/schema.ts'
 import { sleep } from '../../common/testing/wait.ts'
 import type { WireClient } from './wire-client.ts'
@@ -17,8 +14,6 @@ import type { WireClient } from './wire-client.ts'
 const HEARTBEAT_MS = 100
 const REBALANCE_TIMEOUT_MS = 60_000
 const SESSION_TIMEOUT_MS = 30_000
-
-const CONSUMER_HEARTBEAT = [consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse] as const
 
 const REBALANCE_IN_PROGRESS = 27
 const MEMBER_ID_REQUIRED = 79
@@ -68,14 +63,14 @@ export class ClassicMember implements Member {
     this.#isLeaving = true
     const { groupId } = this.#membership
     const members = [{ memberId: this.#memberId, groupInstanceId: null }]
-    const left = await this.#client.call([leaveGroupRequest, leaveGroupResponse], 4, { groupId, members })
+    const left = await this.#client.call(leaveGroupApi, 4, { groupId, members })
     expectNone('LeaveGroup', left.errorCode)
   }
 
-  async #join(): Promise<Decoded<typeof joinGroupResponse>> {
+  async #join(): Promise<Decoded<typeof joinGroupApi.response>> {
     const metadata = subscriptionTo(this.#membership.topic)
     for (;;) {
-      const joined = await this.#client.call([joinGroupRequest, joinGroupResponse], 7, {
+      const joined = await this.#client.call(joinGroupApi, 7, {
         groupId: this.#membership.groupId,
         ...{ sessionTimeoutMs: SESSION_TIMEOUT_MS, rebalanceTimeoutMs: REBALANCE_TIMEOUT_MS },
         ...{ memberId: this.#memberId, groupInstanceId: null, protocolType: 'consumer' },
@@ -89,7 +84,7 @@ export class ClassicMember implements Member {
   }
 
   /** What it is assigned; undefined if there is another rebalance by now. The leader deals partitions out like cards. */
-  async #sync({ generationId, leader, members }: Decoded<typeof joinGroupResponse>): Promise<number[] | undefined> {
+  async #sync({ generationId, leader, members }: Decoded<typeof joinGroupApi.response>): Promise<number[] | undefined> {
     const { groupId, partitions } = this.#membership
     const assignments = members.map(({ memberId }, place) => {
       const own = Array.from({ length: partitions }, (_, index) => index).filter(
@@ -97,7 +92,7 @@ export class ClassicMember implements Member {
       )
       return { memberId, assignment: Buffer.from(Int32Array.from(own).buffer) }
     })
-    const synced = await this.#client.call([syncGroupRequest, syncGroupResponse], 5, {
+    const synced = await this.#client.call(syncGroupApi, 5, {
       ...{ groupId, generationId, memberId: this.#memberId, groupInstanceId: null },
       ...{ protocolType: 'consumer', protocolName: 'bench' },
       assignments: leader === this.#memberId ? assignments : [],
@@ -116,7 +111,7 @@ export class ClassicMember implements Member {
     if (this.#isLeaving) return false
     const { groupId } = this.#membership
     const body = { groupId, generationId, memberId: this.#memberId, groupInstanceId: null }
-    const { errorCode } = await this.#client.call([heartbeatRequest, heartbeatResponse], 3, body)
+    const { errorCode } = await this.#client.call(heartbeatApi, 3, body)
     // What a member hears that has left meanwhile doesn't matter.
     if (this.#hasLeft() || errorCode === REBALANCE_IN_PROGRESS) return false
     expectNone('Heartbeat', errorCode)
@@ -155,11 +150,11 @@ export class ConsumerMember implements Member {
   }
 
   /** One heartbeat, and more as long as they bring a new assignment, each of which is taken at once. */
-  async #beat(first: Omit<Input<typeof consumerGroupHeartbeatRequest>, 'groupId' | 'memberId'>): Promise<void> {
+  async #beat(first: Omit<Input<typeof consumerGroupHeartbeatApi.request>, 'groupId' | 'memberId'>): Promise<void> {
     const identity = { groupId: this.#membership.groupId, memberId: this.#memberId }
     const rebalanceTimeoutMs = first.memberEpoch === 0 ? REBALANCE_TIMEOUT_MS : -1
     for (let said = first; ;) {
-      const answer = await this.#client.call(CONSUMER_HEARTBEAT, 0, { ...identity, rebalanceTimeoutMs, ...said })
+      const answer = await this.#client.call(consumerGroupHeartbeatApi, 0, { ...identity, rebalanceTimeoutMs, ...said })
       if (this.#hasLeft()) return
       expectNone('ConsumerGroupHeartbeat', answer.errorCode)
       this.epoch = answer.memberEpoch

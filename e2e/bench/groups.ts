@@ -1,7 +1,7 @@
 /** Groups: commits beside a producer, rebalances of a large group, and the start with a million commits behind it. */
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../broker/protocol/messages/10-find-coordinator.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../../broker/protocol/messages/08-offset-commit.ts'
-import { offsetFetchRequest, offsetFetchResponse } from '../../broker/protocol/messages/09-offset-fetch.ts'
+import { findCoordinatorApi } from '../../broker/protocol/messages/10-find-coordinator.ts'
+import { offsetCommitApi } from '../../broker/protocol/messages/08-offset-commit.ts'
+import { offsetFetchApi } from '../../broker/protocol/messages/09-offset-fetch.ts'
 import { sleep, waitFor } from '../../common/testing/wait.ts'
 import type { Contestant } from './contestants.ts'
 import { areOfOneMind, ClassicMember, ConsumerMember, type Member, type Membership } from './group-members.ts'
@@ -193,7 +193,7 @@ async function commitOffsets(contestant: Contestant, groups: readonly string[]):
   const client = await WireClient.connect(contestant.broker)
   const commitOne = async (groupId: string): Promise<void> => {
     const body = { groupId, generationIdOrMemberEpoch: -1, memberId: '', groupInstanceId: null }
-    const answer = await client.call([offsetCommitRequest, offsetCommitResponse], 8, {
+    const answer = await client.call(offsetCommitApi, 8, {
       ...body,
       topics: topics.map((name) => ({ name, partitions })),
     })
@@ -215,7 +215,7 @@ async function fetchAll(contestant: Contestant, groups: readonly string[], topic
   const partition = OFFSETS_PARTITIONS - 1
   const open = new Set(groups)
   const fetchSome = async (client: WireClient): Promise<void> => {
-    const answer = await client.call([offsetFetchRequest, offsetFetchResponse], 8, {
+    const answer = await client.call(offsetFetchApi, 8, {
       groups: [...open]
         .slice(0, GROUPS_AT_ONCE)
         .map((groupId) => ({ groupId, topics: [{ name: topic, partitionIndexes: [partition] }] })),
@@ -249,12 +249,12 @@ async function findCoordinators(contestant: Contestant, groups: readonly string[
   const client = await WireClient.connect(contestant.broker)
   try {
     await waitFor(`${contestant.name} to coordinate groups`, 60_000, async () => {
-      const found = await client.call([findCoordinatorRequest, findCoordinatorResponse], 4, {
+      const found = await client.call(findCoordinatorApi, 4, {
         keyType: 0,
         coordinatorKeys: [...groups],
       })
       if (found.coordinators.some(({ errorCode }) => errorCode !== 0)) return undefined
-      const fetched = await client.call([offsetFetchRequest, offsetFetchResponse], 8, {
+      const fetched = await client.call(offsetFetchApi, 8, {
         groups: groups.map((groupId) => ({ groupId, topics: [] })),
         requireStable: false,
       })

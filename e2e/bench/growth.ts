@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { fetchRequest, fetchResponse } from '../../broker/protocol/messages/01-fetch.ts'
+import { fetchApi } from '../../broker/protocol/messages/01-fetch.ts'
 import type { BrokerProcess } from '../lib/broker.ts'
 import { createBroker } from '../lib/create-broker.ts'
 import { sleep } from '../../common/testing/wait.ts'
@@ -181,16 +181,11 @@ async function growLog({ broker, size, step, restart }: Trial): Promise<void> {
 
 function longPoll(connection: WireClient, topic: string, fetchOffset: number): Promise<void> {
   const topics = [{ topic, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1024 * 1024 }] }]
-  return connection.exchange(
-    [fetchRequest, fetchResponse],
-    12,
-    { maxWaitMs: 30_000, minBytes: 1, topics },
-    (response) => {
-      const { errorCode = response.errorCode, records } = response.responses[0]?.partitions[0] ?? {}
-      checkError('Fetch', errorCode)
-      if ((records?.length ?? 0) === 0) throw new Error(`a long poll at offset ${fetchOffset} returned no record`)
-    },
-  )
+  return connection.exchange(fetchApi, 12, { maxWaitMs: 30_000, minBytes: 1, topics }, (response) => {
+    const { errorCode = response.errorCode, records } = response.responses[0]?.partitions[0] ?? {}
+    checkError('Fetch', errorCode)
+    if ((records?.length ?? 0) === 0) throw new Error(`a long poll at offset ${fetchOffset} returned no record`)
+  })
 }
 
 function addressOf({ host, port }: BrokerProcess): { host: string; port: number } {

@@ -1,8 +1,8 @@
 /** A producer of raw requests that goes where the leaders are, as fast as what brokers tell allows. */
-import { produceRequest, produceResponse } from '../../broker/protocol/messages/00-produce.ts'
-import { metadataRequest, metadataResponse } from '../../broker/protocol/messages/03-metadata.ts'
+import { produceApi } from '../../broker/protocol/messages/00-produce.ts'
+import { metadataApi } from '../../broker/protocol/messages/03-metadata.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
-import type { Decoded, Input, Message } from '../../broker/protocol/schema.ts'
+import type { Api, Decoded, Input, Message } from '../../broker/protocol/schema.ts'
 import { sleep } from '../../common/testing/wait.ts'
 import { type Address, WireClient } from './wire-client.ts'
 
@@ -46,7 +46,7 @@ export class LeaderClient {
 
   async call<Request extends Message, Response extends Message>(
     brokerId: number,
-    api: readonly [Request, Response],
+    api: Api<Request, Response>,
     version: number,
     body: Input<Request>,
   ): Promise<Decoded<Response>> {
@@ -54,7 +54,7 @@ export class LeaderClient {
   }
 
   async partitions(brokerId: number, name: string): Promise<readonly LedPartition[]> {
-    const { topics } = await this.call(brokerId, [metadataRequest, metadataResponse], 9, {
+    const { topics } = await this.call(brokerId, metadataApi, 9, {
       topics: [{ name }],
       allowAutoTopicCreation: false,
     })
@@ -68,7 +68,7 @@ export class LeaderClient {
     const timestamp = Date.now()
     const records = encodeBatch({ records: [{ timestamp, key: null, value: Buffer.from('a record') }] })
     const partitionData = indexes.map((index) => ({ index, records }))
-    const { responses } = await this.call(brokerId, [produceRequest, produceResponse], 10, {
+    const { responses } = await this.call(brokerId, produceApi, 10, {
       ...{ transactionalId: null, acks: -1, timeoutMs: 30_000 },
       topicData: [{ name, partitionData }],
     })

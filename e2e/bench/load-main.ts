@@ -3,8 +3,8 @@ import { createHistogram } from 'node:perf_hooks'
 import { createInterface } from 'node:readline'
 
 import { decodeResponse } from '../../broker/protocol/frame.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../../broker/protocol/messages/08-offset-commit.ts'
-import { produceRequest, produceResponse } from '../../broker/protocol/messages/00-produce.ts'
+import { offsetCommitApi } from '../../broker/protocol/messages/08-offset-commit.ts'
+import { produceApi } from '../../broker/protocol/messages/00-produce.ts'
 import { encodeBatch, type RecordToEncode } from '../../broker/protocol/records/encode-batch.ts'
 import { SeededRandom } from '../../common/random.ts'
 import { sleep } from '../../common/testing/wait.ts'
@@ -135,7 +135,7 @@ async function batches(address: Address, options: ProduceLoad): Promise<Unit[]> 
     })
     const batch = encodeBatch({ records: content })
     const partitionData = [{ index: units.length % partitions, records: batch }]
-    const frame = frameOf(produceRequest, PRODUCE_VERSION, {
+    const frame = frameOf(produceApi.request, PRODUCE_VERSION, {
       ...{ transactionalId: null, acks: -1, timeoutMs: 30_000 },
       topicData: [{ name: topic, partitionData }],
     })
@@ -145,7 +145,7 @@ async function batches(address: Address, options: ProduceLoad): Promise<Unit[]> 
 }
 
 function checkProduced(answer: Buffer): void {
-  const { responses } = decodeResponse(produceResponse, PRODUCE_VERSION, answer)
+  const { responses } = decodeResponse(produceApi.response, PRODUCE_VERSION, answer)
   const errorCode = responses[0]?.partitionResponses[0]?.errorCode
   if (errorCode !== 0) throw new Error(`a record batch was answered with error ${errorCode}`)
 }
@@ -157,7 +157,7 @@ async function commits(address: Address, options: CommitLoad): Promise<Unit[]> {
     const groupId = `${options.group}-${number}`
     let committedOffset = 0
     const frame = (): Buffer =>
-      frameOf(offsetCommitRequest, COMMIT_VERSION, {
+      frameOf(offsetCommitApi.request, COMMIT_VERSION, {
         ...{ groupId, generationIdOrMemberEpoch: -1, memberId: '', groupInstanceId: null },
         topics: [
           {
@@ -175,7 +175,7 @@ async function commits(address: Address, options: CommitLoad): Promise<Unit[]> {
 }
 
 function checkCommitted(answer: Buffer): void {
-  const { topics } = decodeResponse(offsetCommitResponse, COMMIT_VERSION, answer)
+  const { topics } = decodeResponse(offsetCommitApi.response, COMMIT_VERSION, answer)
   const errorCode = topics[0]?.partitions[0]?.errorCode
   if (errorCode !== 0) throw new Error(`a commit was answered with error ${errorCode}`)
 }

@@ -1,7 +1,7 @@
 /** Transactions on three brokers, and the memory of many transactional ids on one. */
 import { ErrorCode, errorInfo } from '../../broker/protocol/error-codes.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../broker/protocol/messages/10-find-coordinator.ts'
-import { initProducerIdRequest, initProducerIdResponse } from '../../broker/protocol/messages/22-init-producer-id.ts'
+import { findCoordinatorApi } from '../../broker/protocol/messages/10-find-coordinator.ts'
+import { initProducerIdApi } from '../../broker/protocol/messages/22-init-producer-id.ts'
 import { JAVA_CLIENTS, openJavaClients, type JavaClients } from '../kafka/java-clients.ts'
 import { runProgramOk } from '../../common/testing/process.ts'
 import { waitFor } from '../../common/testing/wait.ts'
@@ -89,11 +89,11 @@ export async function transactionalIds({ recorder, running }: Bench): Promise<vo
 async function initIds(broker: Address, count: number): Promise<void> {
   const client = await WireClient.connect(broker)
   try {
-    await client.call([findCoordinatorRequest, findCoordinatorResponse], 3, { keyType: 1, key: 'any' })
+    await client.call(findCoordinatorApi, 3, { keyType: 1, key: 'any' })
     for (let index = 0; index < count; index++) {
       const request = { transactionalId: crypto.randomUUID(), transactionTimeoutMs: 60_000 }
       await waitFor('a producer id', 60_000, async () => {
-        const { errorCode } = await client.call([initProducerIdRequest, initProducerIdResponse], 4, request)
+        const { errorCode } = await client.call(initProducerIdApi, 4, request)
         if (errorCode === ErrorCode.NONE) return true
         const { name } = errorInfo(errorCode)
         if (!name.includes('COORDINATOR')) throw new Error(`InitProducerId failed with ${name}`)

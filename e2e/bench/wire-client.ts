@@ -6,7 +6,7 @@ import { createConnection, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 
 import { decodeResponse, encodeRequest, responseCorrelationId } from '../../broker/protocol/frame.ts'
-import type { Decoded, Input, Message } from '../../broker/protocol/schema.ts'
+import type { Api, Decoded, Input, Message } from '../../broker/protocol/schema.ts'
 
 export interface Address {
   readonly host: string
@@ -91,7 +91,7 @@ export class WireClient {
 
   /** Like {@link call}, without copying records in either direction. They are valid only during `read`. */
   exchange<Request extends Message, Response extends Message, Result>(
-    [request, response]: readonly [Request, Response],
+    { request, response }: Api<Request, Response>,
     version: number,
     body: Input<Request>,
     read: (response: Decoded<Response>) => Result,
@@ -116,7 +116,7 @@ export class WireClient {
 
   /** A request and its answer. */
   call<Request extends Message, Response extends Message>(
-    [request, response]: readonly [Request, Response],
+    { request, response }: Api<Request, Response>,
     version: number,
     body: Input<Request>,
   ): Promise<Decoded<Response>> {

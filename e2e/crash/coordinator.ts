@@ -1,12 +1,9 @@
 /** Questions to the coordinator of groups, as raw requests, which are repeated while it is not ready. */
 import { ErrorCode, errorInfo } from '../../broker/protocol/error-codes.ts'
-import { offsetFetchRequest, offsetFetchResponse } from '../../broker/protocol/messages/09-offset-fetch.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../broker/protocol/messages/10-find-coordinator.ts'
-import { describeGroupsRequest, describeGroupsResponse } from '../../broker/protocol/messages/15-describe-groups.ts'
-import {
-  consumerGroupDescribeRequest,
-  consumerGroupDescribeResponse,
-} from '../../broker/protocol/messages/69-consumer-group-describe.ts'
+import { offsetFetchApi } from '../../broker/protocol/messages/09-offset-fetch.ts'
+import { findCoordinatorApi } from '../../broker/protocol/messages/10-find-coordinator.ts'
+import { describeGroupsApi } from '../../broker/protocol/messages/15-describe-groups.ts'
+import { consumerGroupDescribeApi } from '../../broker/protocol/messages/69-consumer-group-describe.ts'
 import { type Address, WireClient } from '../bench/wire-client.ts'
 import { waitFor } from '../../common/testing/wait.ts'
 import type { GroupDescription, MemberView, Protocol } from './group-ledger.ts'
@@ -19,7 +16,7 @@ const readyTimeoutMs = 30_000
 export async function findCoordinator(address: Address, group: string): Promise<void> {
   await askUntilReady(`the coordinator of ${group}`, address, async (client) => {
     const request = { coordinatorKeys: [group], keyType: 0 }
-    const { coordinators } = await client.call([findCoordinatorRequest, findCoordinatorResponse], 4, request)
+    const { coordinators } = await client.call(findCoordinatorApi, 4, request)
     return coordinators.every(({ errorCode }) => errorCode === 0) ? true : undefined
   })
 }
@@ -37,7 +34,7 @@ async function tryToFetchPositions(
   client: WireClient,
   groups: readonly string[],
 ): Promise<Map<string, Map<number, Position>> | undefined> {
-  const answer = await client.call([offsetFetchRequest, offsetFetchResponse], 8, {
+  const answer = await client.call(offsetFetchApi, 8, {
     groups: groups.map((groupId) => ({ groupId, topics: null })),
     requireStable: false,
   })
@@ -74,7 +71,7 @@ async function describeClassic(
   views: readonly MemberView[],
 ): Promise<GroupDescription | undefined> {
   const request = { groups: [group], includeAuthorizedOperations: false }
-  const { groups } = await client.call([describeGroupsRequest, describeGroupsResponse], 5, request)
+  const { groups } = await client.call(describeGroupsApi, 5, request)
   const [found] = groups
   if (found === undefined || isLoading(found.errorCode)) return undefined
   return {
@@ -90,7 +87,7 @@ async function describeClassic(
 
 async function describeConsumer(client: WireClient, group: string): Promise<GroupDescription | undefined> {
   const request = { groupIds: [group], includeAuthorizedOperations: false }
-  const { groups } = await client.call([consumerGroupDescribeRequest, consumerGroupDescribeResponse], 1, request)
+  const { groups } = await client.call(consumerGroupDescribeApi, 1, request)
   const [found] = groups
   if (found === undefined || isLoading(found.errorCode)) return undefined
   return {

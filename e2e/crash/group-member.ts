@@ -5,15 +5,12 @@
 import { randomUUID } from 'node:crypto'
 
 import { ErrorCode, errorInfo } from '../../broker/protocol/error-codes.ts'
-import { joinGroupRequest, joinGroupResponse } from '../../broker/protocol/messages/11-join-group.ts'
-import { heartbeatRequest, heartbeatResponse } from '../../broker/protocol/messages/12-heartbeat.ts'
-import { leaveGroupRequest, leaveGroupResponse } from '../../broker/protocol/messages/13-leave-group.ts'
-import { syncGroupRequest, syncGroupResponse } from '../../broker/protocol/messages/14-sync-group.ts'
-import {
-  consumerGroupHeartbeatRequest,
-  consumerGroupHeartbeatResponse,
-} from '../../broker/protocol/messages/68-consumer-group-heartbeat.ts'
-import type { Decoded, Input, Message } from '../../broker/protocol/schema.ts'
+import { joinGroupApi } from '../../broker/protocol/messages/11-join-group.ts'
+import { heartbeatApi } from '../../broker/protocol/messages/12-heartbeat.ts'
+import { leaveGroupApi } from '../../broker/protocol/messages/13-leave-group.ts'
+import { syncGroupApi } from '../../broker/protocol/messages/14-sync-group.ts'
+import { consumerGroupHeartbeatApi } from '../../broker/protocol/messages/68-consumer-group-heartbeat.ts'
+import type { Api, Decoded, Input, Message } from '../../broker/protocol/schema.ts'
 import { type Address, WireClient } from '../bench/wire-client.ts'
 import { sleep } from '../../common/testing/wait.ts'
 import { isLoading } from './coordinator.ts'
@@ -63,7 +60,7 @@ class Connection {
 
   /** Throws a {@link ConnectionLostError}. */
   async call<Request extends Message, Response extends Message>(
-    messages: readonly [Request, Response],
+    messages: Api<Request, Response>,
     version: number,
     body: Input<Request>,
   ): Promise<Decoded<Response>> {
@@ -133,7 +130,7 @@ export class ClassicMember implements GroupMember {
     await sayGoodbye(this.#connection, this.#ledger, async () => {
       if (this.#memberId === '') return 0
       const request = { groupId: this.#ledger.group, members }
-      const { errorCode } = await this.#connection.call([leaveGroupRequest, leaveGroupResponse], 4, request)
+      const { errorCode } = await this.#connection.call(leaveGroupApi, 4, request)
       return errorCode
     })
   }
@@ -149,7 +146,7 @@ export class ClassicMember implements GroupMember {
   }
 
   async #rebalance(): Promise<void> {
-    const joined = await this.#connection.call([joinGroupRequest, joinGroupResponse], 7, {
+    const joined = await this.#connection.call(joinGroupApi, 7, {
       ...{ groupId: this.#ledger.group, sessionTimeoutMs, rebalanceTimeoutMs },
       ...{ memberId: this.#memberId, groupInstanceId: null, protocolType: 'consumer' },
       protocols: [{ name: 'cards', metadata: subscriptionTo(this.#subscription.topic) }],
@@ -160,11 +157,11 @@ export class ClassicMember implements GroupMember {
     else await this.#sync(joined)
   }
 
-  async #sync({ generationId, leader, memberId, members }: Decoded<typeof joinGroupResponse>): Promise<void> {
+  async #sync({ generationId, leader, memberId, members }: Decoded<typeof joinGroupApi.response>): Promise<void> {
     this.#memberId = memberId
     const isLeader = leader === memberId
     const mark = this.#ledger.mark()
-    const synced = await this.#connection.call([syncGroupRequest, syncGroupResponse], 5, {
+    const synced = await this.#connection.call(syncGroupApi, 5, {
       ...{ groupId: this.#ledger.group, generationId, memberId, groupInstanceId: null },
       ...{ protocolType: 'consumer', protocolName: 'cards' },
       assignments: isLeader ? this.#deal(members.map((member) => member.memberId)) : [],
@@ -194,7 +191,7 @@ export class ClassicMember implements GroupMember {
     const body = { groupId: this.#ledger.group, generationId: this.#generation, memberId: this.#memberId }
     const mark = this.#ledger.mark()
     const request = { ...body, groupInstanceId: null }
-    const { errorCode } = await this.#connection.call([heartbeatRequest, heartbeatResponse], 3, request)
+    const { errorCode } = await this.#connection.call(heartbeatApi, 3, request)
     if (this.#hasLeft()) return
     if (errorCode === 0) this.#ledger.confirmed(this.#memberId, this.#generation, mark)
     else await this.#heed('Heartbeat', errorCode)
@@ -272,10 +269,10 @@ export class ConsumerMember implements GroupMember {
   }
 
   /** Always says everything, as clients do after a failure: an answer may have been lost. */
-  #call(memberEpoch: number): Promise<Decoded<typeof consumerGroupHeartbeatResponse>> {
+  #call(memberEpoch: number): Promise<Decoded<typeof consumerGroupHeartbeatApi.response>> {
     const { topic, topicId } = this.#subscription
     const topicPartitions = this.#owned.length === 0 ? [] : [{ topicId, partitions: [...this.#owned] }]
-    return this.#connection.call([consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse], 1, {
+    return this.#connection.call(consumerGroupHeartbeatApi, 1, {
       ...{ groupId: this.#ledger.group, memberId: this.#memberId, memberEpoch },
       ...(memberEpoch < 0 ? {} : { rebalanceTimeoutMs, subscribedTopicNames: [topic], topicPartitions }),
     })

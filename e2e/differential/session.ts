@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
 import { decodeResponse } from '../../broker/protocol/frame.ts'
 import { encodeBatch, type EncodeBatchOptions } from '../../broker/protocol/records/encode-batch.ts'
-import { allApiMessages, type ApiMessages } from '../../broker/protocol/registry.ts'
+import { allApiMessages } from '../../broker/protocol/registry.ts'
+import type { Api } from '../../broker/protocol/schema.ts'
 import { ZERO_UUID } from '../../broker/protocol/wire/uuid.ts'
 import { frameOf, RawClient } from '../../broker/testing/raw-client.ts'
 import { waitFor } from '../../common/testing/wait.ts'
@@ -22,7 +23,7 @@ const NOT_READY: readonly unknown[] = [
   ErrorCode.NOT_COORDINATOR,
 ]
 
-export function apiNamed(name: string): ApiMessages {
+export function apiNamed(name: string): Api {
   const api = allApiMessages.find(({ request }) => request.name === `${name}Request`)
   assert.ok(api, `unknown API ${name}`)
   return api

@@ -6,7 +6,7 @@ import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { createTopicsRequest, createTopicsResponse } from '../../broker/protocol/messages/19-create-topics.ts'
+import { createTopicsApi } from '../../broker/protocol/messages/19-create-topics.ts'
 import { RawClient } from '../../broker/testing/raw-client.ts'
 import type { BrokerKind, BrokerProcess } from '../lib/broker.ts'
 import { waitForCoordinator } from '../lib/coordinator.ts'
@@ -32,7 +32,7 @@ describe('bad requests about groups', function () {
       brokers.set(kind, broker)
       await broker.start()
       const client = await RawClient.connect(broker.port)
-      await client.call([createTopicsRequest, createTopicsResponse], 7, {
+      await client.call(createTopicsApi, 7, {
         topics: [{ name: TOPIC, numPartitions: 2, replicationFactor: 1 }],
         timeoutMs: 30_000,
       })

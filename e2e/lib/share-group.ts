@@ -1,24 +1,12 @@
 /** A share group on one topic, by raw requests: its administration, and members that fetch from one partition each. */
 import { ErrorCode, errorInfo } from '../../broker/protocol/error-codes.ts'
-import { metadataRequest, metadataResponse } from '../../broker/protocol/messages/03-metadata.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../broker/protocol/messages/10-find-coordinator.ts'
-import {
-  incrementalAlterConfigsRequest,
-  incrementalAlterConfigsResponse,
-} from '../../broker/protocol/messages/44-incremental-alter-configs.ts'
-import { shareFetchRequest, shareFetchResponse } from '../../broker/protocol/messages/78-share-fetch.ts'
-import {
-  shareAcknowledgeRequest,
-  shareAcknowledgeResponse,
-} from '../../broker/protocol/messages/79-share-acknowledge.ts'
-import {
-  describeShareGroupOffsetsRequest,
-  describeShareGroupOffsetsResponse,
-} from '../../broker/protocol/messages/90-describe-share-group-offsets.ts'
-import {
-  alterShareGroupOffsetsRequest,
-  alterShareGroupOffsetsResponse,
-} from '../../broker/protocol/messages/91-alter-share-group-offsets.ts'
+import { metadataApi } from '../../broker/protocol/messages/03-metadata.ts'
+import { findCoordinatorApi } from '../../broker/protocol/messages/10-find-coordinator.ts'
+import { incrementalAlterConfigsApi } from '../../broker/protocol/messages/44-incremental-alter-configs.ts'
+import { shareFetchApi } from '../../broker/protocol/messages/78-share-fetch.ts'
+import { shareAcknowledgeApi } from '../../broker/protocol/messages/79-share-acknowledge.ts'
+import { describeShareGroupOffsetsApi } from '../../broker/protocol/messages/90-describe-share-group-offsets.ts'
+import { alterShareGroupOffsetsApi } from '../../broker/protocol/messages/91-alter-share-group-offsets.ts'
 import { waitFor } from '../../common/testing/wait.ts'
 import { checkError, withConnection } from '../bench/generator/topic.ts'
 import { WireClient, type Address } from '../bench/wire-client.ts'
@@ -54,7 +42,7 @@ export async function setConfigs(
 ): Promise<void> {
   const configs = Object.entries(values).map(([name, value]) => ({ name, value }))
   const { responses } = await withConnection(address, (connection) =>
-    connection.call([incrementalAlterConfigsRequest, incrementalAlterConfigsResponse], 1, {
+    connection.call(incrementalAlterConfigsApi, 1, {
       resources: [{ resourceType, resourceName, configs }],
     }),
   )
@@ -81,7 +69,7 @@ export class ShareGroup {
   async reset(startOffsets: readonly number[]): Promise<this> {
     const partitions = startOffsets.map((startOffset, partitionIndex) => ({ partitionIndex, startOffset }))
     return this.#onCoordinator(async (connection) => {
-      const response = await connection.call([alterShareGroupOffsetsRequest, alterShareGroupOffsetsResponse], 0, {
+      const response = await connection.call(alterShareGroupOffsetsApi, 0, {
         groupId: this.groupId,
         topics: [{ topicName: this.#topicName, partitions }],
       })
@@ -92,13 +80,9 @@ export class ShareGroup {
   /** The sum over the partitions; undefined while any is unknown. */
   async lag(): Promise<number | undefined> {
     const lags = await this.#onCoordinator(async (connection) => {
-      const { groups } = await connection.call(
-        [describeShareGroupOffsetsRequest, describeShareGroupOffsetsResponse],
-        1,
-        {
-          groups: [{ groupId: this.groupId, topics: null }],
-        },
-      )
+      const { groups } = await connection.call(describeShareGroupOffsetsApi, 1, {
+        groups: [{ groupId: this.groupId, topics: null }],
+      })
       const partitions = groups.flatMap(({ topics }) => topics.flatMap((topic) => topic.partitions))
       return succeeded([...groups, ...partitions]) ? partitions.map(({ lag }) => lag) : undefined
     })
@@ -113,7 +97,7 @@ export class ShareGroup {
   /** Connects to the partition's leader. Leaders do not check membership, so the member sends no heartbeats. */
   async member(partitionIndex = 0): Promise<ShareMember> {
     const { brokers, topics } = await withConnection(this.#bootstrap, (connection) =>
-      connection.call([metadataRequest, metadataResponse], 12, { topics: [{ name: this.#topicName }] }),
+      connection.call(metadataApi, 12, { topics: [{ name: this.#topicName }] }),
     )
     const [topic] = topics
     const leaderId = topic?.partitions.find((each) => each.partitionIndex === partitionIndex)?.leaderId
@@ -127,7 +111,7 @@ export class ShareGroup {
   #onCoordinator<T>(call: (connection: WireClient) => Promise<T | undefined>): Promise<T> {
     const attempt = async (): Promise<T | undefined> => {
       const found = await withConnection(this.#bootstrap, (connection) =>
-        connection.call([findCoordinatorRequest, findCoordinatorResponse], 3, { key: this.groupId }),
+        connection.call(findCoordinatorApi, 3, { key: this.groupId }),
       )
       return succeeded([found]) ? withConnection(found, call) : undefined
     }
@@ -160,23 +144,18 @@ export class ShareMember {
   fetch({ maxRecords, maxWaitMs = 10_000, accepted = [] }: FetchOptions): Promise<Acquired[]> {
     const limits = { maxRecords, batchSize: maxRecords, maxWaitMs, minBytes: 1, maxBytes: 50 * 2 ** 20 }
     const request = { ...this.#request(accepted, Acknowledge.ACCEPT), ...limits, shareAcquireMode: RECORD_LIMIT }
-    return this.#connection.exchange(
-      [shareFetchRequest, shareFetchResponse],
-      2,
-      request,
-      ({ errorCode, responses }) => {
-        checkError('ShareFetch', errorCode)
-        const partition = responses[0]?.partitions[0]
-        checkError('ShareFetch', partition?.errorCode ?? ErrorCode.NONE)
-        checkError('An acknowledgement', partition?.acknowledgeErrorCode ?? ErrorCode.NONE)
-        return [...(partition?.acquiredRecords ?? [])]
-      },
-    )
+    return this.#connection.exchange(shareFetchApi, 2, request, ({ errorCode, responses }) => {
+      checkError('ShareFetch', errorCode)
+      const partition = responses[0]?.partitions[0]
+      checkError('ShareFetch', partition?.errorCode ?? ErrorCode.NONE)
+      checkError('An acknowledgement', partition?.acknowledgeErrorCode ?? ErrorCode.NONE)
+      return [...(partition?.acquiredRecords ?? [])]
+    })
   }
 
   async acknowledge(ranges: readonly Omit<Acquired, 'deliveryCount'>[], type: number): Promise<void> {
     const request = this.#request(ranges, type)
-    const response = await this.#connection.call([shareAcknowledgeRequest, shareAcknowledgeResponse], 2, request)
+    const response = await this.#connection.call(shareAcknowledgeApi, 2, request)
     for (const { errorCode } of [response, ...response.responses.flatMap(({ partitions }) => partitions)])
       checkError('ShareAcknowledge', errorCode)
   }

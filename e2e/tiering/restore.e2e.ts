@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { globSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { createTopicsRequest, createTopicsResponse } from '../../broker/protocol/messages/19-create-topics.ts'
+import { createTopicsApi } from '../../broker/protocol/messages/19-create-topics.ts'
 import { RawClient } from '../../broker/testing/raw-client.ts'
 import { saslLogin } from '../../broker/testing/sasl-client.ts'
 import { freePort } from '../../common/testing/net.ts'
@@ -87,7 +87,7 @@ describe('a restore from the tiered storage directory', function () {
     const configs = [{ name: 'remote.storage.enable', value: 'true' }]
     const topics = [{ name: 'orders', numPartitions: 1, replicationFactor: 3, configs }]
     await waitFor('the topic', 60_000, async () => {
-      const response = await client.call([createTopicsRequest, createTopicsResponse], 7, { topics, timeoutMs: 20_000 })
+      const response = await client.call(createTopicsApi, 7, { topics, timeoutMs: 20_000 })
       return response.topics[0]?.errorCode === 0 || undefined
     })
     await client.close()

@@ -3,12 +3,9 @@ import assert from 'node:assert/strict'
 import { pbkdf2Sync } from 'node:crypto'
 import { readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { describeAclsRequest, describeAclsResponse } from '../../broker/protocol/messages/29-describe-acls.ts'
-import { createAclsRequest, createAclsResponse } from '../../broker/protocol/messages/30-create-acls.ts'
-import {
-  alterUserScramCredentialsRequest,
-  alterUserScramCredentialsResponse,
-} from '../../broker/protocol/messages/51-alter-user-scram-credentials.ts'
+import { describeAclsApi } from '../../broker/protocol/messages/29-describe-acls.ts'
+import { createAclsApi } from '../../broker/protocol/messages/30-create-acls.ts'
+import { alterUserScramCredentialsApi } from '../../broker/protocol/messages/51-alter-user-scram-credentials.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import { saslLogin } from '../../broker/testing/sasl-client.ts'
 import { ANY_ACL } from '../../broker/testing/secured-cluster.ts'
@@ -89,9 +86,7 @@ function defineTests(commit: string): void {
   it("keeps the CA, and a User's password and ACLs", async () => {
     const login = await withConnection(secure, (connection) => saslLogin(connection, 'SCRAM-SHA-256', 'app', 'secret'))
     assert.equal(login.error, 'NONE')
-    const { resources } = await withConnection(broker, (connection) =>
-      connection.call([describeAclsRequest, describeAclsResponse], 3, ANY_ACL),
-    )
+    const { resources } = await withConnection(broker, (connection) => connection.call(describeAclsApi, 3, ANY_ACL))
     assert.deepEqual(resources, [{ ...ACL_TOPIC, patternType: LITERAL, acls: [ACL] }])
   })
 }
@@ -102,10 +97,10 @@ async function createUser(address: Address): Promise<void> {
   const saltedPassword = pbkdf2Sync('secret', salt, 4096, 32, 'sha256')
   await withConnection(address, async (connection) => {
     assert.equal((await saslLogin(connection, 'SCRAM-SHA-256', 'admin', 'admin-secret')).error, 'NONE')
-    const password = await connection.call([alterUserScramCredentialsRequest, alterUserScramCredentialsResponse], 0, {
+    const password = await connection.call(alterUserScramCredentialsApi, 0, {
       upsertions: [{ name: 'app', mechanism: 1, iterations: 4096, salt, saltedPassword }],
     })
-    const acl = await connection.call([createAclsRequest, createAclsResponse], 3, {
+    const acl = await connection.call(createAclsApi, 3, {
       creations: [{ ...ACL_TOPIC, resourcePatternType: LITERAL, ...ACL }],
     })
     assert.deepEqual([password.results[0]?.errorCode, acl.results[0]?.errorCode], [0, 0])

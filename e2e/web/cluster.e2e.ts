@@ -1,13 +1,10 @@
 /** One console for three broker processes. */
 import assert from 'node:assert/strict'
-import { offsetCommitRequest, offsetCommitResponse } from '../../broker/protocol/messages/08-offset-commit.ts'
-import { joinGroupRequest, joinGroupResponse } from '../../broker/protocol/messages/11-join-group.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../broker/protocol/messages/10-find-coordinator.ts'
-import { initProducerIdRequest, initProducerIdResponse } from '../../broker/protocol/messages/22-init-producer-id.ts'
-import {
-  addPartitionsToTxnRequest,
-  addPartitionsToTxnResponse,
-} from '../../broker/protocol/messages/24-add-partitions-to-txn.ts'
+import { offsetCommitApi } from '../../broker/protocol/messages/08-offset-commit.ts'
+import { joinGroupApi } from '../../broker/protocol/messages/11-join-group.ts'
+import { findCoordinatorApi } from '../../broker/protocol/messages/10-find-coordinator.ts'
+import { initProducerIdApi } from '../../broker/protocol/messages/22-init-producer-id.ts'
+import { addPartitionsToTxnApi } from '../../broker/protocol/messages/24-add-partitions-to-txn.ts'
 import type { GroupsPage } from '../../broker/web/api/groups.ts'
 import type { RecordsView } from '../../broker/web/api/records.ts'
 import type { ClusterGroup, ClusterOverview, ClusterTopic } from '../../broker/web/cluster/views.ts'
@@ -47,9 +44,7 @@ describe('the console of a cluster', () => {
   /** Retries until `send` returns error code 0. */
   const atCoordinator = (keyType: number, key: string, send: (client: WireClient) => Promise<number | undefined>) =>
     waitFor(`the coordinator of ${key}`, 30_000, async () => {
-      const found = await withConnection(address, (client) =>
-        client.call([findCoordinatorRequest, findCoordinatorResponse], 3, { keyType, key }),
-      )
+      const found = await withConnection(address, (client) => client.call(findCoordinatorApi, 3, { keyType, key }))
       return (found.errorCode === 0 && (await withConnection(found, send)) === 0) || undefined
     })
   const open = async (hash: string, text: string): Promise<void> => {
@@ -80,8 +75,7 @@ describe('the console of a cluster', () => {
         0,
         groupId,
         async (client) =>
-          (await client.call([offsetCommitRequest, offsetCommitResponse], 8, { groupId, topics })).topics[0]
-            ?.partitions[0]?.errorCode,
+          (await client.call(offsetCommitApi, 8, { groupId, topics })).topics[0]?.partitions[0]?.errorCode,
       )
     for (let id = 0; id < 30; id++) {
       if (id === 20) midwayMs = Date.now()
@@ -167,11 +161,7 @@ describe('the console of a cluster', () => {
       protocolType: 'test',
       protocols: [{ name: 'test' }],
     }
-    await atCoordinator(
-      0,
-      'billing',
-      async (client) => (await client.call([joinGroupRequest, joinGroupResponse], 3, member)).errorCode,
-    )
+    await atCoordinator(0, 'billing', async (client) => (await client.call(joinGroupApi, 3, member)).errorCode)
     assert.equal(await post(RESET, { topic: 'orders', to: 'earliest' }), 409)
     assert.equal((await get<ClusterGroup>('group?id=billing')).lag, 0)
   })
@@ -188,12 +178,12 @@ describe('the console of a cluster', () => {
   it('lists the open transactions of every coordinator', async () => {
     for (const transactionalId of ['checkout-0', 'checkout-1', 'checkout-2'])
       await atCoordinator(1, transactionalId, async (client) => {
-        const producer = await client.call([initProducerIdRequest, initProducerIdResponse], 4, {
+        const producer = await client.call(initProducerIdApi, 4, {
           transactionalId,
           transactionTimeoutMs: 60_000,
         })
         if (producer.errorCode !== 0) return producer.errorCode
-        const added = await client.call([addPartitionsToTxnRequest, addPartitionsToTxnResponse], 3, {
+        const added = await client.call(addPartitionsToTxnApi, 3, {
           v3AndBelowTransactionalId: transactionalId,
           v3AndBelowProducerId: producer.producerId,
           v3AndBelowProducerEpoch: producer.producerEpoch,

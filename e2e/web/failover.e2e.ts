@@ -6,8 +6,8 @@ import assert from 'node:assert/strict'
 import { spawn, type ChildProcessByStdio } from 'node:child_process'
 import { once } from 'node:events'
 import type { Readable, Writable } from 'node:stream'
-import { createTopicsRequest, createTopicsResponse } from '../../broker/protocol/messages/19-create-topics.ts'
-import { electLeadersRequest, electLeadersResponse } from '../../broker/protocol/messages/43-elect-leaders.ts'
+import { createTopicsApi } from '../../broker/protocol/messages/19-create-topics.ts'
+import { electLeadersApi } from '../../broker/protocol/messages/43-elect-leaders.ts'
 import { RawClient } from '../../broker/testing/raw-client.ts'
 import { runProgram } from '../../common/testing/process.ts'
 import { requireProgram } from '../../scripts/launchers/requirements.ts'
@@ -35,7 +35,7 @@ describe('a failover, on the page', () => {
     requireProgram('kcat', 'it produces while a broker stops', ['-V'])
     brokers = await StandaloneBrokers.start(3)
     await withClient(async (client) => {
-      const { topics } = await client.call([createTopicsRequest, createTopicsResponse], 7, {
+      const { topics } = await client.call(createTopicsApi, 7, {
         topics: [{ name: TOPIC, numPartitions: PARTITIONS, replicationFactor: 3 }],
         timeoutMs: 30_000,
       })
@@ -136,7 +136,7 @@ describe('a failover, on the page', () => {
     // Leaders would move back by themselves, a minute later.
     await withClient(async (client) => {
       const request = { electionType: 0, topicPartitions: null, timeoutMs: 30_000 }
-      const { errorCode } = await client.call([electLeadersRequest, electLeadersResponse], 2, request)
+      const { errorCode } = await client.call(electLeadersApi, 2, request)
       assert.equal(errorCode, 0)
     })
     await tab.waitUntil(`${ROWS}.every((row) => row.Leads === '2')`)

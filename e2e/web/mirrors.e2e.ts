@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict'
 import { rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { produceRequest, produceResponse } from '../../broker/protocol/messages/00-produce.ts'
+import { produceApi } from '../../broker/protocol/messages/00-produce.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../../broker/protocol/messages/08-offset-commit.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../broker/protocol/messages/10-find-coordinator.ts'
+import { offsetCommitApi } from '../../broker/protocol/messages/08-offset-commit.ts'
+import { findCoordinatorApi } from '../../broker/protocol/messages/10-find-coordinator.ts'
 import { RawClient } from '../../broker/testing/raw-client.ts'
 import { freePort } from '../../common/testing/net.ts'
 import { runProgramOk } from '../../common/testing/process.ts'
@@ -23,11 +23,11 @@ const MARKUP_GROUP = '<b>local</b>'
 async function commit({ port }: OttlaBroker, groupId: string, committedOffset: number): Promise<void> {
   await waitFor(`a commit of ${groupId}`, WAIT_MS, async () => {
     const bootstrap = await RawClient.connect(port)
-    const found = await bootstrap.call([findCoordinatorRequest, findCoordinatorResponse], 3, { key: groupId })
+    const found = await bootstrap.call(findCoordinatorApi, 3, { key: groupId })
     await bootstrap.close()
     if (found.errorCode !== 0) return undefined
     const client = await RawClient.connect(found.port)
-    const { topics } = await client.call([offsetCommitRequest, offsetCommitResponse], 8, {
+    const { topics } = await client.call(offsetCommitApi, 8, {
       groupId,
       topics: [{ name: 'orders', partitions: [{ partitionIndex: 0, committedOffset }] }],
     })
@@ -75,7 +75,7 @@ describe('a Mirror', function () {
       records: Array.from({ length: 10 }, () => ({ timestamp: Date.now(), key: null, value: Buffer.from('v') })),
     })
     const topicData = [{ name: 'orders', partitionData: [{ index: 0, records }] }]
-    await client.call([produceRequest, produceResponse], 9, { acks: -1, timeoutMs: 10_000, topicData })
+    await client.call(produceApi, 9, { acks: -1, timeoutMs: 10_000, topicData })
     await client.close()
     await commit(source, 'shipping', 3)
     await commit(source, MARKUP_GROUP, 4)

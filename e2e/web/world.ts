@@ -2,8 +2,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Browser } from 'playwright-core'
-import { produceRequest, produceResponse } from '../../broker/protocol/messages/00-produce.ts'
-import { createTopicsRequest, createTopicsResponse } from '../../broker/protocol/messages/19-create-topics.ts'
+import { produceApi } from '../../broker/protocol/messages/00-produce.ts'
+import { createTopicsApi } from '../../broker/protocol/messages/19-create-topics.ts'
 import { encodeBatch, type EncodeBatchOptions } from '../../broker/protocol/records/encode-batch.ts'
 import { RawClient } from '../../broker/testing/raw-client.ts'
 import { freePort } from '../../common/testing/net.ts'
@@ -45,7 +45,7 @@ export class World {
 
   async createTopics(names: readonly string[], partitions = 1, configs: Record<string, string> = {}): Promise<void> {
     const client = await RawClient.connect(this.broker.port)
-    await client.call([createTopicsRequest, createTopicsResponse], 7, {
+    await client.call(createTopicsApi, 7, {
       topics: names.map((name) => ({
         name,
         numPartitions: partitions,
@@ -59,7 +59,7 @@ export class World {
 
   async produce(name: string, index: number, batch: EncodeBatchOptions): Promise<void> {
     const client = await RawClient.connect(this.broker.port)
-    const { responses } = await client.call([produceRequest, produceResponse], 9, {
+    const { responses } = await client.call(produceApi, 9, {
       acks: -1,
       timeoutMs: 10_000,
       topicData: [{ name, partitionData: [{ index, records: encodeBatch(batch) }] }],

@@ -1,7 +1,7 @@
 /** The clients of a mirrored partition on the destination. They start long before its promotion. */
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../../broker/protocol/messages/08-offset-commit.ts'
-import { deleteRecordsRequest, deleteRecordsResponse } from '../../broker/protocol/messages/21-delete-records.ts'
+import { offsetCommitApi } from '../../broker/protocol/messages/08-offset-commit.ts'
+import { deleteRecordsApi } from '../../broker/protocol/messages/21-delete-records.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import { randomInt } from '../../common/random.ts'
 import type { SimClient } from '../client.ts'
@@ -12,8 +12,8 @@ import { FOLLOWING_GROUP, MOVING_GROUP, type MirroredCluster } from './context.t
 import { LOCAL_RECORDS, type Copy } from './copy.ts'
 import type { SourceProducer } from './source-batch.ts'
 
-const offsetCommitApi = { apiVersion: 8, request: offsetCommitRequest, response: offsetCommitResponse }
-const deleteRecordsApi = { apiVersion: 2, request: deleteRecordsRequest, response: deleteRecordsResponse }
+const OFFSET_COMMIT = { ...offsetCommitApi, apiVersion: 8 }
+const DELETE_RECORDS = { ...deleteRecordsApi, apiVersion: 2 }
 
 const LOST_STATE: readonly number[] = [ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, ErrorCode.INVALID_PRODUCER_EPOCH]
 const LOCAL_METADATA = 'local'
@@ -119,7 +119,7 @@ export class LocalClients {
       const coordinator = (await client.coordinator(MOVING_GROUP)) ?? client.anyBroker()
       const code = await client.call(
         coordinator,
-        offsetCommitApi,
+        OFFSET_COMMIT,
         body,
         ({ topics }) => topics[0]?.partitions[0]?.errorCode,
       )
@@ -186,7 +186,7 @@ export class LocalClients {
       const body = { topics: [{ name: copy.sourceTopic.name, partitions }], timeoutMs: 1000 }
       const code = await client.call(
         this.#leaderId(client),
-        deleteRecordsApi,
+        DELETE_RECORDS,
         body,
         ({ topics }) => topics[0]?.partitions[0]?.errorCode,
       )

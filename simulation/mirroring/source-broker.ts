@@ -7,9 +7,9 @@ import { decodeRequest, decodeRequestHeader, encodeResponse } from '../../broker
 import * as fetch from '../../broker/protocol/messages/01-fetch.ts'
 import * as listOffsets from '../../broker/protocol/messages/02-list-offsets.ts'
 import * as metadata from '../../broker/protocol/messages/03-metadata.ts'
-import { offsetFetchRequest, offsetFetchResponse } from '../../broker/protocol/messages/09-offset-fetch.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../broker/protocol/messages/10-find-coordinator.ts'
-import { listGroupsResponse } from '../../broker/protocol/messages/16-list-groups.ts'
+import { offsetFetchApi } from '../../broker/protocol/messages/09-offset-fetch.ts'
+import { findCoordinatorApi } from '../../broker/protocol/messages/10-find-coordinator.ts'
+import { listGroupsApi } from '../../broker/protocol/messages/16-list-groups.ts'
 import * as epochs from '../../broker/protocol/messages/23-offset-for-leader-epoch.ts'
 import * as configs from '../../broker/protocol/messages/32-describe-configs.ts'
 import * as shares from '../../broker/protocol/messages/90-describe-share-group-offsets.ts'
@@ -94,33 +94,33 @@ export class SourceBroker implements Pick<RequestProcessor, 'process'> {
     const coordinator = { nodeId: this.nodeId, brokers, topics }
     switch (apiKey) {
       case ApiKey.Fetch:
-        this.#fetch(read(fetch.fetchRequest), (body) => send(fetch.fetchResponse, body))
+        this.#fetch(read(fetch.fetchApi.request), (body) => send(fetch.fetchApi.response, body))
         break
       case ApiKey.Metadata:
-        send(metadata.metadataResponse, this.#metadata(read(metadata.metadataRequest)))
+        send(metadata.metadataApi.response, this.#metadata(read(metadata.metadataApi.request)))
         break
       case ApiKey.ListOffsets:
-        send(listOffsets.listOffsetsResponse, this.#listOffsets(read(listOffsets.listOffsetsRequest)))
+        send(listOffsets.listOffsetsApi.response, this.#listOffsets(read(listOffsets.listOffsetsApi.request)))
         break
       case ApiKey.OffsetForLeaderEpoch:
-        send(epochs.offsetForLeaderEpochResponse, this.#epochEnds(read(epochs.offsetForLeaderEpochRequest)))
+        send(epochs.offsetForLeaderEpochApi.response, this.#epochEnds(read(epochs.offsetForLeaderEpochApi.request)))
         break
       case ApiKey.DescribeConfigs:
-        send(configs.describeConfigsResponse, this.#configs(read(configs.describeConfigsRequest)))
+        send(configs.describeConfigsApi.response, this.#configs(read(configs.describeConfigsApi.request)))
         break
       case ApiKey.ListGroups:
-        send(listGroupsResponse, groups.listGroups(coordinator))
+        send(listGroupsApi.response, groups.listGroups(coordinator))
         break
       case ApiKey.FindCoordinator:
-        send(findCoordinatorResponse, groups.findCoordinators(coordinator, read(findCoordinatorRequest)))
+        send(findCoordinatorApi.response, groups.findCoordinators(coordinator, read(findCoordinatorApi.request)))
         break
       case ApiKey.OffsetFetch:
-        send(offsetFetchResponse, groups.fetchOffsets(coordinator, read(offsetFetchRequest)))
+        send(offsetFetchApi.response, groups.fetchOffsets(coordinator, read(offsetFetchApi.request)))
         break
       case ApiKey.DescribeShareGroupOffsets: {
-        const asked = read(shares.describeShareGroupOffsetsRequest).groups
+        const asked = read(shares.describeShareGroupOffsetsApi.request).groups
         const refused = asked.map(({ groupId }) => ({ groupId, errorCode: ErrorCode.UNSUPPORTED_VERSION }))
-        send(shares.describeShareGroupOffsetsResponse, { groups: refused })
+        send(shares.describeShareGroupOffsetsApi.response, { groups: refused })
         break
       }
       default:
@@ -215,7 +215,7 @@ export class SourceBroker implements Pick<RequestProcessor, 'process'> {
     return { ...found, records: records.subarray(0, length) }
   }
 
-  #listOffsets(request: listOffsets.ListOffsetsRequest): Input<typeof listOffsets.listOffsetsResponse> {
+  #listOffsets(request: listOffsets.ListOffsetsRequest): Input<typeof listOffsets.listOffsetsApi.response> {
     const topics = request.topics.map(({ name, partitions }) => ({
       name,
       partitions: partitions.map(({ partitionIndex, currentLeaderEpoch, timestamp }) => {
@@ -230,7 +230,7 @@ export class SourceBroker implements Pick<RequestProcessor, 'process'> {
     return { throttleTimeMs: 0, topics }
   }
 
-  #epochEnds(request: epochs.OffsetForLeaderEpochRequest): Input<typeof epochs.offsetForLeaderEpochResponse> {
+  #epochEnds(request: epochs.OffsetForLeaderEpochRequest): Input<typeof epochs.offsetForLeaderEpochApi.response> {
     const topics = request.topics.map(({ topic, partitions }) => ({
       topic,
       partitions: partitions.map(({ partition, currentLeaderEpoch, leaderEpoch }) => {

@@ -1,8 +1,8 @@
 /** A simulated cluster for scripted disasters: it remembers what clients were told, and verifies that all of it comes back. */
 import assert from 'node:assert/strict'
-import { produceRequest, produceResponse } from '../../broker/protocol/messages/00-produce.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../../broker/protocol/messages/08-offset-commit.ts'
-import { offsetFetchRequest, offsetFetchResponse } from '../../broker/protocol/messages/09-offset-fetch.ts'
+import { produceApi } from '../../broker/protocol/messages/00-produce.ts'
+import { offsetCommitApi } from '../../broker/protocol/messages/08-offset-commit.ts'
+import { offsetFetchApi } from '../../broker/protocol/messages/09-offset-fetch.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import { silentLogger } from '../../common/logger.ts'
 import { SeededRandom, type Random } from '../../common/random.ts'
@@ -26,9 +26,9 @@ import { SimBucket } from '../tiering/bucket.ts'
 import { Trace } from '../trace.ts'
 import { Workload } from '../workload.ts'
 
-const PRODUCE = { apiVersion: 11, request: produceRequest, response: produceResponse }
-const OFFSET_COMMIT = { apiVersion: 8, request: offsetCommitRequest, response: offsetCommitResponse }
-const OFFSET_FETCH = { apiVersion: 7, request: offsetFetchRequest, response: offsetFetchResponse }
+const PRODUCE = { ...produceApi, apiVersion: 11 }
+const OFFSET_COMMIT = { ...offsetCommitApi, apiVersion: 8 }
+const OFFSET_FETCH = { ...offsetFetchApi, apiVersion: 7 }
 const GROUP = 'readers'
 const PATIENCE_MS = 180_000
 export const STATE = clusterStateRef(LOCAL_NAMESPACE)

@@ -1,11 +1,8 @@
 /** Three brokers in known roles, one partition with one share group, and the steps that share drills are made of. */
 import assert from 'node:assert/strict'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
-import { electLeadersRequest, electLeadersResponse } from '../../broker/protocol/messages/43-elect-leaders.ts'
-import {
-  alterPartitionReassignmentsRequest,
-  alterPartitionReassignmentsResponse,
-} from '../../broker/protocol/messages/45-alter-partition-reassignments.ts'
+import { electLeadersApi } from '../../broker/protocol/messages/43-elect-leaders.ts'
+import { alterPartitionReassignmentsApi } from '../../broker/protocol/messages/45-alter-partition-reassignments.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import { Admin } from '../admin.ts'
 import type { BrokerNode } from '../broker-node.ts'
@@ -19,12 +16,8 @@ import { SimShareGroup } from './group.ts'
 import type { FetchOptions, SimMember } from './member.ts'
 
 const QUEUE = 'queue'
-const ELECT = { apiVersion: 2, request: electLeadersRequest, response: electLeadersResponse }
-const REASSIGN = {
-  apiVersion: 1,
-  request: alterPartitionReassignmentsRequest,
-  response: alterPartitionReassignmentsResponse,
-}
+const ELECT = { ...electLeadersApi, apiVersion: 2 }
+const REASSIGN = { ...alterPartitionReassignmentsApi, apiVersion: 1 }
 
 export interface DrillOptions {
   readonly autoOffsetReset?: GroupPlan['autoOffsetReset']

@@ -1,12 +1,9 @@
 /** Clients of a tiered run: consumers of old records, and an admin who turns tiering on and off. */
 import assert from 'node:assert/strict'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
-import { fetchRequest, fetchResponse } from '../../broker/protocol/messages/01-fetch.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../../broker/protocol/messages/02-list-offsets.ts'
-import {
-  incrementalAlterConfigsRequest,
-  incrementalAlterConfigsResponse,
-} from '../../broker/protocol/messages/44-incremental-alter-configs.ts'
+import { fetchApi } from '../../broker/protocol/messages/01-fetch.ts'
+import { listOffsetsApi } from '../../broker/protocol/messages/02-list-offsets.ts'
+import { incrementalAlterConfigsApi } from '../../broker/protocol/messages/44-incremental-alter-configs.ts'
 import * as recordBatch from '../../broker/protocol/records/record-batch.ts'
 import type { Partition } from '../../broker/replication/partition.ts'
 import { randomInt } from '../../common/random.ts'
@@ -14,13 +11,9 @@ import type { SimClient } from '../client.ts'
 import type { TopicPlan } from '../topic-plan.ts'
 import type { TieringInvariants } from './invariants.ts'
 
-const fetchApi = { apiVersion: 13, request: fetchRequest, response: fetchResponse }
-const listOffsetsApi = { apiVersion: 6, request: listOffsetsRequest, response: listOffsetsResponse }
-const alterConfigsApi = {
-  apiVersion: 1,
-  request: incrementalAlterConfigsRequest,
-  response: incrementalAlterConfigsResponse,
-}
+const FETCH = { ...fetchApi, apiVersion: 13 }
+const LIST_OFFSETS = { ...listOffsetsApi, apiVersion: 6 }
+const ALTER_CONFIGS = { ...incrementalAlterConfigsApi, apiVersion: 1 }
 const TOPIC_RESOURCE = 2
 /** Followers answer it too. */
 const DEBUGGING_REPLICA_ID = -2
@@ -70,7 +63,7 @@ export function fetchFrom(
     forgottenTopicsData: [],
     rackId: '',
   }
-  return client.call(brokerId, fetchApi, body, ({ responses }) => {
+  return client.call(brokerId, FETCH, body, ({ responses }) => {
     const found = responses[0]?.partitions[0]
     const what = `broker ${brokerId} was asked for ${key}@${offset}`
     if (found?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE && invariants.isRetained(replica, offset)) {
@@ -105,7 +98,7 @@ async function findTimestamp(
   const timestamp = recordBatch.maxTimestamp(sought.bytes, 0)
   const topics = [{ name: replica.topicName, partitions: [{ partitionIndex: replica.partition, timestamp }] }]
   const body = { replicaId: DEBUGGING_REPLICA_ID, isolationLevel: 0, topics }
-  const found = await client.call(brokerId, listOffsetsApi, body, (response) => response.topics[0]?.partitions[0])
+  const found = await client.call(brokerId, LIST_OFFSETS, body, (response) => response.topics[0]?.partitions[0])
   const current = invariants.cluster.brokers[brokerId]?.broker?.replicas.partition(replica.topicName, replica.partition)
   if (found?.errorCode !== ErrorCode.NONE || current !== replica) return
   const first = batches.find(
@@ -153,7 +146,7 @@ async function alterTopic(
 ): Promise<boolean> {
   const configs = Object.entries(change).map(([name, value]) => ({ name, configOperation: 0, value }))
   const body = { resources: [{ resourceType: TOPIC_RESOURCE, resourceName, configs }], validateOnly: false }
-  const code = await client.call(client.anyBroker(), alterConfigsApi, body, ({ responses }) => responses[0]?.errorCode)
+  const code = await client.call(client.anyBroker(), ALTER_CONFIGS, body, ({ responses }) => responses[0]?.errorCode)
   client.trace.add('admin', `${resourceName} is to have ${JSON.stringify(change)}: ${code ?? 'no answer'}`)
   return code === ErrorCode.NONE
 }

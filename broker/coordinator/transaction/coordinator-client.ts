@@ -1,9 +1,6 @@
 /** A partition leader's way to a transaction's coordinator, on this broker or another. */
 import { ErrorCode, errorCodeOf } from '../../protocol/error-codes.ts'
-import {
-  addPartitionsToTxnRequest,
-  addPartitionsToTxnResponse,
-} from '../../protocol/messages/24-add-partitions-to-txn.ts'
+import { addPartitionsToTxnApi } from '../../protocol/messages/24-add-partitions-to-txn.ts'
 import type { ClientSignal } from '../../replication/fetch/client-signal.ts'
 import { PeerPool, type PeerPoolOptions } from '../../peers/peer-pool.ts'
 import type { TransactionCoordinator } from './transaction-coordinator.ts'
@@ -20,7 +17,7 @@ export interface Confirmation {
   readonly coordinatorEpoch: number
 }
 
-const ADD_PARTITIONS = { apiVersion: 5, request: addPartitionsToTxnRequest, response: addPartitionsToTxnResponse }
+const ADD_PARTITIONS = { ...addPartitionsToTxnApi, apiVersion: 5 }
 const UNAVAILABLE: Confirmation = { errorCode: ErrorCode.COORDINATOR_NOT_AVAILABLE, coordinatorEpoch: -1 }
 
 export class CoordinatorClient {

@@ -6,7 +6,7 @@
 import { backoffMs } from '../../../common/backoff.ts'
 import { sleep, type Timers } from '../../../common/timers.ts'
 import { ErrorCode, errorInfo } from '../../protocol/error-codes.ts'
-import { writeTxnMarkersRequest, writeTxnMarkersResponse } from '../../protocol/messages/27-write-txn-markers.ts'
+import { writeTxnMarkersApi } from '../../protocol/messages/27-write-txn-markers.ts'
 import { DeletedPartitions, type DeletedPartitionsOptions } from './deleted-partitions.ts'
 import type { Marker, MarkerTarget, MarkerWriter } from './marker-writer.ts'
 import { PeerPool, type PeerPoolOptions } from '../../peers/peer-pool.ts'
@@ -38,7 +38,7 @@ interface Lane {
   readonly batches: Map<number, QueuedMarker[]>
 }
 
-const WRITE_MARKERS = { apiVersion: 2, request: writeTxnMarkersRequest, response: writeTxnMarkersResponse }
+const WRITE_MARKERS = { ...writeTxnMarkersApi, apiVersion: 2 }
 const MAX_MARKERS_PER_REQUEST = 200
 const FIRST_BACKOFF_MS = 10
 const MAX_BACKOFF_MS = 500

@@ -3,18 +3,12 @@ import type { AclOperation } from '../../../crds/types/user.ts'
 import { ConfigResourceType } from '../../admin/config-resources.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import type { Access } from '../../security/authorization/access.ts'
-import { describeConfigsRequest, describeConfigsResponse } from '../../protocol/messages/32-describe-configs.ts'
-import { alterConfigsRequest, alterConfigsResponse } from '../../protocol/messages/33-alter-configs.ts'
-import { describeLogDirsRequest, describeLogDirsResponse } from '../../protocol/messages/35-describe-log-dirs.ts'
-import {
-  createDelegationTokenRequest,
-  createDelegationTokenResponse,
-} from '../../protocol/messages/38-create-delegation-token.ts'
-import {
-  incrementalAlterConfigsRequest,
-  incrementalAlterConfigsResponse,
-} from '../../protocol/messages/44-incremental-alter-configs.ts'
-import { describeClusterRequest, describeClusterResponse } from '../../protocol/messages/60-describe-cluster.ts'
+import { describeConfigsApi } from '../../protocol/messages/32-describe-configs.ts'
+import { alterConfigsApi } from '../../protocol/messages/33-alter-configs.ts'
+import { describeLogDirsApi } from '../../protocol/messages/35-describe-log-dirs.ts'
+import { createDelegationTokenApi } from '../../protocol/messages/38-create-delegation-token.ts'
+import { incrementalAlterConfigsApi } from '../../protocol/messages/44-incremental-alter-configs.ts'
+import { describeClusterApi } from '../../protocol/messages/60-describe-cluster.ts'
 import { ownerOf, USER_TYPE } from '../support/delegation-tokens.ts'
 import { defineRule, denial, DENIED, handleEach, handleUnless, mapReply, narrowOperations, type Rule } from './rule.ts'
 
@@ -34,7 +28,7 @@ export const securityChange: Rule = {
     handleUnless(request, call, call.access.allowsSecurityChange() ? undefined : DENIED.Cluster),
 }
 
-export const describeCluster = defineRule([describeClusterRequest, describeClusterResponse], (request, call) =>
+export const describeCluster = defineRule(describeClusterApi, (request, call) =>
   mapReply(call.handle(request), (response) => ({
     ...response,
     clusterAuthorizedOperations: narrowOperations(call, response.clusterAuthorizedOperations, 'Cluster'),
@@ -42,37 +36,30 @@ export const describeCluster = defineRule([describeClusterRequest, describeClust
 )
 
 /** The handler's error response would name the directory. */
-export const describeLogDirs = defineRule(
-  [describeLogDirsRequest, describeLogDirsResponse],
-  (request, { access, handle }) =>
-    access.allows('Describe', 'Cluster') ? handle(request) : { errorCode: DENIED.Cluster },
+export const describeLogDirs = defineRule(describeLogDirsApi, (request, { access, handle }) =>
+  access.allows('Describe', 'Cluster') ? handle(request) : { errorCode: DENIED.Cluster },
 )
 
 /** Only a token for another owner needs an ACL (KIP-373). The handler refuses anonymous clients. */
-export const createDelegationToken = defineRule(
-  [createDelegationTokenRequest, createDelegationTokenResponse],
-  (request, call) => {
-    const { access, context } = call
-    const { principalType, principalName } = ownerOf(request, context)
-    const isOwn = principalType === USER_TYPE && principalName === context.user
-    if (isOwn || !context.isAuthenticated || access.allows('CreateTokens', 'User', `${principalType}:${principalName}`))
-      return call.handle(request)
-    return call.refuse(request, ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED)
-  },
-)
+export const createDelegationToken = defineRule(createDelegationTokenApi, (request, call) => {
+  const { access, context } = call
+  const { principalType, principalName } = ownerOf(request, context)
+  const isOwn = principalType === USER_TYPE && principalName === context.user
+  if (isOwn || !context.isAuthenticated || access.allows('CreateTokens', 'User', `${principalType}:${principalName}`))
+    return call.handle(request)
+  return call.refuse(request, ErrorCode.DELEGATION_TOKEN_AUTHORIZATION_FAILED)
+})
 
-export const describeConfigs = defineRule([describeConfigsRequest, describeConfigsResponse], (request, call) =>
+export const describeConfigs = defineRule(describeConfigsApi, (request, call) =>
   handleEach(request, call, ['resources', 'results'], (resource) => configDenial(call, 'DescribeConfigs', resource)),
 )
 
-export const alterConfigs = defineRule([alterConfigsRequest, alterConfigsResponse], (request, call) =>
+export const alterConfigs = defineRule(alterConfigsApi, (request, call) =>
   handleEach(request, call, ['resources', 'responses'], (resource) => configDenial(call, 'AlterConfigs', resource)),
 )
 
-export const incrementalAlterConfigs = defineRule(
-  [incrementalAlterConfigsRequest, incrementalAlterConfigsResponse],
-  (request, call) =>
-    handleEach(request, call, ['resources', 'responses'], (resource) => configDenial(call, 'AlterConfigs', resource)),
+export const incrementalAlterConfigs = defineRule(incrementalAlterConfigsApi, (request, call) =>
+  handleEach(request, call, ['resources', 'responses'], (resource) => configDenial(call, 'AlterConfigs', resource)),
 )
 
 function configDenial(

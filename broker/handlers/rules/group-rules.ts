@@ -2,29 +2,23 @@
 import { mergeBy } from '../../../common/duplicates.ts'
 import type { Reply } from '../../network/api-handler.ts'
 import type { ErrorCode } from '../../protocol/error-codes.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../../protocol/messages/08-offset-commit.ts'
+import { offsetCommitApi } from '../../protocol/messages/08-offset-commit.ts'
+import { offsetFetchApi, type OffsetFetchResponseInput } from '../../protocol/messages/09-offset-fetch.ts'
+import { findCoordinatorApi } from '../../protocol/messages/10-find-coordinator.ts'
+import { joinGroupApi } from '../../protocol/messages/11-join-group.ts'
+import { heartbeatApi } from '../../protocol/messages/12-heartbeat.ts'
+import { leaveGroupApi } from '../../protocol/messages/13-leave-group.ts'
+import { syncGroupApi } from '../../protocol/messages/14-sync-group.ts'
+import { describeGroupsApi } from '../../protocol/messages/15-describe-groups.ts'
+import { listGroupsApi } from '../../protocol/messages/16-list-groups.ts'
+import { deleteGroupsApi } from '../../protocol/messages/42-delete-groups.ts'
+import { offsetDeleteApi } from '../../protocol/messages/47-offset-delete.ts'
 import {
-  offsetFetchRequest,
-  offsetFetchResponse,
-  type OffsetFetchResponseInput,
-} from '../../protocol/messages/09-offset-fetch.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../protocol/messages/10-find-coordinator.ts'
-import { joinGroupRequest, joinGroupResponse } from '../../protocol/messages/11-join-group.ts'
-import { heartbeatRequest, heartbeatResponse } from '../../protocol/messages/12-heartbeat.ts'
-import { leaveGroupRequest, leaveGroupResponse } from '../../protocol/messages/13-leave-group.ts'
-import { syncGroupRequest, syncGroupResponse } from '../../protocol/messages/14-sync-group.ts'
-import { describeGroupsRequest, describeGroupsResponse } from '../../protocol/messages/15-describe-groups.ts'
-import { listGroupsRequest, listGroupsResponse } from '../../protocol/messages/16-list-groups.ts'
-import { deleteGroupsRequest, deleteGroupsResponse } from '../../protocol/messages/42-delete-groups.ts'
-import { offsetDeleteRequest, offsetDeleteResponse } from '../../protocol/messages/47-offset-delete.ts'
-import {
-  consumerGroupHeartbeatRequest,
-  consumerGroupHeartbeatResponse,
+  consumerGroupHeartbeatApi,
   type ConsumerGroupHeartbeatRequest,
 } from '../../protocol/messages/68-consumer-group-heartbeat.ts'
 import {
-  consumerGroupDescribeRequest,
-  consumerGroupDescribeResponse,
+  consumerGroupDescribeApi,
   type ConsumerGroupDescribeRequest,
   type ConsumerGroupDescribeResponseInput,
 } from '../../protocol/messages/69-consumer-group-describe.ts'
@@ -35,7 +29,7 @@ const FIRST_BATCHED_OFFSET_FETCH_VERSION = 8
 const FIRST_BATCHED_FIND_COORDINATOR_VERSION = 4
 const COORDINATOR_KEY_TYPES = ['Group', 'TransactionalId'] as const
 
-export const findCoordinator = defineRule([findCoordinatorRequest, findCoordinatorResponse], (request, call) => {
+export const findCoordinator = defineRule(findCoordinatorApi, (request, call) => {
   const type = COORDINATOR_KEY_TYPES[request.keyType]
   // The handler refuses other types.
   if (type === undefined) return call.handle(request)
@@ -45,27 +39,24 @@ export const findCoordinator = defineRule([findCoordinatorRequest, findCoordinat
   return handleEach(request, call, ['coordinatorKeys', 'coordinators'], errorOf)
 })
 
-export const joinGroup = defineRule([joinGroupRequest, joinGroupResponse], (request, call) =>
+export const joinGroup = defineRule(joinGroupApi, (request, call) =>
   handleUnless(request, call, denial(call, 'Read', 'Group', request.groupId)),
 )
 
-export const heartbeat = defineRule([heartbeatRequest, heartbeatResponse], (request, call) =>
+export const heartbeat = defineRule(heartbeatApi, (request, call) =>
   handleUnless(request, call, denial(call, 'Read', 'Group', request.groupId)),
 )
 
-export const leaveGroup = defineRule([leaveGroupRequest, leaveGroupResponse], (request, call) =>
+export const leaveGroup = defineRule(leaveGroupApi, (request, call) =>
   handleUnless(request, call, denial(call, 'Read', 'Group', request.groupId)),
 )
 
-export const syncGroup = defineRule([syncGroupRequest, syncGroupResponse], (request, call) =>
+export const syncGroup = defineRule(syncGroupApi, (request, call) =>
   handleUnless(request, call, denial(call, 'Read', 'Group', request.groupId)),
 )
 
 /** The coordinator filters what a regular expression matches. */
-export const consumerGroupHeartbeat = defineRule(
-  [consumerGroupHeartbeatRequest, consumerGroupHeartbeatResponse],
-  authorizeHeartbeat,
-)
+export const consumerGroupHeartbeat = defineRule(consumerGroupHeartbeatApi, authorizeHeartbeat)
 
 /** For consumer groups and share groups. */
 export function authorizeHeartbeat<
@@ -77,14 +68,14 @@ export function authorizeHeartbeat<
   return handleUnless(request, call, errorCode)
 }
 
-export const offsetCommit = defineRule([offsetCommitRequest, offsetCommitResponse], (request, call) => {
+export const offsetCommit = defineRule(offsetCommitApi, (request, call) => {
   if (!call.access.allows('Read', 'Group', request.groupId)) return call.refuse(request, DENIED.Group)
   return handleEach(request, call, ['topics', 'topics'], ({ name }) =>
     isUnknownTopicId('OffsetCommit', call.context.apiVersion, name) ? undefined : denial(call, 'Read', 'Topic', name),
   )
 })
 
-export const offsetDelete = defineRule([offsetDeleteRequest, offsetDeleteResponse], (request, call) => {
+export const offsetDelete = defineRule(offsetDeleteApi, (request, call) => {
   if (!call.access.allows('Delete', 'Group', request.groupId)) return call.refuse(request, DENIED.Group)
   const refuse: typeof call.refuse = ({ topics }, errorCode) => ({
     topics: topics.map(({ name, partitions }) => ({
@@ -97,7 +88,7 @@ export const offsetDelete = defineRule([offsetDeleteRequest, offsetDeleteRespons
   )
 })
 
-export const offsetFetch = defineRule([offsetFetchRequest, offsetFetchResponse], (request, call) => {
+export const offsetFetch = defineRule(offsetFetchApi, (request, call) => {
   const { access, context } = call
   if (context.apiVersion < FIRST_BATCHED_OFFSET_FETCH_VERSION) {
     if (!access.allows('Describe', 'Group', request.groupId)) return call.refuse(request, DENIED.Group)
@@ -138,7 +129,7 @@ function visibleOffsets(
   })
 }
 
-export const describeGroups = defineRule([describeGroupsRequest, describeGroupsResponse], (request, call) => {
+export const describeGroups = defineRule(describeGroupsApi, (request, call) => {
   const reply = handleEach(request, call, ['groups', 'groups'], (groupId) => denial(call, 'Describe', 'Group', groupId))
   return mapReply(reply, (response) => ({
     ...response,
@@ -149,10 +140,7 @@ export const describeGroups = defineRule([describeGroupsRequest, describeGroupsR
   }))
 })
 
-export const consumerGroupDescribe = defineRule(
-  [consumerGroupDescribeRequest, consumerGroupDescribeResponse],
-  authorizeDescribe,
-)
+export const consumerGroupDescribe = defineRule(consumerGroupDescribeApi, authorizeDescribe)
 
 /** For consumer groups and share groups, whose response has a subset of these fields. */
 export function authorizeDescribe(
@@ -181,7 +169,7 @@ export function authorizeDescribe(
   }))
 }
 
-export const listGroups = defineRule([listGroupsRequest, listGroupsResponse], (request, { access, handle }) => {
+export const listGroups = defineRule(listGroupsApi, (request, { access, handle }) => {
   if (access.sees('Describe', 'Cluster')) return handle(request)
   return mapReply(handle(request), (response) => ({
     ...response,
@@ -189,6 +177,6 @@ export const listGroups = defineRule([listGroupsRequest, listGroupsResponse], (r
   }))
 })
 
-export const deleteGroups = defineRule([deleteGroupsRequest, deleteGroupsResponse], (request, call) =>
+export const deleteGroups = defineRule(deleteGroupsApi, (request, call) =>
   handleEach(request, call, ['groupsNames', 'results'], (groupId) => denial(call, 'Delete', 'Group', groupId)),
 )

@@ -1,21 +1,18 @@
 /** Authorization of the APIs that read and write partitions. */
 import { REPLICATION_LISTENER } from '../../../crds/types/security-settings.ts'
-import { produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts'
-import { fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../../protocol/messages/02-list-offsets.ts'
-import { deleteRecordsRequest, deleteRecordsResponse } from '../../protocol/messages/21-delete-records.ts'
-import {
-  offsetForLeaderEpochRequest,
-  offsetForLeaderEpochResponse,
-} from '../../protocol/messages/23-offset-for-leader-epoch.ts'
-import { describeProducersRequest, describeProducersResponse } from '../../protocol/messages/61-describe-producers.ts'
-import { shareFetchRequest, shareFetchResponse } from '../../protocol/messages/78-share-fetch.ts'
-import { shareAcknowledgeRequest, shareAcknowledgeResponse } from '../../protocol/messages/79-share-acknowledge.ts'
+import { produceApi } from '../../protocol/messages/00-produce.ts'
+import { fetchApi } from '../../protocol/messages/01-fetch.ts'
+import { listOffsetsApi } from '../../protocol/messages/02-list-offsets.ts'
+import { deleteRecordsApi } from '../../protocol/messages/21-delete-records.ts'
+import { offsetForLeaderEpochApi } from '../../protocol/messages/23-offset-for-leader-epoch.ts'
+import { describeProducersApi } from '../../protocol/messages/61-describe-producers.ts'
+import { shareFetchApi } from '../../protocol/messages/78-share-fetch.ts'
+import { shareAcknowledgeApi } from '../../protocol/messages/79-share-acknowledge.ts'
 import { isDeadLetterTopic } from '../../share/dead-letter-topic.ts'
 import { isUnknownTopicId } from '../support/topic-ids.ts'
 import { defineRule, denial, DENIED, handleEach, handleUnless } from './rule.ts'
 
-export const produce = defineRule([produceRequest, produceResponse], (request, call) => {
+export const produce = defineRule(produceApi, (request, call) => {
   const { transactionalId } = request
   const errorCode = transactionalId === null ? undefined : denial(call, 'Write', 'TransactionalId', transactionalId)
   if (errorCode !== undefined) return call.refuse(request, errorCode)
@@ -30,37 +27,34 @@ export const produce = defineRule([produceRequest, produceResponse], (request, c
 })
 
 /** The handler checks Read on each topic: a request does not name the partitions of its session. */
-export const fetch = defineRule([fetchRequest, fetchResponse], (request, call) => {
+export const fetch = defineRule(fetchApi, (request, call) => {
   const isOfReplica = request.replicaId >= 0 || request.replicaState.replicaId >= 0
   return handleUnless(request, call, isOfReplica && !call.context.isPeer ? DENIED.Cluster : undefined)
 })
 
-export const listOffsets = defineRule([listOffsetsRequest, listOffsetsResponse], (request, call) => {
+export const listOffsets = defineRule(listOffsetsApi, (request, call) => {
   if (call.context.isPeer) return call.handle(request)
   return handleEach(request, call, ['topics', 'topics'], ({ name }) => denial(call, 'Describe', 'Topic', name))
 })
 
-export const offsetForLeaderEpoch = defineRule(
-  [offsetForLeaderEpochRequest, offsetForLeaderEpochResponse],
-  (request, call) => {
-    if (call.context.isPeer || call.access.isGranted('ClusterAction', 'Cluster')) return call.handle(request)
-    return handleEach(request, call, ['topics', 'topics'], ({ topic }) => denial(call, 'Describe', 'Topic', topic))
-  },
-)
+export const offsetForLeaderEpoch = defineRule(offsetForLeaderEpochApi, (request, call) => {
+  if (call.context.isPeer || call.access.isGranted('ClusterAction', 'Cluster')) return call.handle(request)
+  return handleEach(request, call, ['topics', 'topics'], ({ topic }) => denial(call, 'Describe', 'Topic', topic))
+})
 
-export const deleteRecords = defineRule([deleteRecordsRequest, deleteRecordsResponse], (request, call) =>
+export const deleteRecords = defineRule(deleteRecordsApi, (request, call) =>
   handleEach(request, call, ['topics', 'topics'], ({ name }) => denial(call, 'Delete', 'Topic', name)),
 )
 
-export const describeProducers = defineRule([describeProducersRequest, describeProducersResponse], (request, call) =>
+export const describeProducers = defineRule(describeProducersApi, (request, call) =>
   handleEach(request, call, ['topics', 'topics'], ({ name }) => denial(call, 'Read', 'Topic', name)),
 )
 
 /** The handlers check Read on each topic, and refuse a null group id. */
-export const shareFetch = defineRule([shareFetchRequest, shareFetchResponse], (request, call) =>
+export const shareFetch = defineRule(shareFetchApi, (request, call) =>
   handleUnless(request, call, denial(call, 'Read', 'Group', request.groupId ?? '')),
 )
 
-export const shareAcknowledge = defineRule([shareAcknowledgeRequest, shareAcknowledgeResponse], (request, call) =>
+export const shareAcknowledge = defineRule(shareAcknowledgeApi, (request, call) =>
   handleUnless(request, call, denial(call, 'Read', 'Group', request.groupId ?? '')),
 )

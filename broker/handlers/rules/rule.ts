@@ -9,7 +9,7 @@ import type { AclOperation } from '../../../crds/types/user.ts'
 import type { ApiHandler, PendingResponse, Reply, RequestContext } from '../../network/api-handler.ts'
 import { ClientRequest } from '../../network/client-request.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
-import type { Decoded, Input, Message } from '../../protocol/schema.ts'
+import type { Api, Decoded, Input, Message } from '../../protocol/schema.ts'
 import type { Access } from '../../security/authorization/access.ts'
 import { OPERATIONS_NOT_REQUESTED } from '../support/authorized-operations.ts'
 import type { BrokerContext } from '../support/broker-context.ts'
@@ -41,7 +41,7 @@ export const unrestricted: Rule = { apply: (request, { handle }) => handle(reque
 
 /** Checks a rule's types against the API's schemas and erases them. */
 export function defineRule<Request extends Message, Response extends Message>(
-  [requestSchema]: readonly [Request, Response],
+  { request: requestSchema }: Api<Request, Response>,
   apply: (request: Decoded<Request>, call: Call<Decoded<Request>, Input<Response>>) => Reply<Input<Response>>,
 ): Rule {
   return { requestSchema, apply: apply as Rule['apply'] }

@@ -1,20 +1,17 @@
 /** Authorization of the APIs that describe, create and delete topics. */
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
-import { metadataRequest, metadataResponse } from '../../protocol/messages/03-metadata.ts'
-import { createTopicsRequest, createTopicsResponse } from '../../protocol/messages/19-create-topics.ts'
-import { deleteTopicsRequest, deleteTopicsResponse } from '../../protocol/messages/20-delete-topics.ts'
-import { createPartitionsRequest, createPartitionsResponse } from '../../protocol/messages/37-create-partitions.ts'
-import {
-  describeTopicPartitionsRequest,
-  describeTopicPartitionsResponse,
-} from '../../protocol/messages/75-describe-topic-partitions.ts'
+import { metadataApi } from '../../protocol/messages/03-metadata.ts'
+import { createTopicsApi } from '../../protocol/messages/19-create-topics.ts'
+import { deleteTopicsApi } from '../../protocol/messages/20-delete-topics.ts'
+import { createPartitionsApi } from '../../protocol/messages/37-create-partitions.ts'
+import { describeTopicPartitionsApi } from '../../protocol/messages/75-describe-topic-partitions.ts'
 import { defineRule, denial, DENIED, handleEach, mapReply, narrowOperations } from './rule.ts'
 
 const FIRST_CREATE_VERSION_WITH_CONFIGS = 5
 const FIRST_DELETE_VERSION_WITH_IDS = 6
 
-export const metadata = defineRule([metadataRequest, metadataResponse], (request, call) => {
+export const metadata = defineRule(metadataApi, (request, call) => {
   const { access, broker } = call
   const isAutoCreating = request.allowAutoTopicCreation && broker.config.get('auto.create.topics.enable')
   const isAllowed = (name: string): boolean =>
@@ -53,42 +50,37 @@ export const metadata = defineRule([metadataRequest, metadataResponse], (request
 })
 
 /** A request for all topics becomes one for the visible topics, so that no page or cursor names another. */
-export const describeTopicPartitions = defineRule(
-  [describeTopicPartitionsRequest, describeTopicPartitionsResponse],
-  (request, call) => {
-    const { access, broker } = call
-    const isVisible = (name: string): boolean =>
-      access.sees('Describe', 'Topic', name) && !broker.metadata.isBeingMade(name)
-    const isAll = request.topics.length === 0
-    const topics = isAll
-      ? [...broker.metadata.topicNames()].filter(isVisible).map((name) => ({ name }))
-      : request.topics
-    const handle: typeof call.handle = ({ cursor, ...allowed }) => {
-      // The cursor's own topic may be hidden or gone.
-      const [next] = allowed.topics
-        .map(({ name }) => name)
-        .filter((name) => name >= (cursor?.topicName ?? ''))
-        .sort()
-      if (next === undefined) return { topics: [], nextCursor: null }
-      return call.handle({
-        ...allowed,
-        cursor: next === cursor?.topicName ? cursor : { topicName: next, partitionIndex: 0 },
-      })
-    }
-    const reply = handleEach({ ...request, topics }, { ...call, handle }, ['topics', 'topics'], ({ name }) =>
-      isAll ? undefined : denial(call, 'Describe', 'Topic', name),
-    )
-    return mapReply(reply, (response) => ({
-      ...response,
-      topics: response.topics?.map((topic) => ({
-        ...topic,
-        topicAuthorizedOperations: narrowOperations(call, topic.topicAuthorizedOperations, 'Topic', topic.name ?? ''),
-      })),
-    }))
-  },
-)
+export const describeTopicPartitions = defineRule(describeTopicPartitionsApi, (request, call) => {
+  const { access, broker } = call
+  const isVisible = (name: string): boolean =>
+    access.sees('Describe', 'Topic', name) && !broker.metadata.isBeingMade(name)
+  const isAll = request.topics.length === 0
+  const topics = isAll ? [...broker.metadata.topicNames()].filter(isVisible).map((name) => ({ name })) : request.topics
+  const handle: typeof call.handle = ({ cursor, ...allowed }) => {
+    // The cursor's own topic may be hidden or gone.
+    const [next] = allowed.topics
+      .map(({ name }) => name)
+      .filter((name) => name >= (cursor?.topicName ?? ''))
+      .sort()
+    if (next === undefined) return { topics: [], nextCursor: null }
+    return call.handle({
+      ...allowed,
+      cursor: next === cursor?.topicName ? cursor : { topicName: next, partitionIndex: 0 },
+    })
+  }
+  const reply = handleEach({ ...request, topics }, { ...call, handle }, ['topics', 'topics'], ({ name }) =>
+    isAll ? undefined : denial(call, 'Describe', 'Topic', name),
+  )
+  return mapReply(reply, (response) => ({
+    ...response,
+    topics: response.topics?.map((topic) => ({
+      ...topic,
+      topicAuthorizedOperations: narrowOperations(call, topic.topicAuthorizedOperations, 'Topic', topic.name ?? ''),
+    })),
+  }))
+})
 
-export const createTopics = defineRule([createTopicsRequest, createTopicsResponse], (request, call) => {
+export const createTopics = defineRule(createTopicsApi, (request, call) => {
   const { access, context } = call
   const reply = handleEach(request, call, ['topics', 'topics'], ({ name }) =>
     access.allowsOnClusterOrTopic('Create', name) ? undefined : DENIED.Topic,
@@ -105,7 +97,7 @@ export const createTopics = defineRule([createTopicsRequest, createTopicsRespons
 })
 
 /** A client that may only describe a topic is told whether it exists, and the name of its id. */
-export const deleteTopics = defineRule([deleteTopicsRequest, deleteTopicsResponse], (request, call) => {
+export const deleteTopics = defineRule(deleteTopicsApi, (request, call) => {
   const { access, broker, context } = call
   const errorOf = (name: string | undefined): ErrorCode | undefined => {
     if (name === undefined) return undefined
@@ -133,6 +125,6 @@ export const deleteTopics = defineRule([deleteTopicsRequest, deleteTopicsRespons
   )
 })
 
-export const createPartitions = defineRule([createPartitionsRequest, createPartitionsResponse], (request, call) =>
+export const createPartitions = defineRule(createPartitionsApi, (request, call) =>
   handleEach(request, call, ['topics', 'results'], ({ name }) => denial(call, 'Alter', 'Topic', name)),
 )

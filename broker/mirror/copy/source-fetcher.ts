@@ -6,7 +6,7 @@ import type { TimerHandle } from '../../../common/timers.ts'
 import type { PeerConnection, PeerOutcome } from '../../peers/peer-network.ts'
 import { asSourceError, SourceError } from '../../peers/source-error.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
-import { fetchRequest, fetchResponse, type FetchResponse } from '../../protocol/messages/01-fetch.ts'
+import { fetchApi, type FetchResponse } from '../../protocol/messages/01-fetch.ts'
 import { FetchSessionClient, type SessionEntry } from '../../replication/follower/fetch-session-client.ts'
 import type { MirrorContext } from '../mirror-context.ts'
 import { refusal, throttleMsOf } from '../source-cluster.ts'
@@ -30,7 +30,7 @@ interface Fetched {
   uncommittedAppends: number
 }
 
-const FETCH_API = { request: fetchRequest, response: fetchResponse, apiVersion: 13 }
+const FETCH_API = { ...fetchApi, apiVersion: 13 }
 const READ_UNCOMMITTED = 0
 const PARTITION_BYTES = 2 * 1024 * 1024
 const MAX_WAIT_MS = 500
@@ -129,7 +129,7 @@ export class SourceFetcher {
   }
 
   /** Returns how long to wait before the next request. */
-  #onOutcome(outcome: PeerOutcome<typeof fetchResponse>, sentMs: number): number {
+  #onOutcome(outcome: PeerOutcome<typeof fetchApi.response>, sentMs: number): number {
     if (!outcome.ok) return this.#failAll(asSourceError(outcome.error))
     const { errorCode, sessionId, responses } = outcome.response
     const throttleMs = throttleMsOf(outcome.response)

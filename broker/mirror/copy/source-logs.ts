@@ -1,15 +1,12 @@
 /** Asks a leader of the source about its logs, before their copies resume. */
 import { ErrorCode } from '../../protocol/error-codes.ts'
-import {
-  offsetForLeaderEpochRequest,
-  offsetForLeaderEpochResponse,
-} from '../../protocol/messages/23-offset-for-leader-epoch.ts'
+import { offsetForLeaderEpochApi } from '../../protocol/messages/23-offset-for-leader-epoch.ts'
 import { partitionKey } from '../../../crds/types/partition-slice.ts'
 import { LIST_OFFSETS, refusal, type SourceCluster } from '../source-cluster.ts'
 import type { PartitionCopy } from './partition-copy.ts'
 import { malformed } from './source-batches.ts'
 
-const EPOCH_END_API = { request: offsetForLeaderEpochRequest, response: offsetForLeaderEpochResponse, apiVersion: 4 }
+const EPOCH_END_API = { ...offsetForLeaderEpochApi, apiVersion: 4 }
 const EARLIEST = -2
 /** Until a new leader's high watermark has reached its epoch, this gets OFFSET_NOT_AVAILABLE (KIP-207). */
 const LATEST = -1

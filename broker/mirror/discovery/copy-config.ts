@@ -3,11 +3,7 @@ import { ConfigError } from '../../../config/config-def.ts'
 import { parseTopicConfig } from '../../../config/topic-configs.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
-import {
-  describeConfigsRequest,
-  describeConfigsResponse,
-  type DescribeConfigsResponse,
-} from '../../protocol/messages/32-describe-configs.ts'
+import { describeConfigsApi, type DescribeConfigsResponse } from '../../protocol/messages/32-describe-configs.ts'
 import { refusal, type SourceCluster } from '../source-cluster.ts'
 
 type Config = Readonly<Record<string, string>>
@@ -30,7 +26,7 @@ const FOLLOWED = [
   'segment.ms',
 ]
 const TIERING_CONFIG = /^(remote|local\.retention)\./
-const DESCRIBE_CONFIGS = { request: describeConfigsRequest, response: describeConfigsResponse, apiVersion: 4 }
+const DESCRIBE_CONFIGS = { ...describeConfigsApi, apiVersion: 4 }
 const TOPIC_RESOURCE = 2
 const TOPICS_PER_REQUEST = 200
 

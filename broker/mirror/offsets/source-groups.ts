@@ -1,30 +1,19 @@
 /** Lists the groups of a Mirror's source and reads their stable offsets. Everything here rejects with SourceError. */
 import { SourceError } from '../../peers/source-error.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
-import {
-  offsetFetchRequest,
-  offsetFetchResponse,
-  type OffsetFetchResponse,
-} from '../../protocol/messages/09-offset-fetch.ts'
-import { findCoordinatorRequest, findCoordinatorResponse } from '../../protocol/messages/10-find-coordinator.ts'
-import { listGroupsRequest, listGroupsResponse } from '../../protocol/messages/16-list-groups.ts'
-import {
-  describeShareGroupOffsetsRequest,
-  describeShareGroupOffsetsResponse,
-} from '../../protocol/messages/90-describe-share-group-offsets.ts'
+import { offsetFetchApi, type OffsetFetchResponse } from '../../protocol/messages/09-offset-fetch.ts'
+import { findCoordinatorApi } from '../../protocol/messages/10-find-coordinator.ts'
+import { listGroupsApi } from '../../protocol/messages/16-list-groups.ts'
+import { describeShareGroupOffsetsApi } from '../../protocol/messages/90-describe-share-group-offsets.ts'
 import { refusal, type SourceCluster } from '../source-cluster.ts'
 
 type Source = Pick<SourceCluster, 'send'>
 export type SourceGroup = OffsetFetchResponse['groups'][number]
 
-const LIST_GROUPS = { apiVersion: 4, request: listGroupsRequest, response: listGroupsResponse } as const
-const FIND_COORDINATOR = { apiVersion: 4, request: findCoordinatorRequest, response: findCoordinatorResponse } as const
-const OFFSET_FETCH = { apiVersion: 8, request: offsetFetchRequest, response: offsetFetchResponse } as const
-const SHARE_OFFSETS = {
-  apiVersion: 0,
-  request: describeShareGroupOffsetsRequest,
-  response: describeShareGroupOffsetsResponse,
-} as const
+const LIST_GROUPS = { ...listGroupsApi, apiVersion: 4 } as const
+const FIND_COORDINATOR = { ...findCoordinatorApi, apiVersion: 4 } as const
+const OFFSET_FETCH = { ...offsetFetchApi, apiVersion: 8 } as const
+const SHARE_OFFSETS = { ...describeShareGroupOffsetsApi, apiVersion: 0 } as const
 /** The source has share groups turned off, or the group is not one. */
 const NO_SHARE_GROUP: readonly (number | undefined)[] = [ErrorCode.UNSUPPORTED_VERSION, ErrorCode.GROUP_ID_NOT_FOUND]
 

@@ -11,12 +11,12 @@ import {
 import type { PeerApi } from '../../peers/peer-network.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
-import { saslHandshakeRequest, saslHandshakeResponse } from '../../protocol/messages/17-sasl-handshake.ts'
-import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../protocol/messages/36-sasl-authenticate.ts'
+import { saslHandshakeApi } from '../../protocol/messages/17-sasl-handshake.ts'
+import { saslAuthenticateApi } from '../../protocol/messages/36-sasl-authenticate.ts'
 import type { Decoded, Input, Message } from '../../protocol/schema.ts'
 
-const HANDSHAKE = { apiVersion: 1, request: saslHandshakeRequest, response: saslHandshakeResponse }
-const AUTHENTICATE = { apiVersion: 1, request: saslAuthenticateRequest, response: saslAuthenticateResponse }
+const HANDSHAKE = { ...saslHandshakeApi, apiVersion: 1 }
+const AUTHENTICATE = { ...saslAuthenticateApi, apiVersion: 1 }
 const MAX_REPLY_BYTES = 4096
 
 /** `read` copies what is needed of the response, whose bytes are valid only during that call. */

@@ -11,8 +11,8 @@ import type { PeerApi, PeerConnection } from '../../peers/peer-network.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { encodeResponse } from '../../protocol/frame.ts'
-import { fetchRequest, fetchResponse } from '../../protocol/messages/01-fetch.ts'
-import { metadataRequest, metadataResponse } from '../../protocol/messages/03-metadata.ts'
+import { fetchApi } from '../../protocol/messages/01-fetch.ts'
+import { metadataApi } from '../../protocol/messages/03-metadata.ts'
 import type { Message } from '../../protocol/schema.ts'
 import { AuthenticationError, type SaslExchange } from '../../security/authentication/login.ts'
 import { parsePlain } from '../../security/authentication/sasl-messages.ts'
@@ -23,8 +23,8 @@ import { sourceNetworks } from './source-networks.ts'
 import { MAX_RESPONSE_BYTES, MAX_RESPONSE_ELEMENTS } from './source-session.ts'
 import { MockSource, type MockSourceOptions } from './testing/mock-source.ts'
 
-const METADATA = { apiVersion: 12, request: metadataRequest, response: metadataResponse }
-const FETCH = { apiVersion: 13, request: fetchRequest, response: fetchResponse }
+const METADATA = { ...metadataApi, apiVersion: 12 }
+const FETCH = { ...fetchApi, apiVersion: 13 }
 const LOGIN = { username: 'a=b,c', password: 'correct horse, bättery' }
 const TIMEOUT_MS = 30_000
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512'] as const
@@ -257,7 +257,7 @@ describe("the network to a Mirror's source", () => {
     const connection = connect(source)
     const ints = (...values: number[]): Buffer[] => [Buffer.from(Int32Array.from(values).buffer).swap32()]
     const replicas = (id: number, count: number): Buffer[] =>
-      encodeResponse(metadataResponse, 12, id, {
+      encodeResponse(metadataApi.response, 12, id, {
         topics: [{ name: 't', partitions: [{ replicaNodes: new Array<number>(count).fill(0) }] }],
       })
     for (const respond of [

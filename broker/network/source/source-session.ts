@@ -9,7 +9,7 @@ import type { MirrorSource } from '../../../crds/types/mirror.ts'
 import type { SourceCredentials } from '../../../crds/types/mirror-access.ts'
 import type { PeerApi, PeerConnection, PeerOutcome } from '../../peers/peer-network.ts'
 import { SourceError } from '../../peers/source-error.ts'
-import { apiVersionsRequest, apiVersionsResponse } from '../../protocol/messages/18-api-versions.ts'
+import { apiVersionsApi } from '../../protocol/messages/18-api-versions.ts'
 import type { Decoded, Input, Message } from '../../protocol/schema.ts'
 import { ProtocolError } from '../../protocol/wire/errors.ts'
 import { FrameError } from '../frame-decoder.ts'
@@ -20,7 +20,7 @@ import { logIn, type Call, type PasswordLogin } from './sasl-client.ts'
 export const MAX_RESPONSE_BYTES = 65 * 1024 * 1024
 /** A partition with three replicas takes seven in a Metadata response. */
 export const MAX_RESPONSE_ELEMENTS = 500_000
-const API_VERSIONS = { apiVersion: 0, request: apiVersionsRequest, response: apiVersionsResponse }
+const API_VERSIONS = { ...apiVersionsApi, apiVersion: 0 }
 /** Of a SASL session's lifetime. The rest is for the next request to arrive. */
 const REAUTHENTICATE_AFTER = 0.8
 /** The caller's own timeout comes first, and names the failure. */
@@ -45,7 +45,7 @@ export class SourceSession {
   readonly #connection: PeerConnection
   #socket: Socket | undefined
   #isConnected = false
-  #versions: Decoded<typeof apiVersionsResponse>['apiKeys'] | undefined
+  #versions: Decoded<typeof apiVersionsApi.response>['apiKeys'] | undefined
   #loginDueMs = -Infinity
   #isLoggingIn = false
 

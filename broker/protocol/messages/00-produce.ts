@@ -5,26 +5,13 @@
  * current leader with 10 (KIP-951), the implicit enrolment of partitions in a transaction with 12 (KIP-890), topic ids
  * with 13.
  */
-import {
-  array,
-  int16,
-  int32,
-  int64,
-  records,
-  request,
-  response,
-  string,
-  struct,
-  uuid,
-  type Decoded,
-  type Input,
-} from '../schema.ts'
+import { api, array, int16, int32, int64, records, string, struct, uuid, type Decoded, type Input } from '../schema.ts'
 
-export const produceRequest = request(0, {
-  name: 'ProduceRequest',
+export const produceApi = api(0, {
+  name: 'Produce',
   versions: '3-13',
   flexible: '9+',
-  fields: {
+  request: {
     transactionalId: string('3+', {
       nullable: true,
       default: null,
@@ -41,14 +28,7 @@ export const produceRequest = request(0, {
       }),
     }),
   },
-})
-export type ProduceRequest = Decoded<typeof produceRequest>
-
-export const produceResponse = response(0, {
-  name: 'ProduceResponse',
-  versions: '3-13',
-  flexible: '9+',
-  fields: {
+  response: {
     responses: array('0+', {
       name: string('0-12', { ignorable: true }),
       topicId: uuid('13+', { ignorable: true }),
@@ -94,5 +74,6 @@ export const produceResponse = response(0, {
     ),
   },
 })
-export type ProduceResponse = Decoded<typeof produceResponse>
-export type ProduceResponseInput = Input<typeof produceResponse>
+export type ProduceRequest = Decoded<typeof produceApi.request>
+export type ProduceResponse = Decoded<typeof produceApi.response>
+export type ProduceResponseInput = Input<typeof produceApi.response>

@@ -6,14 +6,13 @@
  * (KIP-903), node endpoints with 16 (KIP-951), directory ids with 17, the replica's high watermark with 18 (KIP-1166).
  */
 import {
+  api,
   array,
   int16,
   int32,
   int64,
   int8,
   records,
-  request,
-  response,
   string,
   struct,
   uuid,
@@ -22,11 +21,11 @@ import {
 } from '../schema.ts'
 import { INT64_MAX } from '../wire/int64.ts'
 
-export const fetchRequest = request(1, {
-  name: 'FetchRequest',
+export const fetchApi = api(1, {
+  name: 'Fetch',
   versions: '4-18',
   flexible: '12+',
-  fields: {
+  request: {
     clusterId: string('12+', { nullable: true, default: null, tag: 0, ignorable: true }),
     replicaId: int32('0-14', {
       default: -1,
@@ -91,15 +90,7 @@ export const fetchRequest = request(1, {
     ),
     rackId: string('11+', { ignorable: true }),
   },
-})
-export type FetchRequest = Decoded<typeof fetchRequest>
-export type FetchRequestInput = Input<typeof fetchRequest>
-
-export const fetchResponse = response(1, {
-  name: 'FetchResponse',
-  versions: '4-18',
-  flexible: '12+',
-  fields: {
+  response: {
     throttleTimeMs: int32('1+', { ignorable: true, about: 'How long the client is throttled by a quota.' }),
     errorCode: int16('7+', { ignorable: true }),
     sessionId: int32('7+', { about: '0 if there is no session.' }),
@@ -170,5 +161,7 @@ export const fetchResponse = response(1, {
     ),
   },
 })
-export type FetchResponse = Decoded<typeof fetchResponse>
-export type FetchResponseInput = Input<typeof fetchResponse>
+export type FetchRequest = Decoded<typeof fetchApi.request>
+export type FetchRequestInput = Input<typeof fetchApi.request>
+export type FetchResponse = Decoded<typeof fetchApi.response>
+export type FetchResponseInput = Input<typeof fetchApi.response>

@@ -5,6 +5,7 @@
  * (earliest local, from 8), -5 (last tiered, from 9) and -6 (earliest that waits for upload, from 11).
  */
 import {
+  api,
   array,
   bool,
   FIRST_PRIVATE_TAG,
@@ -12,19 +13,17 @@ import {
   int32,
   int64,
   int8,
-  request,
-  response,
   exactInt64,
   string,
   uuid,
   type Decoded,
 } from '../schema.ts'
 
-export const listOffsetsRequest = request(2, {
-  name: 'ListOffsetsRequest',
+export const listOffsetsApi = api(2, {
+  name: 'ListOffsets',
   versions: '1-11',
   flexible: '6+',
-  fields: {
+  request: {
     replicaId: int32('0+', { about: 'The broker that asks, or -1 for a client.' }),
     isolationLevel: int8('2+', { about: '0: read uncommitted; 1: read committed.' }),
     topics: array('0+', {
@@ -52,14 +51,7 @@ export const listOffsetsRequest = request(2, {
     timeoutMs: int32('10+', { ignorable: true, about: 'How long a search in tiered storage may take.' }),
     includeRecordEnd: bool('6+', { tag: FIRST_PRIVATE_TAG, about: 'Set by brokers that compute consumer lag.' }),
   },
-})
-export type ListOffsetsRequest = Decoded<typeof listOffsetsRequest>
-
-export const listOffsetsResponse = response(2, {
-  name: 'ListOffsetsResponse',
-  versions: '1-11',
-  flexible: '6+',
-  fields: {
+  response: {
     throttleTimeMs: int32('2+', { ignorable: true, about: 'How long the client is throttled by a quota.' }),
     topics: array('0+', {
       name: string('0+'),
@@ -78,4 +70,5 @@ export const listOffsetsResponse = response(2, {
     }),
   },
 })
-export type ListOffsetsResponse = Decoded<typeof listOffsetsResponse>
+export type ListOffsetsRequest = Decoded<typeof listOffsetsApi.request>
+export type ListOffsetsResponse = Decoded<typeof listOffsetsApi.response>

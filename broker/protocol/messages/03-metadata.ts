@@ -4,13 +4,13 @@
  * In version 0 an empty list of topics asks for all of them; from 1 on null does, and an empty list asks for none.
  * Topic ids came with 10, but may be asked for by id only from 12 on. Version 13 has an error for the whole response.
  */
-import { array, bool, int16, int32, request, response, string, uuid, type Decoded, type Input } from '../schema.ts'
+import { api, array, bool, int16, int32, string, uuid, type Decoded, type Input } from '../schema.ts'
 
-export const metadataRequest = request(3, {
-  name: 'MetadataRequest',
+export const metadataApi = api(3, {
+  name: 'Metadata',
   versions: '0-13',
   flexible: '9+',
-  fields: {
+  request: {
     topics: array(
       '0+',
       {
@@ -23,14 +23,7 @@ export const metadataRequest = request(3, {
     includeClusterAuthorizedOperations: bool('8-10'),
     includeTopicAuthorizedOperations: bool('8+'),
   },
-})
-export type MetadataRequest = Decoded<typeof metadataRequest>
-
-export const metadataResponse = response(3, {
-  name: 'MetadataResponse',
-  versions: '0-13',
-  flexible: '9+',
-  fields: {
+  response: {
     throttleTimeMs: int32('3+', { ignorable: true, about: 'How long the client is throttled by a quota.' }),
     brokers: array('0+', {
       nodeId: int32('0+'),
@@ -66,5 +59,6 @@ export const metadataResponse = response(3, {
     errorCode: int16('13+', { ignorable: true }),
   },
 })
-export type MetadataResponse = Decoded<typeof metadataResponse>
-export type MetadataResponseInput = Input<typeof metadataResponse>
+export type MetadataRequest = Decoded<typeof metadataApi.request>
+export type MetadataResponse = Decoded<typeof metadataApi.response>
+export type MetadataResponseInput = Input<typeof metadataApi.response>

@@ -3,25 +3,13 @@
  *
  * Members of groups of the consumer protocol (KIP-848) use version 9 or newer; topic ids came with 10.
  */
-import {
-  array,
-  int16,
-  int32,
-  int64,
-  request,
-  response,
-  string,
-  uuid,
-  type Decoded,
-  type Input,
-  exactInt64,
-} from '../schema.ts'
+import { api, array, int16, int32, int64, string, uuid, type Decoded, type Input, exactInt64 } from '../schema.ts'
 
-export const offsetCommitRequest = request(8, {
-  name: 'OffsetCommitRequest',
+export const offsetCommitApi = api(8, {
+  name: 'OffsetCommit',
   versions: '2-10',
   flexible: '8+',
-  fields: {
+  request: {
     groupId: string('0+'),
     generationIdOrMemberEpoch: int32('1+', {
       default: -1,
@@ -42,14 +30,7 @@ export const offsetCommitRequest = request(8, {
       }),
     }),
   },
-})
-export type OffsetCommitRequest = Decoded<typeof offsetCommitRequest>
-
-export const offsetCommitResponse = response(8, {
-  name: 'OffsetCommitResponse',
-  versions: '2-10',
-  flexible: '8+',
-  fields: {
+  response: {
     throttleTimeMs: int32('3+', { ignorable: true, about: 'How long the client is throttled by a quota.' }),
     topics: array('0+', {
       name: string('0-9', { ignorable: true }),
@@ -61,5 +42,6 @@ export const offsetCommitResponse = response(8, {
     }),
   },
 })
-export type OffsetCommitResponse = Decoded<typeof offsetCommitResponse>
-export type OffsetCommitResponseInput = Input<typeof offsetCommitResponse>
+export type OffsetCommitRequest = Decoded<typeof offsetCommitApi.request>
+export type OffsetCommitResponse = Decoded<typeof offsetCommitApi.response>
+export type OffsetCommitResponseInput = Input<typeof offsetCommitApi.response>

@@ -4,25 +4,13 @@
  * Null topics (from version 2) ask for all of a group. Version 8 asks for several groups at once; topic ids came with
  * 10.
  */
-import {
-  array,
-  bool,
-  int16,
-  int32,
-  request,
-  response,
-  string,
-  uuid,
-  type Decoded,
-  type Input,
-  exactInt64,
-} from '../schema.ts'
+import { api, array, bool, int16, int32, string, uuid, type Decoded, type Input, exactInt64 } from '../schema.ts'
 
-export const offsetFetchRequest = request(9, {
-  name: 'OffsetFetchRequest',
+export const offsetFetchApi = api(9, {
+  name: 'OffsetFetch',
   versions: '1-10',
   flexible: '6+',
-  fields: {
+  request: {
     groupId: string('0-7'),
     topics: array(
       '0-7',
@@ -55,14 +43,7 @@ export const offsetFetchRequest = request(9, {
       about: 'True to get UNSTABLE_OFFSET_COMMIT while a transaction may still change a position.',
     }),
   },
-})
-export type OffsetFetchRequest = Decoded<typeof offsetFetchRequest>
-
-export const offsetFetchResponse = response(9, {
-  name: 'OffsetFetchResponse',
-  versions: '1-10',
-  flexible: '6+',
-  fields: {
+  response: {
     throttleTimeMs: int32('3+', { ignorable: true, about: 'How long the client is throttled by a quota.' }),
     topics: array('0-7', {
       name: string('0-7'),
@@ -92,5 +73,6 @@ export const offsetFetchResponse = response(9, {
     }),
   },
 })
-export type OffsetFetchResponse = Decoded<typeof offsetFetchResponse>
-export type OffsetFetchResponseInput = Input<typeof offsetFetchResponse>
+export type OffsetFetchRequest = Decoded<typeof offsetFetchApi.request>
+export type OffsetFetchResponse = Decoded<typeof offsetFetchApi.response>
+export type OffsetFetchResponseInput = Input<typeof offsetFetchApi.response>

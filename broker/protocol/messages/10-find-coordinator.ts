@@ -3,25 +3,18 @@
  *
  * Versions up to 3 ask for one key, later ones for several (KIP-699).
  */
-import { array, int16, int32, int8, request, response, string, type Decoded, type Input } from '../schema.ts'
+import { api, array, int16, int32, int8, string, type Decoded, type Input } from '../schema.ts'
 
-export const findCoordinatorRequest = request(10, {
-  name: 'FindCoordinatorRequest',
+export const findCoordinatorApi = api(10, {
+  name: 'FindCoordinator',
   versions: '0-6',
   flexible: '3+',
-  fields: {
+  request: {
     key: string('0-3'),
     keyType: int8('1+', { about: '0: group; 1: transaction; 2: share group.' }),
     coordinatorKeys: array('4+', 'string'),
   },
-})
-export type FindCoordinatorRequest = Decoded<typeof findCoordinatorRequest>
-
-export const findCoordinatorResponse = response(10, {
-  name: 'FindCoordinatorResponse',
-  versions: '0-6',
-  flexible: '3+',
-  fields: {
+  response: {
     throttleTimeMs: int32('1+', { ignorable: true, about: 'How long the client is throttled by a quota.' }),
     errorCode: int16('0-3'),
     errorMessage: string('1-3', { nullable: true, ignorable: true }),
@@ -38,5 +31,6 @@ export const findCoordinatorResponse = response(10, {
     }),
   },
 })
-export type FindCoordinatorResponse = Decoded<typeof findCoordinatorResponse>
-export type FindCoordinatorResponseInput = Input<typeof findCoordinatorResponse>
+export type FindCoordinatorRequest = Decoded<typeof findCoordinatorApi.request>
+export type FindCoordinatorResponse = Decoded<typeof findCoordinatorApi.response>
+export type FindCoordinatorResponseInput = Input<typeof findCoordinatorApi.response>

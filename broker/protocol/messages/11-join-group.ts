@@ -4,13 +4,13 @@
  * From version 4 on, a member that brings no id first gets one with MEMBER_ID_REQUIRED. Static members came with 5,
  * the protocol type in the response with 7 (KIP-559), reasons with 8 (KIP-800), `skipAssignment` with 9.
  */
-import { array, bool, bytes, int16, int32, request, response, string, type Decoded, type Input } from '../schema.ts'
+import { api, array, bool, bytes, int16, int32, string, type Decoded, type Input } from '../schema.ts'
 
-export const joinGroupRequest = request(11, {
-  name: 'JoinGroupRequest',
+export const joinGroupApi = api(11, {
+  name: 'JoinGroup',
   versions: '0-9',
   flexible: '6+',
-  fields: {
+  request: {
     groupId: string('0+'),
     sessionTimeoutMs: int32('0+'),
     rebalanceTimeoutMs: int32('1+', {
@@ -36,14 +36,7 @@ export const joinGroupRequest = request(11, {
       about: 'Why the member joins again, for the log.',
     }),
   },
-})
-export type JoinGroupRequest = Decoded<typeof joinGroupRequest>
-
-export const joinGroupResponse = response(11, {
-  name: 'JoinGroupResponse',
-  versions: '0-9',
-  flexible: '6+',
-  fields: {
+  response: {
     throttleTimeMs: int32('2+', { ignorable: true, about: 'How long the client is throttled by a quota.' }),
     errorCode: int16('0+'),
     generationId: int32('0+', { default: -1 }),
@@ -68,5 +61,6 @@ export const joinGroupResponse = response(11, {
     ),
   },
 })
-export type JoinGroupResponse = Decoded<typeof joinGroupResponse>
-export type JoinGroupResponseInput = Input<typeof joinGroupResponse>
+export type JoinGroupRequest = Decoded<typeof joinGroupApi.request>
+export type JoinGroupResponse = Decoded<typeof joinGroupApi.response>
+export type JoinGroupResponseInput = Input<typeof joinGroupApi.response>

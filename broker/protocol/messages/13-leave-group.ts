@@ -1,13 +1,13 @@
 /**
  * LeaveGroup (API key 13): leaves a group of the classic protocol: one member up to version 2, several from 3 on.
  */
-import { array, int16, int32, request, response, string, type Decoded, type Input } from '../schema.ts'
+import { api, array, int16, int32, string, type Decoded, type Input } from '../schema.ts'
 
-export const leaveGroupRequest = request(13, {
-  name: 'LeaveGroupRequest',
+export const leaveGroupApi = api(13, {
+  name: 'LeaveGroup',
   versions: '0-5',
   flexible: '4+',
-  fields: {
+  request: {
     groupId: string('0+'),
     memberId: string('0-2'),
     members: array('3+', {
@@ -21,14 +21,7 @@ export const leaveGroupRequest = request(13, {
       }),
     }),
   },
-})
-export type LeaveGroupRequest = Decoded<typeof leaveGroupRequest>
-
-export const leaveGroupResponse = response(13, {
-  name: 'LeaveGroupResponse',
-  versions: '0-5',
-  flexible: '4+',
-  fields: {
+  response: {
     throttleTimeMs: int32('1+', { ignorable: true, about: 'How long the client is throttled by a quota.' }),
     errorCode: int16('0+'),
     members: array('3+', {
@@ -38,5 +31,6 @@ export const leaveGroupResponse = response(13, {
     }),
   },
 })
-export type LeaveGroupResponse = Decoded<typeof leaveGroupResponse>
-export type LeaveGroupResponseInput = Input<typeof leaveGroupResponse>
+export type LeaveGroupRequest = Decoded<typeof leaveGroupApi.request>
+export type LeaveGroupResponse = Decoded<typeof leaveGroupApi.response>
+export type LeaveGroupResponseInput = Input<typeof leaveGroupApi.response>

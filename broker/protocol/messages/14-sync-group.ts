@@ -1,13 +1,13 @@
 /**
  * SyncGroup (API key 14): hands the leader's assignment to the members of a group of the classic protocol.
  */
-import { array, bytes, int16, int32, request, response, string, type Decoded, type Input } from '../schema.ts'
+import { api, array, bytes, int16, int32, string, type Decoded, type Input } from '../schema.ts'
 
-export const syncGroupRequest = request(14, {
-  name: 'SyncGroupRequest',
+export const syncGroupApi = api(14, {
+  name: 'SyncGroup',
   versions: '0-5',
   flexible: '4+',
-  fields: {
+  request: {
     groupId: string('0+'),
     generationId: int32('0+'),
     memberId: string('0+'),
@@ -23,14 +23,7 @@ export const syncGroupRequest = request(14, {
       { about: 'Empty but from the leader.' },
     ),
   },
-})
-export type SyncGroupRequest = Decoded<typeof syncGroupRequest>
-
-export const syncGroupResponse = response(14, {
-  name: 'SyncGroupResponse',
-  versions: '0-5',
-  flexible: '4+',
-  fields: {
+  response: {
     throttleTimeMs: int32('1+', { ignorable: true, about: 'How long the client is throttled by a quota.' }),
     errorCode: int16('0+'),
     protocolType: string('5+', { nullable: true, default: null, ignorable: true }),
@@ -38,5 +31,6 @@ export const syncGroupResponse = response(14, {
     assignment: bytes('0+'),
   },
 })
-export type SyncGroupResponse = Decoded<typeof syncGroupResponse>
-export type SyncGroupResponseInput = Input<typeof syncGroupResponse>
+export type SyncGroupRequest = Decoded<typeof syncGroupApi.request>
+export type SyncGroupResponse = Decoded<typeof syncGroupApi.response>
+export type SyncGroupResponseInput = Input<typeof syncGroupApi.response>

@@ -3,24 +3,17 @@
  *
  * From version 6 on, an unknown group is GROUP_ID_NOT_FOUND (KIP-1043) instead of a dead group.
  */
-import { array, bool, bytes, int16, int32, request, response, string, type Decoded, type Input } from '../schema.ts'
+import { api, array, bool, bytes, int16, int32, string, type Decoded, type Input } from '../schema.ts'
 
-export const describeGroupsRequest = request(15, {
-  name: 'DescribeGroupsRequest',
+export const describeGroupsApi = api(15, {
+  name: 'DescribeGroups',
   versions: '0-6',
   flexible: '5+',
-  fields: {
+  request: {
     groups: array('0+', 'string'),
     includeAuthorizedOperations: bool('3+'),
   },
-})
-export type DescribeGroupsRequest = Decoded<typeof describeGroupsRequest>
-
-export const describeGroupsResponse = response(15, {
-  name: 'DescribeGroupsResponse',
-  versions: '0-6',
-  flexible: '5+',
-  fields: {
+  response: {
     throttleTimeMs: int32('1+', { ignorable: true, about: 'How long the client is throttled by a quota.' }),
     groups: array('0+', {
       errorCode: int16('0+'),
@@ -49,5 +42,6 @@ export const describeGroupsResponse = response(15, {
     }),
   },
 })
-export type DescribeGroupsResponse = Decoded<typeof describeGroupsResponse>
-export type DescribeGroupsResponseInput = Input<typeof describeGroupsResponse>
+export type DescribeGroupsRequest = Decoded<typeof describeGroupsApi.request>
+export type DescribeGroupsResponse = Decoded<typeof describeGroupsApi.response>
+export type DescribeGroupsResponseInput = Input<typeof describeGroupsApi.response>

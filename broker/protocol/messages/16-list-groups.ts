@@ -1,24 +1,17 @@
 /**
  * ListGroups (API key 16): the groups that a broker coordinates, filtered by state (version 4) and type (version 5).
  */
-import { array, int16, int32, request, response, string, type Decoded, type Input } from '../schema.ts'
+import { api, array, int16, int32, string, type Decoded, type Input } from '../schema.ts'
 
-export const listGroupsRequest = request(16, {
-  name: 'ListGroupsRequest',
+export const listGroupsApi = api(16, {
+  name: 'ListGroups',
   versions: '0-5',
   flexible: '3+',
-  fields: {
+  request: {
     statesFilter: array('4+', 'string', { about: 'Empty for all states.' }),
     typesFilter: array('5+', 'string', { about: 'Empty for all types.' }),
   },
-})
-export type ListGroupsRequest = Decoded<typeof listGroupsRequest>
-
-export const listGroupsResponse = response(16, {
-  name: 'ListGroupsResponse',
-  versions: '0-5',
-  flexible: '3+',
-  fields: {
+  response: {
     throttleTimeMs: int32('1+', { ignorable: true, about: 'How long the client is throttled by a quota.' }),
     errorCode: int16('0+'),
     groups: array('0+', {
@@ -29,5 +22,6 @@ export const listGroupsResponse = response(16, {
     }),
   },
 })
-export type ListGroupsResponse = Decoded<typeof listGroupsResponse>
-export type ListGroupsResponseInput = Input<typeof listGroupsResponse>
+export type ListGroupsRequest = Decoded<typeof listGroupsApi.request>
+export type ListGroupsResponse = Decoded<typeof listGroupsApi.response>
+export type ListGroupsResponseInput = Input<typeof listGroupsApi.response>

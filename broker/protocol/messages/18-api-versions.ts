@@ -4,24 +4,17 @@
  * A request in an unknown version is answered in version 0 with UNSUPPORTED_VERSION. The header of the response is
  * never flexible, so that any client can read it. From version 4 on, a feature's `minVersion` may be 0.
  */
-import { array, bool, int16, int32, int64, request, response, string, type Decoded, type Input } from '../schema.ts'
+import { api, array, bool, int16, int32, int64, string, type Decoded, type Input } from '../schema.ts'
 
-export const apiVersionsRequest = request(18, {
-  name: 'ApiVersionsRequest',
+export const apiVersionsApi = api(18, {
+  name: 'ApiVersions',
   versions: '0-4',
   flexible: '3+',
-  fields: {
+  request: {
     clientSoftwareName: string('3+', { ignorable: true }),
     clientSoftwareVersion: string('3+', { ignorable: true }),
   },
-})
-export type ApiVersionsRequest = Decoded<typeof apiVersionsRequest>
-
-export const apiVersionsResponse = response(18, {
-  name: 'ApiVersionsResponse',
-  versions: '0-4',
-  flexible: '3+',
-  fields: {
+  response: {
     errorCode: int16('0+'),
     apiKeys: array('0+', {
       apiKey: int16('0+'),
@@ -60,5 +53,6 @@ export const apiVersionsResponse = response(18, {
     }),
   },
 })
-export type ApiVersionsResponse = Decoded<typeof apiVersionsResponse>
-export type ApiVersionsResponseInput = Input<typeof apiVersionsResponse>
+export type ApiVersionsRequest = Decoded<typeof apiVersionsApi.request>
+export type ApiVersionsResponse = Decoded<typeof apiVersionsApi.response>
+export type ApiVersionsResponseInput = Input<typeof apiVersionsApi.response>

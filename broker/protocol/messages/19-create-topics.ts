@@ -4,13 +4,13 @@
  * From version 4 on, -1 stands for the default partition count and replication factor (KIP-464). The response tells
  * configs from 5 on (KIP-525) and the topic id from 7 on.
  */
-import { array, bool, int16, int32, int8, request, response, string, uuid, type Decoded } from '../schema.ts'
+import { api, array, bool, int16, int32, int8, string, uuid, type Decoded } from '../schema.ts'
 
-export const createTopicsRequest = request(19, {
-  name: 'CreateTopicsRequest',
+export const createTopicsApi = api(19, {
+  name: 'CreateTopics',
   versions: '2-7',
   flexible: '5+',
-  fields: {
+  request: {
     topics: array('0+', {
       name: string('0+'),
       numPartitions: int32('0+', { about: '-1 with assignments, or for the default.' }),
@@ -31,14 +31,7 @@ export const createTopicsRequest = request(19, {
     timeoutMs: int32('0+', { default: 60000 }),
     validateOnly: bool('1+', { about: 'True to check the request only.' }),
   },
-})
-export type CreateTopicsRequest = Decoded<typeof createTopicsRequest>
-
-export const createTopicsResponse = response(19, {
-  name: 'CreateTopicsResponse',
-  versions: '2-7',
-  flexible: '5+',
-  fields: {
+  response: {
     throttleTimeMs: int32('2+', { ignorable: true, about: 'How long the client is throttled by a quota.' }),
     topics: array('0+', {
       name: string('0+'),
@@ -70,4 +63,5 @@ export const createTopicsResponse = response(19, {
     }),
   },
 })
-export type CreateTopicsResponse = Decoded<typeof createTopicsResponse>
+export type CreateTopicsRequest = Decoded<typeof createTopicsApi.request>
+export type CreateTopicsResponse = Decoded<typeof createTopicsApi.response>

@@ -1,13 +1,13 @@
 /**
  * DeleteRecords (API key 21): moves the log start offset of partitions forward.
  */
-import { array, int16, int32, int64, request, response, string, type Decoded } from '../schema.ts'
+import { api, array, int16, int32, int64, string, type Decoded } from '../schema.ts'
 
-export const deleteRecordsRequest = request(21, {
-  name: 'DeleteRecordsRequest',
+export const deleteRecordsApi = api(21, {
+  name: 'DeleteRecords',
   versions: '0-2',
   flexible: '2+',
-  fields: {
+  request: {
     topics: array('0+', {
       name: string('0+'),
       partitions: array('0+', {
@@ -17,14 +17,7 @@ export const deleteRecordsRequest = request(21, {
     }),
     timeoutMs: int32('0+'),
   },
-})
-export type DeleteRecordsRequest = Decoded<typeof deleteRecordsRequest>
-
-export const deleteRecordsResponse = response(21, {
-  name: 'DeleteRecordsResponse',
-  versions: '0-2',
-  flexible: '2+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     topics: array('0+', {
       name: string('0+'),
@@ -36,4 +29,5 @@ export const deleteRecordsResponse = response(21, {
     }),
   },
 })
-export type DeleteRecordsResponse = Decoded<typeof deleteRecordsResponse>
+export type DeleteRecordsRequest = Decoded<typeof deleteRecordsApi.request>
+export type DeleteRecordsResponse = Decoded<typeof deleteRecordsApi.response>

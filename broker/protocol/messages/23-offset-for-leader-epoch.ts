@@ -2,13 +2,13 @@
  * OffsetForLeaderEpoch (API key 23): where a leader epoch ends in the leader's log: how clients and replicas find
  * where theirs diverged.
  */
-import { array, int16, int32, int64, request, response, string, type Decoded } from '../schema.ts'
+import { api, array, int16, int32, int64, string, type Decoded } from '../schema.ts'
 
-export const offsetForLeaderEpochRequest = request(23, {
-  name: 'OffsetForLeaderEpochRequest',
+export const offsetForLeaderEpochApi = api(23, {
+  name: 'OffsetForLeaderEpoch',
   versions: '2-4',
   flexible: '4+',
-  fields: {
+  request: {
     replicaId: int32('3+', {
       default: -2,
       ignorable: true,
@@ -27,14 +27,7 @@ export const offsetForLeaderEpochRequest = request(23, {
       }),
     }),
   },
-})
-export type OffsetForLeaderEpochRequest = Decoded<typeof offsetForLeaderEpochRequest>
-
-export const offsetForLeaderEpochResponse = response(23, {
-  name: 'OffsetForLeaderEpochResponse',
-  versions: '2-4',
-  flexible: '4+',
-  fields: {
+  response: {
     throttleTimeMs: int32('2+', { ignorable: true, about: 'How long the client is throttled by a quota.' }),
     topics: array('0+', {
       topic: string('0+'),
@@ -51,4 +44,5 @@ export const offsetForLeaderEpochResponse = response(23, {
     }),
   },
 })
-export type OffsetForLeaderEpochResponse = Decoded<typeof offsetForLeaderEpochResponse>
+export type OffsetForLeaderEpochRequest = Decoded<typeof offsetForLeaderEpochApi.request>
+export type OffsetForLeaderEpochResponse = Decoded<typeof offsetForLeaderEpochApi.response>

@@ -4,24 +4,23 @@
  * Clients send versions 0-3. Partition leaders send 4 and later, to add or only to verify (KIP-890).
  */
 import {
+  api,
   array,
   bool,
   FIRST_PRIVATE_TAG,
   int16,
   int32,
   int64,
-  request,
-  response,
   string,
   type Decoded,
   type Input,
 } from '../schema.ts'
 
-export const addPartitionsToTxnRequest = request(24, {
-  name: 'AddPartitionsToTxnRequest',
+export const addPartitionsToTxnApi = api(24, {
+  name: 'AddPartitionsToTxn',
   versions: '0-5',
   flexible: '3+',
-  fields: {
+  request: {
     transactions: array('4+', {
       transactionalId: string('4+'),
       producerId: int64('4+'),
@@ -40,14 +39,7 @@ export const addPartitionsToTxnRequest = request(24, {
       partitions: array('0+', 'int32'),
     }),
   },
-})
-export type AddPartitionsToTxnRequest = Decoded<typeof addPartitionsToTxnRequest>
-
-export const addPartitionsToTxnResponse = response(24, {
-  name: 'AddPartitionsToTxnResponse',
-  versions: '0-5',
-  flexible: '3+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+'),
     errorCode: int16('4+', { ignorable: true }),
     resultsByTransaction: array('4+', {
@@ -74,5 +66,6 @@ export const addPartitionsToTxnResponse = response(24, {
     }),
   },
 })
-export type AddPartitionsToTxnResponse = Decoded<typeof addPartitionsToTxnResponse>
-export type AddPartitionsToTxnResponseInput = Input<typeof addPartitionsToTxnResponse>
+export type AddPartitionsToTxnRequest = Decoded<typeof addPartitionsToTxnApi.request>
+export type AddPartitionsToTxnResponse = Decoded<typeof addPartitionsToTxnApi.response>
+export type AddPartitionsToTxnResponseInput = Input<typeof addPartitionsToTxnApi.response>

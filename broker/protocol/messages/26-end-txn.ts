@@ -1,30 +1,24 @@
 /**
  * EndTxn (API key 26): commits or aborts a transaction. Version 5 bumps the producer epoch (KIP-890).
  */
-import { bool, int16, int32, int64, request, response, string, type Decoded } from '../schema.ts'
+import { api, bool, int16, int32, int64, string, type Decoded } from '../schema.ts'
 
-export const endTxnRequest = request(26, {
-  name: 'EndTxnRequest',
+export const endTxnApi = api(26, {
+  name: 'EndTxn',
   versions: '0-5',
   flexible: '3+',
-  fields: {
+  request: {
     transactionalId: string('0+'),
     producerId: int64('0+'),
     producerEpoch: int16('0+'),
     committed: bool('0+'),
   },
-})
-export type EndTxnRequest = Decoded<typeof endTxnRequest>
-
-export const endTxnResponse = response(26, {
-  name: 'EndTxnResponse',
-  versions: '0-5',
-  flexible: '3+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+'),
     errorCode: int16('0+'),
     producerId: int64('5+', { default: -1, ignorable: true }),
     producerEpoch: int16('5+', { default: -1, ignorable: true }),
   },
 })
-export type EndTxnResponse = Decoded<typeof endTxnResponse>
+export type EndTxnRequest = Decoded<typeof endTxnApi.request>
+export type EndTxnResponse = Decoded<typeof endTxnApi.response>

@@ -2,6 +2,7 @@
  * WriteTxnMarkers (API key 27): ends transactions in partitions. Sent by coordinators, and for manual aborts (KIP-664).
  */
 import {
+  api,
   array,
   bool,
   FIRST_PRIVATE_TAG,
@@ -9,19 +10,17 @@ import {
   int16,
   int32,
   int64,
-  request,
-  response,
   string,
   type Decoded,
   type Input,
   exactInt64,
 } from '../schema.ts'
 
-export const writeTxnMarkersRequest = request(27, {
-  name: 'WriteTxnMarkersRequest',
+export const writeTxnMarkersApi = api(27, {
+  name: 'WriteTxnMarkers',
   versions: '1-2',
   flexible: '1+',
-  fields: {
+  request: {
     markers: array('0+', {
       producerId: exactInt64('0+'),
       producerEpoch: int16('0+'),
@@ -43,14 +42,7 @@ export const writeTxnMarkersRequest = request(27, {
       }),
     }),
   },
-})
-export type WriteTxnMarkersRequest = Decoded<typeof writeTxnMarkersRequest>
-
-export const writeTxnMarkersResponse = response(27, {
-  name: 'WriteTxnMarkersResponse',
-  versions: '1-2',
-  flexible: '1+',
-  fields: {
+  response: {
     markers: array('0+', {
       producerId: exactInt64('0+'),
       topics: array('0+', {
@@ -63,5 +55,6 @@ export const writeTxnMarkersResponse = response(27, {
     }),
   },
 })
-export type WriteTxnMarkersResponse = Decoded<typeof writeTxnMarkersResponse>
-export type WriteTxnMarkersResponseInput = Input<typeof writeTxnMarkersResponse>
+export type WriteTxnMarkersRequest = Decoded<typeof writeTxnMarkersApi.request>
+export type WriteTxnMarkersResponse = Decoded<typeof writeTxnMarkersApi.response>
+export type WriteTxnMarkersResponseInput = Input<typeof writeTxnMarkersApi.response>

@@ -3,24 +3,13 @@
  *
  * Version 3 names the member (KIP-447); version 5 needs no AddOffsetsToTxn (KIP-890).
  */
-import {
-  array,
-  int16,
-  int32,
-  int64,
-  request,
-  response,
-  string,
-  type Decoded,
-  type Input,
-  exactInt64,
-} from '../schema.ts'
+import { api, array, int16, int32, int64, string, type Decoded, type Input, exactInt64 } from '../schema.ts'
 
-export const txnOffsetCommitRequest = request(28, {
-  name: 'TxnOffsetCommitRequest',
+export const txnOffsetCommitApi = api(28, {
+  name: 'TxnOffsetCommit',
   versions: '0-5',
   flexible: '3+',
-  fields: {
+  request: {
     transactionalId: string('0+'),
     groupId: string('0+'),
     producerId: int64('0+'),
@@ -38,14 +27,7 @@ export const txnOffsetCommitRequest = request(28, {
       }),
     }),
   },
-})
-export type TxnOffsetCommitRequest = Decoded<typeof txnOffsetCommitRequest>
-
-export const txnOffsetCommitResponse = response(28, {
-  name: 'TxnOffsetCommitResponse',
-  versions: '0-5',
-  flexible: '3+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+'),
     topics: array('0+', {
       name: string('0+'),
@@ -56,5 +38,6 @@ export const txnOffsetCommitResponse = response(28, {
     }),
   },
 })
-export type TxnOffsetCommitResponse = Decoded<typeof txnOffsetCommitResponse>
-export type TxnOffsetCommitResponseInput = Input<typeof txnOffsetCommitResponse>
+export type TxnOffsetCommitRequest = Decoded<typeof txnOffsetCommitApi.request>
+export type TxnOffsetCommitResponse = Decoded<typeof txnOffsetCommitApi.response>
+export type TxnOffsetCommitResponseInput = Input<typeof txnOffsetCommitApi.response>

@@ -1,11 +1,11 @@
 /** DescribeAcls (API key 29): lists the ACLs that match a filter (KIP-140). */
-import { array, int16, int32, int8, request, response, string } from '../schema.ts'
+import { api, array, int16, int32, int8, string } from '../schema.ts'
 
-export const describeAclsRequest = request(29, {
-  name: 'DescribeAclsRequest',
+export const describeAclsApi = api(29, {
+  name: 'DescribeAcls',
   versions: '1-3',
   flexible: '2+',
-  fields: {
+  request: {
     resourceTypeFilter: int8('0+'),
     resourceNameFilter: string('0+', { nullable: true, about: 'Null matches any.' }),
     patternTypeFilter: int8('1+', { default: 3 }),
@@ -14,13 +14,7 @@ export const describeAclsRequest = request(29, {
     operation: int8('0+'),
     permissionType: int8('0+'),
   },
-})
-
-export const describeAclsResponse = response(29, {
-  name: 'DescribeAclsResponse',
-  versions: '1-3',
-  flexible: '2+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     errorCode: int16('0+'),
     errorMessage: string('0+', { nullable: true }),

@@ -1,11 +1,11 @@
 /** CreateAcls (API key 30): adds ACLs (KIP-140). */
-import { array, int16, int32, int8, request, response, string } from '../schema.ts'
+import { api, array, int16, int32, int8, string } from '../schema.ts'
 
-export const createAclsRequest = request(30, {
-  name: 'CreateAclsRequest',
+export const createAclsApi = api(30, {
+  name: 'CreateAcls',
   versions: '1-3',
   flexible: '2+',
-  fields: {
+  request: {
     creations: array('0+', {
       resourceType: int8('0+'),
       resourceName: string('0+'),
@@ -16,13 +16,7 @@ export const createAclsRequest = request(30, {
       permissionType: int8('0+'),
     }),
   },
-})
-
-export const createAclsResponse = response(30, {
-  name: 'CreateAclsResponse',
-  versions: '1-3',
-  flexible: '2+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     results: array('0+', {
       errorCode: int16('0+'),

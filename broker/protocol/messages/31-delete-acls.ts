@@ -1,11 +1,11 @@
 /** DeleteAcls (API key 31): removes the ACLs that match each filter (KIP-140). */
-import { array, int16, int32, int8, request, response, string } from '../schema.ts'
+import { api, array, int16, int32, int8, string } from '../schema.ts'
 
-export const deleteAclsRequest = request(31, {
-  name: 'DeleteAclsRequest',
+export const deleteAclsApi = api(31, {
+  name: 'DeleteAcls',
   versions: '1-3',
   flexible: '2+',
-  fields: {
+  request: {
     filters: array('0+', {
       resourceTypeFilter: int8('0+'),
       resourceNameFilter: string('0+', { nullable: true, about: 'Null matches any.' }),
@@ -16,13 +16,7 @@ export const deleteAclsRequest = request(31, {
       permissionType: int8('0+'),
     }),
   },
-})
-
-export const deleteAclsResponse = response(31, {
-  name: 'DeleteAclsResponse',
-  versions: '1-3',
-  flexible: '2+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     filterResults: array('0+', {
       errorCode: int16('0+'),

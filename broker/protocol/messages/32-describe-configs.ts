@@ -1,13 +1,13 @@
 /**
  * DescribeConfigs (API key 32): the configs of topics, brokers and groups, with where each value comes from.
  */
-import { array, bool, int16, int32, int8, request, response, string, type Decoded, type Input } from '../schema.ts'
+import { api, array, bool, int16, int32, int8, string, type Decoded, type Input } from '../schema.ts'
 
-export const describeConfigsRequest = request(32, {
-  name: 'DescribeConfigsRequest',
+export const describeConfigsApi = api(32, {
+  name: 'DescribeConfigs',
   versions: '1-4',
   flexible: '4+',
-  fields: {
+  request: {
     resources: array('0+', {
       resourceType: int8('0+', { about: '2: topic; 4: broker; 8: broker logger; 16: client metrics; 32: group.' }),
       resourceName: string('0+'),
@@ -16,14 +16,7 @@ export const describeConfigsRequest = request(32, {
     includeSynonyms: bool('1+'),
     includeDocumentation: bool('3+'),
   },
-})
-export type DescribeConfigsRequest = Decoded<typeof describeConfigsRequest>
-
-export const describeConfigsResponse = response(32, {
-  name: 'DescribeConfigsResponse',
-  versions: '1-4',
-  flexible: '4+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     results: array('0+', {
       errorCode: int16('0+'),
@@ -58,5 +51,6 @@ export const describeConfigsResponse = response(32, {
     }),
   },
 })
-export type DescribeConfigsResponse = Decoded<typeof describeConfigsResponse>
-export type DescribeConfigsResponseInput = Input<typeof describeConfigsResponse>
+export type DescribeConfigsRequest = Decoded<typeof describeConfigsApi.request>
+export type DescribeConfigsResponse = Decoded<typeof describeConfigsApi.response>
+export type DescribeConfigsResponseInput = Input<typeof describeConfigsApi.response>

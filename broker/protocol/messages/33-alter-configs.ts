@@ -1,13 +1,13 @@
 /**
  * AlterConfigs (API key 33): replaces all configs of a resource. IncrementalAlterConfigs is its successor.
  */
-import { array, bool, int16, int32, int8, request, response, string, type Decoded } from '../schema.ts'
+import { api, array, bool, int16, int32, int8, string, type Decoded } from '../schema.ts'
 
-export const alterConfigsRequest = request(33, {
-  name: 'AlterConfigsRequest',
+export const alterConfigsApi = api(33, {
+  name: 'AlterConfigs',
   versions: '0-2',
   flexible: '2+',
-  fields: {
+  request: {
     resources: array('0+', {
       resourceType: int8('0+', { about: '2: topic; 4: broker; 8: broker logger; 16: client metrics; 32: group.' }),
       resourceName: string('0+'),
@@ -18,14 +18,7 @@ export const alterConfigsRequest = request(33, {
     }),
     validateOnly: bool('0+'),
   },
-})
-export type AlterConfigsRequest = Decoded<typeof alterConfigsRequest>
-
-export const alterConfigsResponse = response(33, {
-  name: 'AlterConfigsResponse',
-  versions: '0-2',
-  flexible: '2+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     responses: array('0+', {
       errorCode: int16('0+'),
@@ -35,4 +28,5 @@ export const alterConfigsResponse = response(33, {
     }),
   },
 })
-export type AlterConfigsResponse = Decoded<typeof alterConfigsResponse>
+export type AlterConfigsRequest = Decoded<typeof alterConfigsApi.request>
+export type AlterConfigsResponse = Decoded<typeof alterConfigsApi.response>

@@ -1,13 +1,13 @@
 /**
  * AlterReplicaLogDirs (API key 34): moves replicas between the log directories of one broker (KIP-113).
  */
-import { array, int16, int32, request, response, string, type Decoded } from '../schema.ts'
+import { api, array, int16, int32, string, type Decoded } from '../schema.ts'
 
-export const alterReplicaLogDirsRequest = request(34, {
-  name: 'AlterReplicaLogDirsRequest',
+export const alterReplicaLogDirsApi = api(34, {
+  name: 'AlterReplicaLogDirs',
   versions: '1-2',
   flexible: '2+',
-  fields: {
+  request: {
     dirs: array('0+', {
       path: string('0+', { about: 'The absolute path of the destination.' }),
       topics: array('0+', {
@@ -16,14 +16,7 @@ export const alterReplicaLogDirsRequest = request(34, {
       }),
     }),
   },
-})
-export type AlterReplicaLogDirsRequest = Decoded<typeof alterReplicaLogDirsRequest>
-
-export const alterReplicaLogDirsResponse = response(34, {
-  name: 'AlterReplicaLogDirsResponse',
-  versions: '1-2',
-  flexible: '2+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     results: array('0+', {
       topicName: string('0+'),
@@ -34,3 +27,4 @@ export const alterReplicaLogDirsResponse = response(34, {
     }),
   },
 })
+export type AlterReplicaLogDirsRequest = Decoded<typeof alterReplicaLogDirsApi.request>

@@ -1,13 +1,13 @@
 /**
  * DescribeLogDirs (API key 35): the log directories of a broker, and the sizes of the replicas in them.
  */
-import { array, bool, int16, int32, int64, request, response, string, type Decoded, type Input } from '../schema.ts'
+import { api, array, bool, int16, int32, int64, string, type Decoded, type Input } from '../schema.ts'
 
-export const describeLogDirsRequest = request(35, {
-  name: 'DescribeLogDirsRequest',
+export const describeLogDirsApi = api(35, {
+  name: 'DescribeLogDirs',
   versions: '1-5',
   flexible: '2+',
-  fields: {
+  request: {
     topics: array(
       '0+',
       {
@@ -17,14 +17,7 @@ export const describeLogDirsRequest = request(35, {
       { nullable: true, about: 'Null for all topics.' },
     ),
   },
-})
-export type DescribeLogDirsRequest = Decoded<typeof describeLogDirsRequest>
-
-export const describeLogDirsResponse = response(35, {
-  name: 'DescribeLogDirsResponse',
-  versions: '1-5',
-  flexible: '2+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     errorCode: int16('3+', { ignorable: true }),
     results: array('0+', {
@@ -47,5 +40,6 @@ export const describeLogDirsResponse = response(35, {
     }),
   },
 })
-export type DescribeLogDirsResponse = Decoded<typeof describeLogDirsResponse>
-export type DescribeLogDirsResponseInput = Input<typeof describeLogDirsResponse>
+export type DescribeLogDirsRequest = Decoded<typeof describeLogDirsApi.request>
+export type DescribeLogDirsResponse = Decoded<typeof describeLogDirsApi.response>
+export type DescribeLogDirsResponseInput = Input<typeof describeLogDirsApi.response>

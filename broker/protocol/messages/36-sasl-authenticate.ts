@@ -1,18 +1,12 @@
 /** SaslAuthenticate (API key 36): one step of a SASL exchange. Version 1 adds the session lifetime (KIP-368). */
-import { bytes, int16, int64, request, response, string } from '../schema.ts'
+import { api, bytes, int16, int64, string } from '../schema.ts'
 
-export const saslAuthenticateRequest = request(36, {
-  name: 'SaslAuthenticateRequest',
+export const saslAuthenticateApi = api(36, {
+  name: 'SaslAuthenticate',
   versions: '0-2',
   flexible: '2+',
-  fields: { authBytes: bytes('0+') },
-})
-
-export const saslAuthenticateResponse = response(36, {
-  name: 'SaslAuthenticateResponse',
-  versions: '0-2',
-  flexible: '2+',
-  fields: {
+  request: { authBytes: bytes('0+') },
+  response: {
     errorCode: int16('0+'),
     errorMessage: string('0+', { nullable: true }),
     authBytes: bytes('0+'),

@@ -1,13 +1,13 @@
 /**
  * CreatePartitions (API key 37): adds partitions to topics.
  */
-import { array, bool, int16, int32, request, response, string, type Decoded } from '../schema.ts'
+import { api, array, bool, int16, int32, string, type Decoded } from '../schema.ts'
 
-export const createPartitionsRequest = request(37, {
-  name: 'CreatePartitionsRequest',
+export const createPartitionsApi = api(37, {
+  name: 'CreatePartitions',
   versions: '0-3',
   flexible: '2+',
-  fields: {
+  request: {
     topics: array('0+', {
       name: string('0+'),
       count: int32('0+', { about: 'The new number of all partitions.' }),
@@ -22,14 +22,7 @@ export const createPartitionsRequest = request(37, {
     timeoutMs: int32('0+'),
     validateOnly: bool('0+'),
   },
-})
-export type CreatePartitionsRequest = Decoded<typeof createPartitionsRequest>
-
-export const createPartitionsResponse = response(37, {
-  name: 'CreatePartitionsResponse',
-  versions: '0-3',
-  flexible: '2+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     results: array('0+', {
       name: string('0+'),
@@ -38,4 +31,5 @@ export const createPartitionsResponse = response(37, {
     }),
   },
 })
-export type CreatePartitionsResponse = Decoded<typeof createPartitionsResponse>
+export type CreatePartitionsRequest = Decoded<typeof createPartitionsApi.request>
+export type CreatePartitionsResponse = Decoded<typeof createPartitionsApi.response>

@@ -3,13 +3,13 @@
  *
  * Version 3 creates tokens for other owners (KIP-373).
  */
-import { array, bytes, int16, int32, int64, request, response, string, type Decoded } from '../schema.ts'
+import { api, array, bytes, int16, int32, int64, string, type Decoded } from '../schema.ts'
 
-export const createDelegationTokenRequest = request(38, {
-  name: 'CreateDelegationTokenRequest',
+export const createDelegationTokenApi = api(38, {
+  name: 'CreateDelegationToken',
   versions: '1-3',
   flexible: '2+',
-  fields: {
+  request: {
     ownerPrincipalType: string('3+', { nullable: true }),
     ownerPrincipalName: string('3+', { nullable: true, about: 'Null or empty for the sender.' }),
     renewers: array('0+', {
@@ -18,14 +18,7 @@ export const createDelegationTokenRequest = request(38, {
     }),
     maxLifetimeMs: int64('0+', { about: '-1 for the default of the broker.' }),
   },
-})
-export type CreateDelegationTokenRequest = Decoded<typeof createDelegationTokenRequest>
-
-export const createDelegationTokenResponse = response(38, {
-  name: 'CreateDelegationTokenResponse',
-  versions: '1-3',
-  flexible: '2+',
-  fields: {
+  response: {
     errorCode: int16('0+'),
     principalType: string('0+'),
     principalName: string('0+', { about: 'The owner.' }),
@@ -39,3 +32,4 @@ export const createDelegationTokenResponse = response(38, {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
   },
 })
+export type CreateDelegationTokenRequest = Decoded<typeof createDelegationTokenApi.request>

@@ -1,24 +1,18 @@
 /**
  * DescribeDelegationToken (API key 41): the tokens of some owners (KIP-48).
  */
-import { array, bytes, int16, int32, int64, request, response, string } from '../schema.ts'
+import { api, array, bytes, int16, int32, int64, string } from '../schema.ts'
 
 const principal = { principalType: string('0+'), principalName: string('0+') }
 
-export const describeDelegationTokenRequest = request(41, {
-  name: 'DescribeDelegationTokenRequest',
+export const describeDelegationTokenApi = api(41, {
+  name: 'DescribeDelegationToken',
   versions: '1-3',
   flexible: '2+',
-  fields: {
+  request: {
     owners: array('0+', principal, { nullable: true, about: 'Null for all owners.' }),
   },
-})
-
-export const describeDelegationTokenResponse = response(41, {
-  name: 'DescribeDelegationTokenResponse',
-  versions: '1-3',
-  flexible: '2+',
-  fields: {
+  response: {
     errorCode: int16('0+'),
     tokens: array('0+', {
       ...principal,

@@ -1,23 +1,16 @@
 /**
  * DeleteGroups (API key 42): deletes groups that have no members.
  */
-import { array, int16, int32, request, response, string, type Decoded, type Input } from '../schema.ts'
+import { api, array, int16, int32, string, type Decoded, type Input } from '../schema.ts'
 
-export const deleteGroupsRequest = request(42, {
-  name: 'DeleteGroupsRequest',
+export const deleteGroupsApi = api(42, {
+  name: 'DeleteGroups',
   versions: '0-2',
   flexible: '2+',
-  fields: {
+  request: {
     groupsNames: array('0+', 'string'),
   },
-})
-export type DeleteGroupsRequest = Decoded<typeof deleteGroupsRequest>
-
-export const deleteGroupsResponse = response(42, {
-  name: 'DeleteGroupsResponse',
-  versions: '0-2',
-  flexible: '2+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     results: array('0+', {
       groupId: string('0+'),
@@ -25,5 +18,6 @@ export const deleteGroupsResponse = response(42, {
     }),
   },
 })
-export type DeleteGroupsResponse = Decoded<typeof deleteGroupsResponse>
-export type DeleteGroupsResponseInput = Input<typeof deleteGroupsResponse>
+export type DeleteGroupsRequest = Decoded<typeof deleteGroupsApi.request>
+export type DeleteGroupsResponse = Decoded<typeof deleteGroupsApi.response>
+export type DeleteGroupsResponseInput = Input<typeof deleteGroupsApi.response>

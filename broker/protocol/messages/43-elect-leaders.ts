@@ -1,13 +1,13 @@
 /**
  * ElectLeaders (API key 43): elects leaders: the preferred ones, or, if no in-sync replica lives, any.
  */
-import { array, int16, int32, int8, request, response, string, type Decoded } from '../schema.ts'
+import { api, array, int16, int32, int8, string, type Decoded } from '../schema.ts'
 
-export const electLeadersRequest = request(43, {
-  name: 'ElectLeadersRequest',
+export const electLeadersApi = api(43, {
+  name: 'ElectLeaders',
   versions: '0-2',
   flexible: '2+',
-  fields: {
+  request: {
     electionType: int8('1+', { about: '0: preferred; 1: unclean.' }),
     topicPartitions: array(
       '0+',
@@ -19,14 +19,7 @@ export const electLeadersRequest = request(43, {
     ),
     timeoutMs: int32('0+', { default: 60000 }),
   },
-})
-export type ElectLeadersRequest = Decoded<typeof electLeadersRequest>
-
-export const electLeadersResponse = response(43, {
-  name: 'ElectLeadersResponse',
-  versions: '0-2',
-  flexible: '2+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     errorCode: int16('1+'),
     replicaElectionResults: array('0+', {
@@ -39,4 +32,5 @@ export const electLeadersResponse = response(43, {
     }),
   },
 })
-export type ElectLeadersResponse = Decoded<typeof electLeadersResponse>
+export type ElectLeadersRequest = Decoded<typeof electLeadersApi.request>
+export type ElectLeadersResponse = Decoded<typeof electLeadersApi.response>

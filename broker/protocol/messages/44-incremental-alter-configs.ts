@@ -1,13 +1,13 @@
 /**
  * IncrementalAlterConfigs (API key 44): changes single configs of resources (KIP-339).
  */
-import { array, bool, int16, int32, int8, request, response, string, type Decoded } from '../schema.ts'
+import { api, array, bool, int16, int32, int8, string, type Decoded } from '../schema.ts'
 
-export const incrementalAlterConfigsRequest = request(44, {
-  name: 'IncrementalAlterConfigsRequest',
+export const incrementalAlterConfigsApi = api(44, {
+  name: 'IncrementalAlterConfigs',
   versions: '0-1',
   flexible: '1+',
-  fields: {
+  request: {
     resources: array('0+', {
       resourceType: int8('0+', { about: '2: topic; 4: broker; 8: broker logger; 16: client metrics; 32: group.' }),
       resourceName: string('0+'),
@@ -19,14 +19,7 @@ export const incrementalAlterConfigsRequest = request(44, {
     }),
     validateOnly: bool('0+'),
   },
-})
-export type IncrementalAlterConfigsRequest = Decoded<typeof incrementalAlterConfigsRequest>
-
-export const incrementalAlterConfigsResponse = response(44, {
-  name: 'IncrementalAlterConfigsResponse',
-  versions: '0-1',
-  flexible: '1+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     responses: array('0+', {
       errorCode: int16('0+'),
@@ -36,4 +29,5 @@ export const incrementalAlterConfigsResponse = response(44, {
     }),
   },
 })
-export type IncrementalAlterConfigsResponse = Decoded<typeof incrementalAlterConfigsResponse>
+export type IncrementalAlterConfigsRequest = Decoded<typeof incrementalAlterConfigsApi.request>
+export type IncrementalAlterConfigsResponse = Decoded<typeof incrementalAlterConfigsApi.response>

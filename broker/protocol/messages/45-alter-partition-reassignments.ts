@@ -1,13 +1,13 @@
 /**
  * AlterPartitionReassignments (API key 45): begins, changes and cancels reassignments of partitions (KIP-455).
  */
-import { array, bool, int16, int32, request, response, string, type Decoded } from '../schema.ts'
+import { api, array, bool, int16, int32, string, type Decoded } from '../schema.ts'
 
-export const alterPartitionReassignmentsRequest = request(45, {
-  name: 'AlterPartitionReassignmentsRequest',
+export const alterPartitionReassignmentsApi = api(45, {
+  name: 'AlterPartitionReassignments',
   versions: '0-1',
   flexible: '0+',
-  fields: {
+  request: {
     timeoutMs: int32('0+', { default: 60000 }),
     allowReplicationFactorChange: bool('1+', { default: true }),
     topics: array('0+', {
@@ -18,14 +18,7 @@ export const alterPartitionReassignmentsRequest = request(45, {
       }),
     }),
   },
-})
-export type AlterPartitionReassignmentsRequest = Decoded<typeof alterPartitionReassignmentsRequest>
-
-export const alterPartitionReassignmentsResponse = response(45, {
-  name: 'AlterPartitionReassignmentsResponse',
-  versions: '0-1',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     allowReplicationFactorChange: bool('1+', { default: true, ignorable: true }),
     errorCode: int16('0+'),
@@ -40,4 +33,5 @@ export const alterPartitionReassignmentsResponse = response(45, {
     }),
   },
 })
-export type AlterPartitionReassignmentsResponse = Decoded<typeof alterPartitionReassignmentsResponse>
+export type AlterPartitionReassignmentsRequest = Decoded<typeof alterPartitionReassignmentsApi.request>
+export type AlterPartitionReassignmentsResponse = Decoded<typeof alterPartitionReassignmentsApi.response>

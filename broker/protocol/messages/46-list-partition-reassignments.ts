@@ -1,13 +1,13 @@
 /**
  * ListPartitionReassignments (API key 46): the reassignments under way (KIP-455).
  */
-import { array, int16, int32, request, response, string, type Decoded, type Input } from '../schema.ts'
+import { api, array, int16, int32, string, type Decoded, type Input } from '../schema.ts'
 
-export const listPartitionReassignmentsRequest = request(46, {
-  name: 'ListPartitionReassignmentsRequest',
+export const listPartitionReassignmentsApi = api(46, {
+  name: 'ListPartitionReassignments',
   versions: '0',
   flexible: '0+',
-  fields: {
+  request: {
     timeoutMs: int32('0+', { default: 60000 }),
     topics: array(
       '0+',
@@ -18,14 +18,7 @@ export const listPartitionReassignmentsRequest = request(46, {
       { nullable: true, default: null, about: 'Null for all.' },
     ),
   },
-})
-export type ListPartitionReassignmentsRequest = Decoded<typeof listPartitionReassignmentsRequest>
-
-export const listPartitionReassignmentsResponse = response(46, {
-  name: 'ListPartitionReassignmentsResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     errorCode: int16('0+'),
     errorMessage: string('0+', { nullable: true }),
@@ -40,5 +33,6 @@ export const listPartitionReassignmentsResponse = response(46, {
     }),
   },
 })
-export type ListPartitionReassignmentsResponse = Decoded<typeof listPartitionReassignmentsResponse>
-export type ListPartitionReassignmentsResponseInput = Input<typeof listPartitionReassignmentsResponse>
+export type ListPartitionReassignmentsRequest = Decoded<typeof listPartitionReassignmentsApi.request>
+export type ListPartitionReassignmentsResponse = Decoded<typeof listPartitionReassignmentsApi.response>
+export type ListPartitionReassignmentsResponseInput = Input<typeof listPartitionReassignmentsApi.response>

@@ -1,12 +1,12 @@
 /**
  * OffsetDelete (API key 47): deletes committed positions of a group (KIP-496). It has no flexible version.
  */
-import { array, int16, int32, request, response, string, type Decoded, type Input } from '../schema.ts'
+import { api, array, int16, int32, string, type Decoded, type Input } from '../schema.ts'
 
-export const offsetDeleteRequest = request(47, {
-  name: 'OffsetDeleteRequest',
+export const offsetDeleteApi = api(47, {
+  name: 'OffsetDelete',
   versions: '0',
-  fields: {
+  request: {
     groupId: string('0+'),
     topics: array('0+', {
       name: string('0+'),
@@ -15,13 +15,7 @@ export const offsetDeleteRequest = request(47, {
       }),
     }),
   },
-})
-export type OffsetDeleteRequest = Decoded<typeof offsetDeleteRequest>
-
-export const offsetDeleteResponse = response(47, {
-  name: 'OffsetDeleteResponse',
-  versions: '0',
-  fields: {
+  response: {
     errorCode: int16('0+'),
     throttleTimeMs: int32('0+', { ignorable: true, about: 'How long the client is throttled by a quota.' }),
     topics: array('0+', {
@@ -33,5 +27,6 @@ export const offsetDeleteResponse = response(47, {
     }),
   },
 })
-export type OffsetDeleteResponse = Decoded<typeof offsetDeleteResponse>
-export type OffsetDeleteResponseInput = Input<typeof offsetDeleteResponse>
+export type OffsetDeleteRequest = Decoded<typeof offsetDeleteApi.request>
+export type OffsetDeleteResponse = Decoded<typeof offsetDeleteApi.response>
+export type OffsetDeleteResponseInput = Input<typeof offsetDeleteApi.response>

@@ -1,13 +1,13 @@
 /**
  * DescribeClientQuotas (API key 48): the quotas of users and clients (KIP-546).
  */
-import { array, bool, float64, int16, int32, int8, request, response, string, type Decoded } from '../schema.ts'
+import { api, array, bool, float64, int16, int32, int8, string, type Decoded } from '../schema.ts'
 
-export const describeClientQuotasRequest = request(48, {
-  name: 'DescribeClientQuotasRequest',
+export const describeClientQuotasApi = api(48, {
+  name: 'DescribeClientQuotas',
   versions: '0-1',
   flexible: '1+',
-  fields: {
+  request: {
     components: array('0+', {
       entityType: string('0+', { about: "'user', 'client-id' or 'ip'." }),
       matchType: int8('0+', { about: '0: the exact name; 1: the default entity; 2: any name.' }),
@@ -15,14 +15,7 @@ export const describeClientQuotasRequest = request(48, {
     }),
     strict: bool('0+', { about: 'True to leave out entities with other components than those asked for.' }),
   },
-})
-export type DescribeClientQuotasRequest = Decoded<typeof describeClientQuotasRequest>
-
-export const describeClientQuotasResponse = response(48, {
-  name: 'DescribeClientQuotasResponse',
-  versions: '0-1',
-  flexible: '1+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     errorCode: int16('0+'),
     errorMessage: string('0+', { nullable: true }),
@@ -42,4 +35,5 @@ export const describeClientQuotasResponse = response(48, {
     ),
   },
 })
-export type DescribeClientQuotasResponse = Decoded<typeof describeClientQuotasResponse>
+export type DescribeClientQuotasRequest = Decoded<typeof describeClientQuotasApi.request>
+export type DescribeClientQuotasResponse = Decoded<typeof describeClientQuotasApi.response>

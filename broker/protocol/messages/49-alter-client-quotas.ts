@@ -1,13 +1,13 @@
 /**
  * AlterClientQuotas (API key 49): changes the quotas of users and clients (KIP-546).
  */
-import { array, bool, float64, int16, int32, request, response, string, type Decoded, type Input } from '../schema.ts'
+import { api, array, bool, float64, int16, int32, string, type Decoded, type Input } from '../schema.ts'
 
-export const alterClientQuotasRequest = request(49, {
-  name: 'AlterClientQuotasRequest',
+export const alterClientQuotasApi = api(49, {
+  name: 'AlterClientQuotas',
   versions: '0-1',
   flexible: '1+',
-  fields: {
+  request: {
     entries: array('0+', {
       entity: array('0+', {
         entityType: string('0+', { about: "'user', 'client-id' or 'ip'." }),
@@ -21,15 +21,7 @@ export const alterClientQuotasRequest = request(49, {
     }),
     validateOnly: bool('0+'),
   },
-})
-export type AlterClientQuotasRequest = Decoded<typeof alterClientQuotasRequest>
-export type AlterClientQuotasRequestInput = Input<typeof alterClientQuotasRequest>
-
-export const alterClientQuotasResponse = response(49, {
-  name: 'AlterClientQuotasResponse',
-  versions: '0-1',
-  flexible: '1+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     entries: array('0+', {
       errorCode: int16('0+'),
@@ -41,4 +33,6 @@ export const alterClientQuotasResponse = response(49, {
     }),
   },
 })
-export type AlterClientQuotasResponse = Decoded<typeof alterClientQuotasResponse>
+export type AlterClientQuotasRequest = Decoded<typeof alterClientQuotasApi.request>
+export type AlterClientQuotasRequestInput = Input<typeof alterClientQuotasApi.request>
+export type AlterClientQuotasResponse = Decoded<typeof alterClientQuotasApi.response>

@@ -1,23 +1,16 @@
 /**
  * DescribeUserScramCredentials (API key 50): which SCRAM credentials users have, without what they are (KIP-554).
  */
-import { array, int16, int32, int8, request, response, string, type Decoded } from '../schema.ts'
+import { api, array, int16, int32, int8, string, type Decoded } from '../schema.ts'
 
-export const describeUserScramCredentialsRequest = request(50, {
-  name: 'DescribeUserScramCredentialsRequest',
+export const describeUserScramCredentialsApi = api(50, {
+  name: 'DescribeUserScramCredentials',
   versions: '0',
   flexible: '0+',
-  fields: {
+  request: {
     users: array('0+', { name: string('0+') }, { nullable: true, about: 'Null or empty for all users.' }),
   },
-})
-export type DescribeUserScramCredentialsRequest = Decoded<typeof describeUserScramCredentialsRequest>
-
-export const describeUserScramCredentialsResponse = response(50, {
-  name: 'DescribeUserScramCredentialsResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     errorCode: int16('0+'),
     errorMessage: string('0+', { nullable: true }),
@@ -32,4 +25,5 @@ export const describeUserScramCredentialsResponse = response(50, {
     }),
   },
 })
-export type DescribeUserScramCredentialsResponse = Decoded<typeof describeUserScramCredentialsResponse>
+export type DescribeUserScramCredentialsRequest = Decoded<typeof describeUserScramCredentialsApi.request>
+export type DescribeUserScramCredentialsResponse = Decoded<typeof describeUserScramCredentialsApi.response>

@@ -1,11 +1,11 @@
 /** AlterUserScramCredentials (API key 51): sets and deletes SCRAM credentials (KIP-554). */
-import { array, bytes, int16, int32, int8, request, response, string, type Decoded } from '../schema.ts'
+import { api, array, bytes, int16, int32, int8, string, type Decoded } from '../schema.ts'
 
-export const alterUserScramCredentialsRequest = request(51, {
-  name: 'AlterUserScramCredentialsRequest',
+export const alterUserScramCredentialsApi = api(51, {
+  name: 'AlterUserScramCredentials',
   versions: '0',
   flexible: '0+',
-  fields: {
+  request: {
     deletions: array('0+', { name: string('0+'), mechanism: int8('0+') }),
     upsertions: array('0+', {
       name: string('0+'),
@@ -15,14 +15,7 @@ export const alterUserScramCredentialsRequest = request(51, {
       saltedPassword: bytes('0+'),
     }),
   },
-})
-export type AlterUserScramCredentialsRequest = Decoded<typeof alterUserScramCredentialsRequest>
-
-export const alterUserScramCredentialsResponse = response(51, {
-  name: 'AlterUserScramCredentialsResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     results: array('0+', {
       user: string('0+'),
@@ -31,3 +24,4 @@ export const alterUserScramCredentialsResponse = response(51, {
     }),
   },
 })
+export type AlterUserScramCredentialsRequest = Decoded<typeof alterUserScramCredentialsApi.request>

@@ -1,38 +1,19 @@
 /**
  * DescribeCluster (API key 60): the brokers of the cluster, without any topics (KIP-700).
  */
-import {
-  array,
-  bool,
-  bytes,
-  FIRST_PRIVATE_TAG,
-  int16,
-  int32,
-  int8,
-  request,
-  response,
-  string,
-  type Decoded,
-} from '../schema.ts'
+import { api, array, bool, bytes, FIRST_PRIVATE_TAG, int16, int32, int8, string, type Decoded } from '../schema.ts'
 
-export const describeClusterRequest = request(60, {
-  name: 'DescribeClusterRequest',
+export const describeClusterApi = api(60, {
+  name: 'DescribeCluster',
   versions: '0-2',
   flexible: '0+',
-  fields: {
+  request: {
     includeClusterAuthorizedOperations: bool('0+'),
     endpointType: int8('1+', { default: 1, about: '1: brokers; 2: controllers.' }),
     includeFencedBrokers: bool('2+'),
     consoleQuery: bytes('0+', { tag: FIRST_PRIVATE_TAG, about: 'JSON between brokers, for the web console.' }),
   },
-})
-export type DescribeClusterRequest = Decoded<typeof describeClusterRequest>
-
-export const describeClusterResponse = response(60, {
-  name: 'DescribeClusterResponse',
-  versions: '0-2',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     errorCode: int16('0+'),
     errorMessage: string('0+', { nullable: true, default: null }),
@@ -53,4 +34,5 @@ export const describeClusterResponse = response(60, {
     consoleReply: bytes('0+', { tag: FIRST_PRIVATE_TAG, about: 'JSON between brokers, for the web console.' }),
   },
 })
-export type DescribeClusterResponse = Decoded<typeof describeClusterResponse>
+export type DescribeClusterRequest = Decoded<typeof describeClusterApi.request>
+export type DescribeClusterResponse = Decoded<typeof describeClusterApi.response>

@@ -1,26 +1,19 @@
 /**
  * DescribeProducers (API key 61): the producers that a partition remembers (KIP-664).
  */
-import { array, int16, int32, int64, request, response, string, type Decoded } from '../schema.ts'
+import { api, array, int16, int32, int64, string, type Decoded } from '../schema.ts'
 
-export const describeProducersRequest = request(61, {
-  name: 'DescribeProducersRequest',
+export const describeProducersApi = api(61, {
+  name: 'DescribeProducers',
   versions: '0',
   flexible: '0+',
-  fields: {
+  request: {
     topics: array('0+', {
       name: string('0+'),
       partitionIndexes: array('0+', 'int32'),
     }),
   },
-})
-export type DescribeProducersRequest = Decoded<typeof describeProducersRequest>
-
-export const describeProducersResponse = response(61, {
-  name: 'DescribeProducersResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     topics: array('0+', {
       name: string('0+'),
@@ -40,4 +33,5 @@ export const describeProducersResponse = response(61, {
     }),
   },
 })
-export type DescribeProducersResponse = Decoded<typeof describeProducersResponse>
+export type DescribeProducersRequest = Decoded<typeof describeProducersApi.request>
+export type DescribeProducersResponse = Decoded<typeof describeProducersApi.response>

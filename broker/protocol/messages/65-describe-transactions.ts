@@ -1,23 +1,16 @@
 /**
  * DescribeTransactions (API key 65): the state of transactional ids (KIP-664).
  */
-import { array, int16, int32, int64, request, response, string, type Decoded, type Input } from '../schema.ts'
+import { api, array, int16, int32, int64, string, type Decoded, type Input } from '../schema.ts'
 
-export const describeTransactionsRequest = request(65, {
-  name: 'DescribeTransactionsRequest',
+export const describeTransactionsApi = api(65, {
+  name: 'DescribeTransactions',
   versions: '0',
   flexible: '0+',
-  fields: {
+  request: {
     transactionalIds: array('0+', 'string'),
   },
-})
-export type DescribeTransactionsRequest = Decoded<typeof describeTransactionsRequest>
-
-export const describeTransactionsResponse = response(65, {
-  name: 'DescribeTransactionsResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+'),
     transactionStates: array('0+', {
       errorCode: int16('0+'),
@@ -34,5 +27,6 @@ export const describeTransactionsResponse = response(65, {
     }),
   },
 })
-export type DescribeTransactionsResponse = Decoded<typeof describeTransactionsResponse>
-export type DescribeTransactionsResponseInput = Input<typeof describeTransactionsResponse>
+export type DescribeTransactionsRequest = Decoded<typeof describeTransactionsApi.request>
+export type DescribeTransactionsResponse = Decoded<typeof describeTransactionsApi.response>
+export type DescribeTransactionsResponseInput = Input<typeof describeTransactionsApi.response>

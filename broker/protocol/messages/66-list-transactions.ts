@@ -1,27 +1,19 @@
 /**
  * ListTransactions (API key 66): the transactional ids that a broker coordinates (KIP-664).
  */
-import { array, int16, int32, int64, request, response, string, type Decoded, type Input } from '../schema.ts'
+import { api, array, int16, int32, int64, string, type Decoded, type Input } from '../schema.ts'
 
-export const listTransactionsRequest = request(66, {
-  name: 'ListTransactionsRequest',
+export const listTransactionsApi = api(66, {
+  name: 'ListTransactions',
   versions: '0-2',
   flexible: '0+',
-  fields: {
+  request: {
     stateFilters: array('0+', 'string'),
     producerIdFilters: array('0+', 'int64'),
     durationFilter: int64('1+', { default: -1 }),
     transactionalIdPattern: string('2+', { nullable: true, default: null }),
   },
-})
-export type ListTransactionsRequest = Decoded<typeof listTransactionsRequest>
-export type ListTransactionsRequestInput = Input<typeof listTransactionsRequest>
-
-export const listTransactionsResponse = response(66, {
-  name: 'ListTransactionsResponse',
-  versions: '0-2',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+'),
     errorCode: int16('0+'),
     unknownStateFilters: array('0+', 'string'),
@@ -32,4 +24,6 @@ export const listTransactionsResponse = response(66, {
     }),
   },
 })
-export type ListTransactionsResponse = Decoded<typeof listTransactionsResponse>
+export type ListTransactionsRequest = Decoded<typeof listTransactionsApi.request>
+export type ListTransactionsRequestInput = Input<typeof listTransactionsApi.request>
+export type ListTransactionsResponse = Decoded<typeof listTransactionsApi.response>

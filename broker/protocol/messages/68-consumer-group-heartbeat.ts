@@ -5,13 +5,18 @@
  * A field that is null has not changed since the last heartbeat. From version 1 on, members make their own ids
  * (KIP-1082).
  */
-import { array, int16, int32, request, response, string, struct, uuid, type Decoded, type Input } from '../schema.ts'
+import { api, array, int16, int32, string, struct, uuid, type Decoded, type Input } from '../schema.ts'
 
-export const consumerGroupHeartbeatRequest = request(68, {
-  name: 'ConsumerGroupHeartbeatRequest',
+const topicPartitions = {
+  topicId: uuid('0+'),
+  partitions: array('0+', 'int32'),
+}
+
+export const consumerGroupHeartbeatApi = api(68, {
+  name: 'ConsumerGroupHeartbeat',
   versions: '0-1',
   flexible: '0+',
-  fields: {
+  request: {
     groupId: string('0+'),
     memberId: string('0+'),
     memberEpoch: int32('0+', { about: '0 to join, -1 to leave, -2 to leave as a static member that comes back.' }),
@@ -33,19 +38,7 @@ export const consumerGroupHeartbeatRequest = request(68, {
       { nullable: true, default: null, about: 'What the member owns.' },
     ),
   },
-})
-export type ConsumerGroupHeartbeatRequest = Decoded<typeof consumerGroupHeartbeatRequest>
-
-const topicPartitions = {
-  topicId: uuid('0+'),
-  partitions: array('0+', 'int32'),
-}
-
-export const consumerGroupHeartbeatResponse = response(68, {
-  name: 'ConsumerGroupHeartbeatResponse',
-  versions: '0-1',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     errorCode: int16('0+'),
     errorMessage: string('0+', { nullable: true, default: null }),
@@ -61,5 +54,6 @@ export const consumerGroupHeartbeatResponse = response(68, {
     ),
   },
 })
-export type ConsumerGroupHeartbeatResponse = Decoded<typeof consumerGroupHeartbeatResponse>
-export type ConsumerGroupHeartbeatResponseInput = Input<typeof consumerGroupHeartbeatResponse>
+export type ConsumerGroupHeartbeatRequest = Decoded<typeof consumerGroupHeartbeatApi.request>
+export type ConsumerGroupHeartbeatResponse = Decoded<typeof consumerGroupHeartbeatApi.response>
+export type ConsumerGroupHeartbeatResponseInput = Input<typeof consumerGroupHeartbeatApi.response>

@@ -1,31 +1,7 @@
 /**
  * ConsumerGroupDescribe (API key 69): state and members of groups of the consumer protocol (KIP-848).
  */
-import {
-  array,
-  bool,
-  int16,
-  int32,
-  int8,
-  request,
-  response,
-  string,
-  struct,
-  uuid,
-  type Decoded,
-  type Input,
-} from '../schema.ts'
-
-export const consumerGroupDescribeRequest = request(69, {
-  name: 'ConsumerGroupDescribeRequest',
-  versions: '0-1',
-  flexible: '0+',
-  fields: {
-    groupIds: array('0+', 'string'),
-    includeAuthorizedOperations: bool('0+'),
-  },
-})
-export type ConsumerGroupDescribeRequest = Decoded<typeof consumerGroupDescribeRequest>
+import { api, array, bool, int16, int32, int8, string, struct, uuid, type Decoded, type Input } from '../schema.ts'
 
 const topicPartitions = {
   topicId: uuid('0+'),
@@ -37,11 +13,15 @@ const assignment = {
   topicPartitions: array('0+', topicPartitions),
 }
 
-export const consumerGroupDescribeResponse = response(69, {
-  name: 'ConsumerGroupDescribeResponse',
+export const consumerGroupDescribeApi = api(69, {
+  name: 'ConsumerGroupDescribe',
   versions: '0-1',
   flexible: '0+',
-  fields: {
+  request: {
+    groupIds: array('0+', 'string'),
+    includeAuthorizedOperations: bool('0+'),
+  },
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     groups: array('0+', {
       errorCode: int16('0+'),
@@ -71,5 +51,6 @@ export const consumerGroupDescribeResponse = response(69, {
     }),
   },
 })
-export type ConsumerGroupDescribeResponse = Decoded<typeof consumerGroupDescribeResponse>
-export type ConsumerGroupDescribeResponseInput = Input<typeof consumerGroupDescribeResponse>
+export type ConsumerGroupDescribeRequest = Decoded<typeof consumerGroupDescribeApi.request>
+export type ConsumerGroupDescribeResponse = Decoded<typeof consumerGroupDescribeApi.response>
+export type ConsumerGroupDescribeResponseInput = Input<typeof consumerGroupDescribeApi.response>

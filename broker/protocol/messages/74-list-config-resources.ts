@@ -2,23 +2,16 @@
  * ListConfigResources (API key 74): the names of the resources that have configs (KIP-1142). Version 0 lists those of
  * client metrics only.
  */
-import { array, int16, int32, int8, request, response, string, type Decoded, type Input } from '../schema.ts'
+import { api, array, int16, int32, int8, string, type Decoded, type Input } from '../schema.ts'
 
-export const listConfigResourcesRequest = request(74, {
-  name: 'ListConfigResourcesRequest',
+export const listConfigResourcesApi = api(74, {
+  name: 'ListConfigResources',
   versions: '0-1',
   flexible: '0+',
-  fields: {
+  request: {
     resourceTypes: array('1+', 'int8', { about: 'Empty for all types.' }),
   },
-})
-export type ListConfigResourcesRequest = Decoded<typeof listConfigResourcesRequest>
-
-export const listConfigResourcesResponse = response(74, {
-  name: 'ListConfigResourcesResponse',
-  versions: '0-1',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { about: 'How long the client is throttled by a quota.' }),
     errorCode: int16('0+'),
     configResources: array('0+', {
@@ -31,5 +24,6 @@ export const listConfigResourcesResponse = response(74, {
     }),
   },
 })
-export type ListConfigResourcesResponse = Decoded<typeof listConfigResourcesResponse>
-export type ListConfigResourcesResponseInput = Input<typeof listConfigResourcesResponse>
+export type ListConfigResourcesRequest = Decoded<typeof listConfigResourcesApi.request>
+export type ListConfigResourcesResponse = Decoded<typeof listConfigResourcesApi.response>
+export type ListConfigResourcesResponseInput = Input<typeof listConfigResourcesApi.response>

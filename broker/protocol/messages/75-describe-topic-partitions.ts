@@ -2,25 +2,13 @@
  * DescribeTopicPartitions (API key 75): topics and their partitions, page by page, with eligible leader replicas
  * (KIP-966).
  */
-import {
-  array,
-  bool,
-  int16,
-  int32,
-  request,
-  response,
-  string,
-  struct,
-  uuid,
-  type Decoded,
-  type Input,
-} from '../schema.ts'
+import { api, array, bool, int16, int32, string, struct, uuid, type Decoded, type Input } from '../schema.ts'
 
-export const describeTopicPartitionsRequest = request(75, {
-  name: 'DescribeTopicPartitionsRequest',
+export const describeTopicPartitionsApi = api(75, {
+  name: 'DescribeTopicPartitions',
   versions: '0',
   flexible: '0+',
-  fields: {
+  request: {
     topics: array(
       '0+',
       {
@@ -38,14 +26,7 @@ export const describeTopicPartitionsRequest = request(75, {
       { nullable: true, default: null, about: 'The first topic and partition of the page, or null.' },
     ),
   },
-})
-export type DescribeTopicPartitionsRequest = Decoded<typeof describeTopicPartitionsRequest>
-
-export const describeTopicPartitionsResponse = response(75, {
-  name: 'DescribeTopicPartitionsResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+', { ignorable: true, about: 'How long the client is throttled by a quota.' }),
     topics: array('0+', {
       errorCode: int16('0+'),
@@ -86,5 +67,6 @@ export const describeTopicPartitionsResponse = response(75, {
     ),
   },
 })
-export type DescribeTopicPartitionsResponse = Decoded<typeof describeTopicPartitionsResponse>
-export type DescribeTopicPartitionsResponseInput = Input<typeof describeTopicPartitionsResponse>
+export type DescribeTopicPartitionsRequest = Decoded<typeof describeTopicPartitionsApi.request>
+export type DescribeTopicPartitionsResponse = Decoded<typeof describeTopicPartitionsApi.response>
+export type DescribeTopicPartitionsResponseInput = Input<typeof describeTopicPartitionsApi.response>

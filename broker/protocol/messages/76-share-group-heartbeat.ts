@@ -1,25 +1,18 @@
 /** ShareGroupHeartbeat (API key 76): a member joins a share group, stays in it or leaves it (KIP-932). */
-import { array, int16, int32, request, response, string, struct, uuid, type Decoded, type Input } from '../schema.ts'
+import { api, array, int16, int32, string, struct, uuid, type Decoded, type Input } from '../schema.ts'
 
-export const shareGroupHeartbeatRequest = request(76, {
-  name: 'ShareGroupHeartbeatRequest',
+export const shareGroupHeartbeatApi = api(76, {
+  name: 'ShareGroupHeartbeat',
   versions: '1',
   flexible: '0+',
-  fields: {
+  request: {
     groupId: string('0+'),
     memberId: string('0+'),
     memberEpoch: int32('0+', { about: 'In a request: 0 to join, -1 to leave.' }),
     rackId: string('0+', { nullable: true, default: null }),
     subscribedTopicNames: array('0+', 'string', { nullable: true, default: null, about: 'Null if unchanged.' }),
   },
-})
-export type ShareGroupHeartbeatRequest = Decoded<typeof shareGroupHeartbeatRequest>
-
-export const shareGroupHeartbeatResponse = response(76, {
-  name: 'ShareGroupHeartbeatResponse',
-  versions: '1',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+'),
     errorCode: int16('0+'),
     errorMessage: string('0+', { nullable: true, default: null }),
@@ -38,5 +31,6 @@ export const shareGroupHeartbeatResponse = response(76, {
     ),
   },
 })
-export type ShareGroupHeartbeatResponse = Decoded<typeof shareGroupHeartbeatResponse>
-export type ShareGroupHeartbeatResponseInput = Input<typeof shareGroupHeartbeatResponse>
+export type ShareGroupHeartbeatRequest = Decoded<typeof shareGroupHeartbeatApi.request>
+export type ShareGroupHeartbeatResponse = Decoded<typeof shareGroupHeartbeatApi.response>
+export type ShareGroupHeartbeatResponseInput = Input<typeof shareGroupHeartbeatApi.response>

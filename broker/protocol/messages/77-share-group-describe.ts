@@ -1,34 +1,15 @@
 /** ShareGroupDescribe (API key 77): the members of share groups and their assignments (KIP-932). */
-import {
-  array,
-  bool,
-  int16,
-  int32,
-  request,
-  response,
-  string,
-  struct,
-  uuid,
-  type Decoded,
-  type Input,
-} from '../schema.ts'
+import { api, array, bool, int16, int32, string, struct, uuid, type Decoded, type Input } from '../schema.ts'
 
-export const shareGroupDescribeRequest = request(77, {
-  name: 'ShareGroupDescribeRequest',
+export const shareGroupDescribeApi = api(77, {
+  name: 'ShareGroupDescribe',
   versions: '1',
   flexible: '0+',
-  fields: {
+  request: {
     groupIds: array('0+', 'string'),
     includeAuthorizedOperations: bool('0+'),
   },
-})
-export type ShareGroupDescribeRequest = Decoded<typeof shareGroupDescribeRequest>
-
-export const shareGroupDescribeResponse = response(77, {
-  name: 'ShareGroupDescribeResponse',
-  versions: '1',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+'),
     groups: array('0+', {
       errorCode: int16('0+'),
@@ -57,5 +38,6 @@ export const shareGroupDescribeResponse = response(77, {
     }),
   },
 })
-export type ShareGroupDescribeResponse = Decoded<typeof shareGroupDescribeResponse>
-export type ShareGroupDescribeResponseInput = Input<typeof shareGroupDescribeResponse>
+export type ShareGroupDescribeRequest = Decoded<typeof shareGroupDescribeApi.request>
+export type ShareGroupDescribeResponse = Decoded<typeof shareGroupDescribeApi.response>
+export type ShareGroupDescribeResponseInput = Input<typeof shareGroupDescribeApi.response>

@@ -1,5 +1,6 @@
 /** ShareFetch (API key 78): acquires records for a member of a share group, and may carry acknowledgements (KIP-932, KIP-1206, KIP-1222). */
 import {
+  api,
   array,
   bool,
   int16,
@@ -7,8 +8,6 @@ import {
   int64,
   int8,
   records,
-  request,
-  response,
   string,
   struct,
   uuid,
@@ -16,11 +15,11 @@ import {
   type Input,
 } from '../schema.ts'
 
-export const shareFetchRequest = request(78, {
-  name: 'ShareFetchRequest',
+export const shareFetchApi = api(78, {
+  name: 'ShareFetch',
   versions: '1-2',
   flexible: '0+',
-  fields: {
+  request: {
     groupId: string('0+', { nullable: true, default: null }),
     memberId: string('0+', { nullable: true }),
     shareSessionEpoch: int32('0+', { about: '0 opens a session, -1 closes it.' }),
@@ -50,14 +49,7 @@ export const shareFetchRequest = request(78, {
       partitions: array('0+', 'int32'),
     }),
   },
-})
-export type ShareFetchRequest = Decoded<typeof shareFetchRequest>
-
-export const shareFetchResponse = response(78, {
-  name: 'ShareFetchResponse',
-  versions: '1-2',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+'),
     errorCode: int16('0+'),
     errorMessage: string('0+', { nullable: true, default: null }),
@@ -90,5 +82,6 @@ export const shareFetchResponse = response(78, {
     }),
   },
 })
-export type ShareFetchResponse = Decoded<typeof shareFetchResponse>
-export type ShareFetchResponseInput = Input<typeof shareFetchResponse>
+export type ShareFetchRequest = Decoded<typeof shareFetchApi.request>
+export type ShareFetchResponse = Decoded<typeof shareFetchApi.response>
+export type ShareFetchResponseInput = Input<typeof shareFetchApi.response>

@@ -1,24 +1,11 @@
 /** ShareAcknowledge (API key 79): acknowledges records that a member has acquired (KIP-932, KIP-1222). */
-import {
-  array,
-  bool,
-  int16,
-  int32,
-  int64,
-  request,
-  response,
-  string,
-  struct,
-  uuid,
-  type Decoded,
-  type Input,
-} from '../schema.ts'
+import { api, array, bool, int16, int32, int64, string, struct, uuid, type Decoded, type Input } from '../schema.ts'
 
-export const shareAcknowledgeRequest = request(79, {
-  name: 'ShareAcknowledgeRequest',
+export const shareAcknowledgeApi = api(79, {
+  name: 'ShareAcknowledge',
   versions: '1-2',
   flexible: '0+',
-  fields: {
+  request: {
     groupId: string('0+', { nullable: true, default: null }),
     memberId: string('0+', { nullable: true }),
     shareSessionEpoch: int32('0+', { about: '-1 closes the session.' }),
@@ -35,14 +22,7 @@ export const shareAcknowledgeRequest = request(79, {
       }),
     }),
   },
-})
-export type ShareAcknowledgeRequest = Decoded<typeof shareAcknowledgeRequest>
-
-export const shareAcknowledgeResponse = response(79, {
-  name: 'ShareAcknowledgeResponse',
-  versions: '1-2',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+'),
     errorCode: int16('0+'),
     errorMessage: string('0+', { nullable: true, default: null }),
@@ -67,5 +47,6 @@ export const shareAcknowledgeResponse = response(79, {
     }),
   },
 })
-export type ShareAcknowledgeResponse = Decoded<typeof shareAcknowledgeResponse>
-export type ShareAcknowledgeResponseInput = Input<typeof shareAcknowledgeResponse>
+export type ShareAcknowledgeRequest = Decoded<typeof shareAcknowledgeApi.request>
+export type ShareAcknowledgeResponse = Decoded<typeof shareAcknowledgeApi.response>
+export type ShareAcknowledgeResponseInput = Input<typeof shareAcknowledgeApi.response>

@@ -1,24 +1,23 @@
 /** ReadShareGroupState (API key 84): a partition leader loads a share group's delivery state (KIP-932). */
 import {
+  api,
   array,
   FIRST_PRIVATE_TAG,
   int16,
   int32,
   int64,
   int8,
-  request,
-  response,
   string,
   uuid,
   type Decoded,
   type Input,
 } from '../schema.ts'
 
-export const readShareGroupStateRequest = request(84, {
-  name: 'ReadShareGroupStateRequest',
+export const readShareGroupStateApi = api(84, {
+  name: 'ReadShareGroupState',
   versions: '0',
   flexible: '0+',
-  fields: {
+  request: {
     groupId: string('0+'),
     topics: array('0+', {
       topicId: uuid('0+'),
@@ -36,14 +35,7 @@ export const readShareGroupStateRequest = request(84, {
       }),
     }),
   },
-})
-export type ReadShareGroupStateRequest = Decoded<typeof readShareGroupStateRequest>
-
-export const readShareGroupStateResponse = response(84, {
-  name: 'ReadShareGroupStateResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: {
+  response: {
     results: array('0+', {
       topicId: uuid('0+'),
       partitions: array('0+', {
@@ -62,5 +54,6 @@ export const readShareGroupStateResponse = response(84, {
     }),
   },
 })
-export type ReadShareGroupStateResponse = Decoded<typeof readShareGroupStateResponse>
-export type ReadShareGroupStateResponseInput = Input<typeof readShareGroupStateResponse>
+export type ReadShareGroupStateRequest = Decoded<typeof readShareGroupStateApi.request>
+export type ReadShareGroupStateResponse = Decoded<typeof readShareGroupStateApi.response>
+export type ReadShareGroupStateResponseInput = Input<typeof readShareGroupStateApi.response>

@@ -1,23 +1,11 @@
 /** WriteShareGroupState (API key 85): a partition leader stores changes to a share group's delivery state (KIP-932, KIP-1226). */
-import {
-  array,
-  int16,
-  int32,
-  int64,
-  int8,
-  request,
-  response,
-  string,
-  uuid,
-  type Decoded,
-  type Input,
-} from '../schema.ts'
+import { api, array, int16, int32, int64, int8, string, uuid, type Decoded, type Input } from '../schema.ts'
 
-export const writeShareGroupStateRequest = request(85, {
-  name: 'WriteShareGroupStateRequest',
+export const writeShareGroupStateApi = api(85, {
+  name: 'WriteShareGroupState',
   versions: '0-1',
   flexible: '0+',
-  fields: {
+  request: {
     groupId: string('0+'),
     topics: array('0+', {
       topicId: uuid('0+'),
@@ -36,14 +24,7 @@ export const writeShareGroupStateRequest = request(85, {
       }),
     }),
   },
-})
-export type WriteShareGroupStateRequest = Decoded<typeof writeShareGroupStateRequest>
-
-export const writeShareGroupStateResponse = response(85, {
-  name: 'WriteShareGroupStateResponse',
-  versions: '0-1',
-  flexible: '0+',
-  fields: {
+  response: {
     results: array('0+', {
       topicId: uuid('0+'),
       partitions: array('0+', {
@@ -54,5 +35,6 @@ export const writeShareGroupStateResponse = response(85, {
     }),
   },
 })
-export type WriteShareGroupStateResponse = Decoded<typeof writeShareGroupStateResponse>
-export type WriteShareGroupStateResponseInput = Input<typeof writeShareGroupStateResponse>
+export type WriteShareGroupStateRequest = Decoded<typeof writeShareGroupStateApi.request>
+export type WriteShareGroupStateResponse = Decoded<typeof writeShareGroupStateApi.response>
+export type WriteShareGroupStateResponseInput = Input<typeof writeShareGroupStateApi.response>

@@ -1,11 +1,11 @@
 /** DescribeShareGroupOffsets (API key 90): the start offsets and lag of share groups (KIP-932, KIP-1226). */
-import { array, int16, int32, int64, request, response, string, uuid, type Decoded, type Input } from '../schema.ts'
+import { api, array, int16, int32, int64, string, uuid, type Decoded, type Input } from '../schema.ts'
 
-export const describeShareGroupOffsetsRequest = request(90, {
-  name: 'DescribeShareGroupOffsetsRequest',
+export const describeShareGroupOffsetsApi = api(90, {
+  name: 'DescribeShareGroupOffsets',
   versions: '0-1',
   flexible: '0+',
-  fields: {
+  request: {
     groups: array('0+', {
       groupId: string('0+'),
       topics: array(
@@ -18,14 +18,7 @@ export const describeShareGroupOffsetsRequest = request(90, {
       ),
     }),
   },
-})
-export type DescribeShareGroupOffsetsRequest = Decoded<typeof describeShareGroupOffsetsRequest>
-
-export const describeShareGroupOffsetsResponse = response(90, {
-  name: 'DescribeShareGroupOffsetsResponse',
-  versions: '0-1',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+'),
     groups: array('0+', {
       groupId: string('0+'),
@@ -46,5 +39,6 @@ export const describeShareGroupOffsetsResponse = response(90, {
     }),
   },
 })
-export type DescribeShareGroupOffsetsResponse = Decoded<typeof describeShareGroupOffsetsResponse>
-export type DescribeShareGroupOffsetsResponseInput = Input<typeof describeShareGroupOffsetsResponse>
+export type DescribeShareGroupOffsetsRequest = Decoded<typeof describeShareGroupOffsetsApi.request>
+export type DescribeShareGroupOffsetsResponse = Decoded<typeof describeShareGroupOffsetsApi.response>
+export type DescribeShareGroupOffsetsResponseInput = Input<typeof describeShareGroupOffsetsApi.response>

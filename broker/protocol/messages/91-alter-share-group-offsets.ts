@@ -1,11 +1,11 @@
 /** AlterShareGroupOffsets (API key 91): resets the start offsets of an empty share group (KIP-932). */
-import { array, int16, int32, int64, request, response, string, uuid, type Decoded, type Input } from '../schema.ts'
+import { api, array, int16, int32, int64, string, uuid, type Decoded, type Input } from '../schema.ts'
 
-export const alterShareGroupOffsetsRequest = request(91, {
-  name: 'AlterShareGroupOffsetsRequest',
+export const alterShareGroupOffsetsApi = api(91, {
+  name: 'AlterShareGroupOffsets',
   versions: '0',
   flexible: '0+',
-  fields: {
+  request: {
     groupId: string('0+'),
     topics: array('0+', {
       topicName: string('0+'),
@@ -15,14 +15,7 @@ export const alterShareGroupOffsetsRequest = request(91, {
       }),
     }),
   },
-})
-export type AlterShareGroupOffsetsRequest = Decoded<typeof alterShareGroupOffsetsRequest>
-
-export const alterShareGroupOffsetsResponse = response(91, {
-  name: 'AlterShareGroupOffsetsResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+'),
     errorCode: int16('0+'),
     errorMessage: string('0+', { nullable: true, default: null }),
@@ -37,5 +30,6 @@ export const alterShareGroupOffsetsResponse = response(91, {
     }),
   },
 })
-export type AlterShareGroupOffsetsResponse = Decoded<typeof alterShareGroupOffsetsResponse>
-export type AlterShareGroupOffsetsResponseInput = Input<typeof alterShareGroupOffsetsResponse>
+export type AlterShareGroupOffsetsRequest = Decoded<typeof alterShareGroupOffsetsApi.request>
+export type AlterShareGroupOffsetsResponse = Decoded<typeof alterShareGroupOffsetsApi.response>
+export type AlterShareGroupOffsetsResponseInput = Input<typeof alterShareGroupOffsetsApi.response>

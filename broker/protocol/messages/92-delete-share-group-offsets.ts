@@ -1,24 +1,17 @@
 /** DeleteShareGroupOffsets (API key 92): deletes an empty share group's state for whole topics (KIP-932). */
-import { array, int16, int32, request, response, string, uuid, type Decoded, type Input } from '../schema.ts'
+import { api, array, int16, int32, string, uuid, type Decoded, type Input } from '../schema.ts'
 
-export const deleteShareGroupOffsetsRequest = request(92, {
-  name: 'DeleteShareGroupOffsetsRequest',
+export const deleteShareGroupOffsetsApi = api(92, {
+  name: 'DeleteShareGroupOffsets',
   versions: '0',
   flexible: '0+',
-  fields: {
+  request: {
     groupId: string('0+'),
     topics: array('0+', {
       topicName: string('0+'),
     }),
   },
-})
-export type DeleteShareGroupOffsetsRequest = Decoded<typeof deleteShareGroupOffsetsRequest>
-
-export const deleteShareGroupOffsetsResponse = response(92, {
-  name: 'DeleteShareGroupOffsetsResponse',
-  versions: '0',
-  flexible: '0+',
-  fields: {
+  response: {
     throttleTimeMs: int32('0+'),
     errorCode: int16('0+'),
     errorMessage: string('0+', { nullable: true, default: null }),
@@ -30,5 +23,6 @@ export const deleteShareGroupOffsetsResponse = response(92, {
     }),
   },
 })
-export type DeleteShareGroupOffsetsResponse = Decoded<typeof deleteShareGroupOffsetsResponse>
-export type DeleteShareGroupOffsetsResponseInput = Input<typeof deleteShareGroupOffsetsResponse>
+export type DeleteShareGroupOffsetsRequest = Decoded<typeof deleteShareGroupOffsetsApi.request>
+export type DeleteShareGroupOffsetsResponse = Decoded<typeof deleteShareGroupOffsetsApi.response>
+export type DeleteShareGroupOffsetsResponseInput = Input<typeof deleteShareGroupOffsetsApi.response>

@@ -9,10 +9,7 @@ import { stateRecord } from '../../coordinator/group/share/share-states.ts'
 import { newState } from '../../coordinator/group/share/stored-state.ts'
 import type { PeerPool } from '../../peers/peer-pool.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
-import {
-  offsetForLeaderEpochRequest,
-  offsetForLeaderEpochResponse,
-} from '../../protocol/messages/23-offset-for-leader-epoch.ts'
+import { offsetForLeaderEpochApi } from '../../protocol/messages/23-offset-for-leader-epoch.ts'
 import { ZERO_UUID } from '../../protocol/wire/uuid.ts'
 import type { Partition } from '../../replication/partition.ts'
 import type { BackupContext } from './backup-context.ts'
@@ -37,11 +34,7 @@ interface SavedPartitionOffsets {
   shareGroups?: (readonly [groupId: string, startOffset: number, initialPartitionCount: number])[]
 }
 
-const EPOCH_END = {
-  apiVersion: 4,
-  request: offsetForLeaderEpochRequest,
-  response: offsetForLeaderEpochResponse,
-} as const
+const EPOCH_END = { ...offsetForLeaderEpochApi, apiVersion: 4 } as const
 const CONCURRENT_QUERIES = 8
 const QUERY_RETRY_MS = 500
 

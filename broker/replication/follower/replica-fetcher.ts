@@ -10,7 +10,7 @@ import { backoffMs } from '../../../common/backoff.ts'
 import type { Logger } from '../../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../../common/timers.ts'
 import { ErrorCode, errorInfo } from '../../protocol/error-codes.ts'
-import { fetchRequest, fetchResponse, type FetchResponse } from '../../protocol/messages/01-fetch.ts'
+import { fetchApi, type FetchResponse } from '../../protocol/messages/01-fetch.ts'
 import {
   FetchSessionClient,
   type PartitionFetch,
@@ -89,7 +89,7 @@ const NEW_PARTITIONS_WAIT_MS = 100
 const LOG_START_INTERVAL_MS = 10_000
 /** What has failed more often in a row may fail for good: no other partition is fetched more often for it. */
 const MAX_QUICK_ATTEMPTS = 8
-const FETCH_API = { request: fetchRequest, response: fetchResponse, apiVersion: FETCH_VERSION }
+const FETCH_API = { ...fetchApi, apiVersion: FETCH_VERSION }
 
 export class ReplicaFetcher {
   readonly #options: FetcherOptions
@@ -290,7 +290,7 @@ export class ReplicaFetcher {
     return request
   }
 
-  #onOutcome(outcome: PeerOutcome<typeof fetchResponse>): void {
+  #onOutcome(outcome: PeerOutcome<typeof fetchApi.response>): void {
     const { logger, leaderId } = this.#options
     if (!outcome.ok) {
       this.#session.reset()

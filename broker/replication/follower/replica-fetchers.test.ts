@@ -5,7 +5,7 @@ import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import type { BrokerImage, MetadataCache } from '../../metadata/metadata-cache.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import { decodeResponse, encodeResponse } from '../../protocol/frame.ts'
-import { fetchResponse, type FetchRequestInput, type FetchResponseInput } from '../../protocol/messages/01-fetch.ts'
+import { fetchApi, type FetchRequestInput, type FetchResponseInput } from '../../protocol/messages/01-fetch.ts'
 import { batchOf, logConfig, ManualTime, openManager, TOPIC_ID } from '../../storage/testing/log-fixture.ts'
 import { Partition } from '../partition.ts'
 import type { PeerConnection, PeerOutcome } from '../../peers/peer-network.ts'
@@ -68,9 +68,9 @@ async function start() {
       send: ({ apiVersion }, body, _timeoutMs, done) => {
         const answer = (input: FetchResponseInput): void => {
           waiting[lane] = undefined
-          const frame = Buffer.concat(encodeResponse(fetchResponse, apiVersion, 0, input)).subarray(LENGTH_BYTES)
-          const response = decodeResponse(fetchResponse, apiVersion, frame)
-          ;(done as (outcome: PeerOutcome<typeof fetchResponse>) => void)({ ok: true, response })
+          const frame = Buffer.concat(encodeResponse(fetchApi.response, apiVersion, 0, input)).subarray(LENGTH_BYTES)
+          const response = decodeResponse(fetchApi.response, apiVersion, frame)
+          ;(done as (outcome: PeerOutcome<typeof fetchApi.response>) => void)({ ok: true, response })
         }
         const fail = (): void => {
           waiting[lane] = undefined

@@ -3,7 +3,9 @@ import { randomInt, SeededRandom } from '../../../common/random.ts'
 import { ManualTime } from '../../../common/testing/manual-time.ts'
 import { deriveCredential, type ScramCredential } from '../../../store/verifiers/scram-verifier.ts'
 import { decodeResponse, encodeRequest } from '../../protocol/frame.ts'
-import { AUTHENTICATE, HANDSHAKE, saslLogin, scramFinal, type Caller } from '../../testing/sasl-client.ts'
+import { saslHandshakeApi } from '../../protocol/messages/17-sasl-handshake.ts'
+import { saslAuthenticateApi } from '../../protocol/messages/36-sasl-authenticate.ts'
+import { saslLogin, scramFinal, type Caller } from '../../testing/sasl-client.ts'
 import { Authenticator, MAX_WAITING_PASSWORDS } from './authenticator.ts'
 import { LoginUnavailableError } from './login.ts'
 import { SaslSession } from './sasl-session.ts'
@@ -47,7 +49,7 @@ describe('a SASL session', () => {
     })
     return {
       session,
-      call: async ([request, response], version, body) => {
+      call: async ({ request, response }, version, body) => {
         const reply = await session.handle(unframed(encodeRequest(request, version, 1, null, body)))
         if (reply.length === 0) throw new Error('no response')
         return decodeResponse(response, version, unframed(reply))
@@ -75,7 +77,7 @@ describe('a SASL session', () => {
   it('checks the nonce, the channel binding and the current credential, also with bare frames', async () => {
     const isAccepted = async (start: string, meanwhile?: () => void): Promise<boolean> => {
       const client = open()
-      await client.call(HANDSHAKE, 0, { mechanism: SCRAM })
+      await client.call(saslHandshakeApi, 0, { mechanism: SCRAM })
       const challenge = unframed(await client.session.handle(Buffer.from('n,,n=a,r=mine'))).toString()
       meanwhile?.()
       await client.session.handle(Buffer.from(scramFinal(SCRAM, 'pw', 'n=a,r=mine', challenge, start).final))
@@ -136,11 +138,11 @@ describe('a SASL session', () => {
     const messages = ['\0a\0wrong', 'n,,n=a,r=x', 'c=biws,r=x,p=', ''].map((text) => Buffer.from(text))
     const frames = [
       ...[SCRAM, 'PLAIN'].flatMap((mechanism) =>
-        [0, 1].map((version) => unframed(encodeRequest(HANDSHAKE[0], version, 1, 'c', { mechanism }))),
+        [0, 1].map((version) => unframed(encodeRequest(saslHandshakeApi.request, version, 1, 'c', { mechanism }))),
       ),
       ...messages.flatMap((authBytes) => [
         authBytes,
-        unframed(encodeRequest(AUTHENTICATE[0], 2, 1, 'c', { authBytes })),
+        unframed(encodeRequest(saslAuthenticateApi.request, 2, 1, 'c', { authBytes })),
       ]),
     ]
     for (let run = 0; run < 3000; run++) {

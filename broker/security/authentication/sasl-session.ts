@@ -10,8 +10,8 @@ import { TokenBucket } from '../../../common/token-bucket.ts'
 import { ApiKey } from '../../protocol/api-keys.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import { decodeRequest, decodeRequestHeader, encodeResponse } from '../../protocol/frame.ts'
-import { saslHandshakeRequest, saslHandshakeResponse } from '../../protocol/messages/17-sasl-handshake.ts'
-import { saslAuthenticateRequest, saslAuthenticateResponse } from '../../protocol/messages/36-sasl-authenticate.ts'
+import { saslHandshakeApi } from '../../protocol/messages/17-sasl-handshake.ts'
+import { saslAuthenticateApi } from '../../protocol/messages/36-sasl-authenticate.ts'
 import { ProtocolError } from '../../protocol/wire/errors.ts'
 import type { Authenticator, SaslMechanism } from './authenticator.ts'
 import type { LoginEvent } from './credentials.ts'
@@ -87,9 +87,9 @@ export class SaslSession {
   async #handshake(frame: Buffer): Promise<Buffer[]> {
     const { mechanisms, authenticator, clock } = this.#options
     const header = decodeRequestHeader(frame)
-    const request = decodeRequest(saslHandshakeRequest, frame, header)
+    const request = decodeRequest(saslHandshakeApi.request, frame, header)
     const response = (errorCode: ErrorCode): Buffer[] =>
-      encodeResponse(saslHandshakeResponse, header.apiVersion, header.correlationId, { errorCode, mechanisms })
+      encodeResponse(saslHandshakeApi.response, header.apiVersion, header.correlationId, { errorCode, mechanisms })
     const mechanism = mechanisms.find((each) => each === request.mechanism)
     if (mechanism === undefined)
       return this.#fail('unsupported mechanism', response(ErrorCode.UNSUPPORTED_SASL_MECHANISM))
@@ -113,17 +113,17 @@ export class SaslSession {
     const header = decodeRequestHeader(frame)
     const { apiVersion, correlationId } = header
     try {
-      const authBytes = await this.#step(exchange, decodeRequest(saslAuthenticateRequest, frame, header).authBytes)
+      const authBytes = await this.#step(exchange, decodeRequest(saslAuthenticateApi.request, frame, header).authBytes)
       const leftMs = Math.max(1, Math.floor(this.#expiresMs - this.#options.clock.monotonicMs()))
       const sessionLifetimeMs = this.state === 'active' && leftMs < Infinity ? Math.min(leftMs, MAX_LIFETIME_MS) : 0
-      return encodeResponse(saslAuthenticateResponse, apiVersion, correlationId, {
+      return encodeResponse(saslAuthenticateApi.response, apiVersion, correlationId, {
         errorMessage: null,
         authBytes,
         sessionLifetimeMs,
       })
     } catch (error) {
       if (!(error instanceof AuthenticationError)) throw error
-      const response = encodeResponse(saslAuthenticateResponse, apiVersion, correlationId, {
+      const response = encodeResponse(saslAuthenticateApi.response, apiVersion, correlationId, {
         errorCode: ErrorCode.SASL_AUTHENTICATION_FAILED,
         errorMessage: `Authentication failed: invalid credentials for SASL mechanism ${this.#mechanism ?? ''}`,
       })
@@ -164,9 +164,9 @@ function illegalStateResponse(frame: Buffer): Buffer[] {
   const { apiKey, apiVersion, correlationId, bodyOffset } = decodeRequestHeader(frame)
   const body = { errorCode: ErrorCode.ILLEGAL_SASL_STATE }
   if (bodyOffset === undefined) return []
-  if (apiKey === ApiKey.SaslHandshake) return encodeResponse(saslHandshakeResponse, apiVersion, correlationId, body)
+  if (apiKey === ApiKey.SaslHandshake) return encodeResponse(saslHandshakeApi.response, apiVersion, correlationId, body)
   return apiKey === ApiKey.SaslAuthenticate
-    ? encodeResponse(saslAuthenticateResponse, apiVersion, correlationId, body)
+    ? encodeResponse(saslAuthenticateApi.response, apiVersion, correlationId, body)
     : []
 }
 

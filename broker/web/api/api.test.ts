@@ -4,7 +4,7 @@ import { systemClock } from '../../../common/clock.ts'
 import { silentLogger } from '../../../common/logger.ts'
 import { ManualTime } from '../../../common/testing/manual-time.ts'
 import type { GroupView } from '../../coordinator/group/group-view.ts'
-import { produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts'
+import { produceApi } from '../../protocol/messages/00-produce.ts'
 import { encodeBatch, type EncodeBatchOptions } from '../../protocol/records/encode-batch.ts'
 import { committed, fakeGroup, fakeGroups } from '../../testing/fake-groups.ts'
 import { TestCluster } from '../../testing/test-cluster.ts'
@@ -62,7 +62,7 @@ describe('the API of the web port', () => {
     more: Partial<EncodeBatchOptions> = {},
   ) => {
     const records = encodeBatch({ records: values.map((value) => ({ timestamp: 5, key: 'k', value })), ...more })
-    const { responses } = await cluster.call([produceRequest, produceResponse], 9, {
+    const { responses } = await cluster.call(produceApi, 9, {
       acks: -1,
       timeoutMs: 5000,
       topicData: [{ name: topic, partitionData: [{ index, records }] }],

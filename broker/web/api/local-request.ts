@@ -2,7 +2,7 @@
 import { withoutRegions } from '../../../common/file-region.ts'
 import { releaseAll } from '../../../common/block-pool.ts'
 import { decodeResponse, encodeRequest } from '../../protocol/frame.ts'
-import type { Decoded, Input, Message } from '../../protocol/schema.ts'
+import type { Api, Decoded, Input, Message } from '../../protocol/schema.ts'
 import { ANONYMOUS } from '../../security/identity.ts'
 import type { ApiSources } from '../web-sources.ts'
 
@@ -10,7 +10,7 @@ const SIZE_PREFIX_BYTES = 4
 
 export async function localRequest<Request extends Message, Response extends Message>(
   { broker, access }: ApiSources,
-  [request, response]: readonly [Request, Response],
+  { request, response }: Api<Request, Response>,
   version: number,
   body: Input<Request>,
 ): Promise<Decoded<Response>> {

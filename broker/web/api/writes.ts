@@ -2,13 +2,10 @@
 import type { AclOperation, AclResourceType } from '../../../crds/types/user.ts'
 import type { TopicImage } from '../../metadata/metadata-cache.ts'
 import { ErrorCode, errorInfo } from '../../protocol/error-codes.ts'
-import { produceRequest, produceResponse } from '../../protocol/messages/00-produce.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../../protocol/messages/02-list-offsets.ts'
-import { offsetCommitRequest, offsetCommitResponse } from '../../protocol/messages/08-offset-commit.ts'
-import {
-  alterShareGroupOffsetsRequest,
-  alterShareGroupOffsetsResponse,
-} from '../../protocol/messages/91-alter-share-group-offsets.ts'
+import { produceApi } from '../../protocol/messages/00-produce.ts'
+import { listOffsetsApi } from '../../protocol/messages/02-list-offsets.ts'
+import { offsetCommitApi } from '../../protocol/messages/08-offset-commit.ts'
+import { alterShareGroupOffsetsApi } from '../../protocol/messages/91-alter-share-group-offsets.ts'
 import { encodeBatch } from '../../protocol/records/encode-batch.ts'
 import type { ApiSources } from '../web-sources.ts'
 import { ApiError, invalidArgument, notFound } from './api-error.ts'
@@ -54,7 +51,7 @@ export async function produceRecord(sources: ApiSources, query: URLSearchParams)
   const records = encodeBatch({
     records: [{ timestamp: sources.clock.wallMs(), key: query.get('key'), value: query.get('value') }],
   })
-  const { responses } = await localRequest(sources, [produceRequest, produceResponse], 9, {
+  const { responses } = await localRequest(sources, produceApi, 9, {
     acks: -1,
     timeoutMs: PRODUCE_TIMEOUT_MS,
     topicData: [{ name, partitionData: [{ index: partition, records }] }],
@@ -76,7 +73,7 @@ export async function findOffsets(sources: ApiSources, query: URLSearchParams): 
     (index) => leaderReplica(sources, name, index) !== undefined,
   )
   const list = async (timestamp: number): Promise<Map<number, number>> => {
-    const { topics } = await localRequest(sources, [listOffsetsRequest, listOffsetsResponse], 7, {
+    const { topics } = await localRequest(sources, listOffsetsApi, 7, {
       replicaId: -1,
       topics: [{ name, partitions: led.map((partitionIndex) => ({ partitionIndex, timestamp })) }],
     })
@@ -122,7 +119,7 @@ type Reset = (
 
 const commitConsumerOffsets: Reset = async (sources, groupId, name, offsets) => {
   const partitions = offsets.map((committedOffset, partitionIndex) => ({ partitionIndex, committedOffset }))
-  const { topics } = await localRequest(sources, [offsetCommitRequest, offsetCommitResponse], 9, {
+  const { topics } = await localRequest(sources, offsetCommitApi, 9, {
     groupId,
     topics: [{ name, partitions }],
   })
@@ -131,7 +128,7 @@ const commitConsumerOffsets: Reset = async (sources, groupId, name, offsets) => 
 
 const alterShareOffsets: Reset = async (sources, groupId, topicName, offsets) => {
   const partitions = offsets.map((startOffset, partitionIndex) => ({ partitionIndex, startOffset }))
-  const response = await localRequest(sources, [alterShareGroupOffsetsRequest, alterShareGroupOffsetsResponse], 0, {
+  const response = await localRequest(sources, alterShareGroupOffsetsApi, 0, {
     groupId,
     topics: [{ topicName, partitions }],
   })

@@ -3,10 +3,10 @@ import { FEATURES } from '../../../crds/rules/features.ts'
 import type { PeerPool } from '../../peers/peer-pool.ts'
 import type { BrokerImage } from '../../metadata/metadata-cache.ts'
 import { ErrorCode, errorInfo } from '../../protocol/error-codes.ts'
-import { describeClusterRequest, describeClusterResponse } from '../../protocol/messages/60-describe-cluster.ts'
+import { describeClusterApi } from '../../protocol/messages/60-describe-cluster.ts'
 import { ApiError } from '../api/api-error.ts'
 
-const API = { apiVersion: 0, request: describeClusterRequest, response: describeClusterResponse }
+const API = { ...describeClusterApi, apiVersion: 0 }
 
 /** Errors: ApiError (503). */
 export function queryPeer(pool: PeerPool, peer: BrokerImage, query: string, timeoutMs: number): Promise<string> {

@@ -4,7 +4,7 @@
  */
 import { createHistogram } from 'node:perf_hooks'
 
-import { fetchRequest, fetchResponse } from '../../../broker/protocol/messages/01-fetch.ts'
+import { fetchApi } from '../../../broker/protocol/messages/01-fetch.ts'
 import { baseOffset, batchPositions, nextOffset, producerId } from '../../../broker/protocol/records/record-batch.ts'
 import { WireClient } from '../wire-client.ts'
 import type { ProduceOptions, Transfer } from './producer.ts'
@@ -117,7 +117,7 @@ async function fetchLoop(
     })
     const topics = partitions.length > 0 ? [{ topic, partitions }] : []
     const body = { maxWaitMs: 500, minBytes: 1, maxBytes: 50 * MIB, sessionId, sessionEpoch, topics }
-    await connection.exchange([fetchRequest, fetchResponse], 12, body, (response) => {
+    await connection.exchange(fetchApi, 12, body, (response) => {
       checkError('Fetch', response.errorCode)
       sessionId = response.sessionId
       sessionEpoch = sessionId === 0 ? 0 : sessionEpoch + 1

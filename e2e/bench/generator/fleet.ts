@@ -6,8 +6,8 @@
 import { crc32c } from '@node-rs/crc32'
 
 import { ErrorCode, errorInfo } from '../../../broker/protocol/error-codes.ts'
-import { produceRequest } from '../../../broker/protocol/messages/00-produce.ts'
-import { initProducerIdRequest, initProducerIdResponse } from '../../../broker/protocol/messages/22-init-producer-id.ts'
+import { produceApi } from '../../../broker/protocol/messages/00-produce.ts'
+import { initProducerIdApi } from '../../../broker/protocol/messages/22-init-producer-id.ts'
 import { encodeBatch } from '../../../broker/protocol/records/encode-batch.ts'
 import { waitFor } from '../../../common/testing/wait.ts'
 import { frameOf, WireClient } from '../wire-client.ts'
@@ -61,7 +61,7 @@ export class Fleet {
       const batch = encodeBatch({ ...identity, records: [{ timestamp: Date.now(), key: null, value }] })
       const partitionData = Array.from({ length: batchesPerRequest }, () => ({ index: 0, records: batch }))
       const body = { transactionalId: null, acks: -1, timeoutMs: 30_000, topicData: [{ name, partitionData }] }
-      const frame = frameOf(produceRequest, PRODUCE_VERSION, body)
+      const frame = frameOf(produceApi.request, PRODUCE_VERSION, body)
       const slots = partitionData.map((_, slot) => {
         const end = frame.length - slot * (REQUEST_PARTITION_BYTES + batch.length)
         return { position: end - batch.length, checked: frame.subarray(end - batch.length + CHECKED_FROM, end) }
@@ -154,7 +154,7 @@ function firstError(response: Buffer, partitionCount: number): number {
 function initProducerId(connection: WireClient): Promise<{ producerId: number; producerEpoch: number }> {
   const request = { transactionalId: null, transactionTimeoutMs: 60_000 }
   return waitFor('a producer id', 30_000, async () => {
-    const response = await connection.call([initProducerIdRequest, initProducerIdResponse], 4, request)
+    const response = await connection.call(initProducerIdApi, 4, request)
     if (errorInfo(response.errorCode).name.includes('COORDINATOR')) return undefined
     checkError('InitProducerId', response.errorCode)
     return { producerId: response.producerId, producerEpoch: response.producerEpoch }

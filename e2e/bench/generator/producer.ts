@@ -2,7 +2,7 @@
  * Sends ready-made batches with acks=all in the Java producer's request shape: five requests in flight per
  * connection, each of up to 1 MiB with at most one batch per partition. Nothing is retried: any error fails the run.
  */
-import { produceRequest, produceResponse } from '../../../broker/protocol/messages/00-produce.ts'
+import { produceApi } from '../../../broker/protocol/messages/00-produce.ts'
 import { NO_PRODUCER_ID } from '../../../broker/protocol/records/record-batch.ts'
 import { sleep } from '../../../common/testing/wait.ts'
 import type { WireClient } from '../wire-client.ts'
@@ -93,7 +93,7 @@ export function send(
   partitionData: readonly { index: number; records: Buffer | null }[],
 ): Promise<void> {
   const body = { transactionalId: null, acks: -1, timeoutMs: 30_000, topicData: [{ name, partitionData }] }
-  const acknowledged = connection.exchange([produceRequest, produceResponse], 9, body, ({ responses }) => {
+  const acknowledged = connection.exchange(produceApi, 9, body, ({ responses }) => {
     for (const { partitionResponses } of responses) {
       for (const { errorCode } of partitionResponses) checkError('Produce', errorCode)
     }

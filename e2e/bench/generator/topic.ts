@@ -1,9 +1,9 @@
 /** Creates and deletes the generator's topics, and finds their leaders and offsets. */
 import { errorInfo } from '../../../broker/protocol/error-codes.ts'
-import { listOffsetsRequest, listOffsetsResponse } from '../../../broker/protocol/messages/02-list-offsets.ts'
-import { metadataRequest, metadataResponse } from '../../../broker/protocol/messages/03-metadata.ts'
-import { createTopicsRequest, createTopicsResponse } from '../../../broker/protocol/messages/19-create-topics.ts'
-import { deleteTopicsRequest, deleteTopicsResponse } from '../../../broker/protocol/messages/20-delete-topics.ts'
+import { listOffsetsApi } from '../../../broker/protocol/messages/02-list-offsets.ts'
+import { metadataApi } from '../../../broker/protocol/messages/03-metadata.ts'
+import { createTopicsApi } from '../../../broker/protocol/messages/19-create-topics.ts'
+import { deleteTopicsApi } from '../../../broker/protocol/messages/20-delete-topics.ts'
 import { sleep } from '../../../common/testing/wait.ts'
 import { type Address, WireClient } from '../wire-client.ts'
 
@@ -49,7 +49,7 @@ export async function createTopic(
   const all = { 'min.insync.replicas': String(Math.min(2, replicationFactor)), ...config }
   const configs = Object.entries(all).map(([key, value]) => ({ name: key, value }))
   const { topics } = await withConnection(bootstrap, (connection) =>
-    connection.call([createTopicsRequest, createTopicsResponse], 5, {
+    connection.call(createTopicsApi, 5, {
       topics: [{ name, numPartitions, replicationFactor, assignments: [], configs }],
       timeoutMs: TIMEOUT_MS,
     }),
@@ -76,7 +76,7 @@ export async function openTopic(bootstrap: Address, name: string): Promise<Topic
 /** Throws unless every partition has a leader and a full ISR. */
 export async function describeTopic(bootstrap: Address, name: string): Promise<Topic> {
   const { brokers, topics } = await withConnection(bootstrap, (connection) =>
-    connection.call([metadataRequest, metadataResponse], 9, { topics: [{ name }], allowAutoTopicCreation: false }),
+    connection.call(metadataApi, 9, { topics: [{ name }], allowAutoTopicCreation: false }),
   )
   const partitions = topics.flatMap((topic) => topic.partitions)
   for (const { errorCode } of [...topics, ...partitions]) checkError(`describing ${name}`, errorCode)
@@ -94,7 +94,7 @@ export async function endOffsets({ name, leaders }: Topic): Promise<Offsets> {
   const offsets = new Map<number, number>()
   for (const { address, partitions } of leaders) {
     const { topics } = await withConnection(address, (connection) =>
-      connection.call([listOffsetsRequest, listOffsetsResponse], 6, {
+      connection.call(listOffsetsApi, 6, {
         replicaId: -1,
         topics: [
           { name, partitions: partitions.map((partitionIndex) => ({ partitionIndex, timestamp: LATEST_TIMESTAMP })) },
@@ -111,7 +111,7 @@ export async function endOffsets({ name, leaders }: Topic): Promise<Offsets> {
 
 export async function deleteTopic(bootstrap: Address, name: string): Promise<void> {
   const { responses } = await withConnection(bootstrap, (connection) =>
-    connection.call([deleteTopicsRequest, deleteTopicsResponse], 5, { topicNames: [name], timeoutMs: TIMEOUT_MS }),
+    connection.call(deleteTopicsApi, 5, { topicNames: [name], timeoutMs: TIMEOUT_MS }),
   )
   for (const { errorCode } of responses) checkError(`deleting ${name}`, errorCode)
 }

@@ -1,11 +1,8 @@
 /** How soon a broker with an empty volume is in sync: first with a topic on the leader's disk, then with the same topic tiered. */
 import { rmSync } from 'node:fs'
 
-import { createTopicsRequest, createTopicsResponse } from '../../../broker/protocol/messages/19-create-topics.ts'
-import {
-  incrementalAlterConfigsRequest,
-  incrementalAlterConfigsResponse,
-} from '../../../broker/protocol/messages/44-incremental-alter-configs.ts'
+import { createTopicsApi } from '../../../broker/protocol/messages/19-create-topics.ts'
+import { incrementalAlterConfigsApi } from '../../../broker/protocol/messages/44-incremental-alter-configs.ts'
 import { waitFor } from '../../../common/testing/wait.ts'
 import { parseBootstrap } from '../../lib/bootstrap.ts'
 import { Cluster } from '../../robustness/cluster.ts'
@@ -96,7 +93,7 @@ async function createAssignedTopic(address: Address): Promise<void> {
     return { partitionIndex, brokerIds: [LEADER, FOLLOWER] }
   })
   const { topics } = await withConnection(address, (connection) =>
-    connection.call([createTopicsRequest, createTopicsResponse], 5, {
+    connection.call(createTopicsApi, 5, {
       topics: [{ name: TOPIC, numPartitions: -1, replicationFactor: -1, assignments, configs: [] }],
       timeoutMs: 60_000,
     }),
@@ -108,7 +105,7 @@ async function createAssignedTopic(address: Address): Promise<void> {
 async function enableTiering(address: Address): Promise<void> {
   const configs = [{ name: 'remote.storage.enable', configOperation: SET, value: 'true' }]
   const { responses } = await withConnection(address, (connection) =>
-    connection.call([incrementalAlterConfigsRequest, incrementalAlterConfigsResponse], 1, {
+    connection.call(incrementalAlterConfigsApi, 1, {
       resources: [{ resourceType: TOPIC_RESOURCE, resourceName: TOPIC, configs }],
     }),
   )

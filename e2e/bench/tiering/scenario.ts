@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { apiVersionsRequest, apiVersionsResponse } from '../../../broker/protocol/messages/18-api-versions.ts'
+import { apiVersionsApi } from '../../../broker/protocol/messages/18-api-versions.ts'
 import type { TopicView } from '../../../broker/web/api/topics.ts'
 import { freePort } from '../../../common/testing/net.ts'
 import { waitFor } from '../../../common/testing/wait.ts'
@@ -109,7 +109,7 @@ export function untilFinalized(address: Address): Promise<unknown> {
   const body = { clientSoftwareName: 'bench', clientSoftwareVersion: '1' }
   return withConnection(address, (connection) =>
     waitFor('tiered storage to be finalized', 60_000, async () => {
-      const { finalizedFeatures } = await connection.call([apiVersionsRequest, apiVersionsResponse], 3, body)
+      const { finalizedFeatures } = await connection.call(apiVersionsApi, 3, body)
       return finalizedFeatures.find(({ name }) => name === TIERED_STORAGE_VERSION)
     }),
   )

@@ -1,5 +1,5 @@
 /** Start time and resident memory: with and without S3 configured, and with ten times the objects in the bucket. */
-import { fetchRequest, fetchResponse } from '../../../broker/protocol/messages/01-fetch.ts'
+import { fetchApi } from '../../../broker/protocol/messages/01-fetch.ts'
 import { sleep } from '../../../common/testing/wait.ts'
 import { createBatches } from '../generator/batches.ts'
 import { produce } from '../generator/producer.ts'
@@ -89,7 +89,7 @@ function readOldest({ host, port }: Standalone['broker']): Promise<void> {
     for (let partition = 0; partition < PARTITIONS;) {
       const topics = [{ topic: TOPIC, partitions: [{ partition, fetchOffset: 0, partitionMaxBytes: 1 }] }]
       const body = { maxWaitMs: 500, minBytes: 1, topics }
-      const response = await connection.call([fetchRequest, fetchResponse], 12, body)
+      const response = await connection.call(fetchApi, 12, body)
       const { errorCode = response.errorCode, records } = response.responses[0]?.partitions[0] ?? {}
       checkError('Fetch', errorCode)
       if ((records?.length ?? 0) > 0) partition++

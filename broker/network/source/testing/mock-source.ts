@@ -7,7 +7,7 @@ import type { Timers } from '../../../../common/timers.ts'
 import type { Endpoint } from '../../../../crds/types/broker.ts'
 import { ApiKey } from '../../../protocol/api-keys.ts'
 import { decodeRequestHeader, encodeResponse } from '../../../protocol/frame.ts'
-import { apiVersionsResponse } from '../../../protocol/messages/18-api-versions.ts'
+import { apiVersionsApi } from '../../../protocol/messages/18-api-versions.ts'
 import { apiMessages } from '../../../protocol/registry.ts'
 import { SaslSession, type SaslSessionOptions } from '../../../security/authentication/sasl-session.ts'
 import { FrameDecoder, type Frame } from '../../frame-decoder.ts'
@@ -79,7 +79,7 @@ export class MockSource {
     this.apiKeys.push(apiKey)
     if (apiKey === ApiKey.ApiVersions) {
       const apiKeys = Object.values(ApiKey).map((key) => ({ apiKey: key, minVersion: 0, maxVersion: this.maxVersion }))
-      return encodeResponse(apiVersionsResponse, apiVersion, correlationId, { apiKeys })
+      return encodeResponse(apiVersionsApi.response, apiVersion, correlationId, { apiKeys })
     }
     if (session && (!session.isActive || apiKey === ApiKey.SaslHandshake)) return await session.handle(frame)
     const response = apiMessages(apiKey)?.response

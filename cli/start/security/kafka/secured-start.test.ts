@@ -6,8 +6,8 @@ import { join } from 'node:path'
 import type { ConnectionOptions } from 'node:tls'
 import { bindingOf } from '../../../../broker/admin/users/acl-bindings.ts'
 import { errorInfo } from '../../../../broker/protocol/error-codes.ts'
-import { metadataRequest, metadataResponse } from '../../../../broker/protocol/messages/03-metadata.ts'
-import { createAclsRequest, createAclsResponse } from '../../../../broker/protocol/messages/30-create-acls.ts'
+import { metadataApi } from '../../../../broker/protocol/messages/03-metadata.ts'
+import { createAclsApi } from '../../../../broker/protocol/messages/30-create-acls.ts'
 import { aclOf } from '../../../../broker/security/authorization/acl.ts'
 import { RawClient } from '../../../../broker/testing/raw-client.ts'
 import { saslLogin } from '../../../../broker/testing/sasl-client.ts'
@@ -86,7 +86,7 @@ describe("ottla start with Kafka's security configs", function () {
   }
 
   async function topicsOf(client: RawClient): Promise<string[]> {
-    const { topics } = await client.call([metadataRequest, metadataResponse], 12, { topics: null })
+    const { topics } = await client.call(metadataApi, 12, { topics: null })
     return topics.map(({ name, partitions }) => `${name ?? ''}:${partitions.length}`).sort()
   }
 
@@ -95,9 +95,7 @@ describe("ottla start with Kafka's security configs", function () {
       aclOf('nobody', { resourceType: 'Topic', name: 'closed', patternType: 'Prefixed' }, 'Read'),
     )
     const creations = [{ ...binding, resourcePatternType: binding.patternType }]
-    return errorInfo(
-      (await client.call([createAclsRequest, createAclsResponse], 3, { creations })).results[0]?.errorCode ?? -1,
-    ).name
+    return errorInfo((await client.call(createAclsApi, 3, { creations })).results[0]?.errorCode ?? -1).name
   }
 
   before(async () => {
