@@ -41,7 +41,11 @@ export function parseBackup(source: string, bytes: Buffer): Backup {
     file = JSON.parse(text)
   } catch {
     return refuse(
-      text.trim() === '' ? 'is empty' : text.includes(`"${FORMAT}"`) ? 'is truncated or damaged' : notBackup,
+      text.trim() === ''
+        ? 'is empty'
+        : text.includes(`"${FORMAT}"`)
+          ? 'is truncated or damaged. Use another copy'
+          : notBackup,
     )
   }
   if (!isMap(file) || file['format'] !== FORMAT) return refuse(notBackup)
@@ -55,9 +59,10 @@ export function parseBackup(source: string, bytes: Buffer): Backup {
     !Array.isArray(objects) ||
     !objects.every(isSavedObject)
   ) {
-    return refuse('is damaged: a field is missing or malformed')
+    return refuse('is damaged: a field is missing or malformed. Use another copy')
   }
-  if (!hasChecksum({ createdAt, objects }, sha256)) return refuse('was damaged or edited: its checksum does not match')
+  if (!hasChecksum({ createdAt, objects }, sha256))
+    return refuse('was damaged or edited: its checksum does not match. Use an unedited copy')
   return { createdAt, objects }
 }
 
@@ -94,7 +99,9 @@ export async function checkNothingLost(path: string, missing: ReadonlySet<string
   const former = await readBackup(path).catch(() => undefined)
   const lost = former?.objects.map(nameOf).find((name) => missing.has(name))
   if (lost === undefined) return
-  throw new CommandFailure(`${path} has ${lost}, which the cluster has lost. Restore it, or choose another name`)
+  throw new CommandFailure(
+    `${path} has ${lost}, which the cluster has lost. Restore that Secret, or back up to another file`,
+  )
 }
 
 /** The file appears whole or not at all, and only its owner can read it. Errors: UsageError, CommandFailure. */

@@ -39,7 +39,9 @@ const RESOURCE_KINDS = [
 export async function collectObjects(api: ApiClient, { namespace, hasVolumes }: BackupScope): Promise<Collection> {
   const clusters = (await api.list(CLUSTER, namespace === undefined ? {} : { namespace })).items.filter(isLive)
   if (clusters.length === 0) {
-    throw new UsageError(`found no Cluster in ${namespace ?? 'any namespace'}, so no backup was written`)
+    throw new UsageError(
+      `found no Cluster in ${namespace ?? 'any namespace'}, so no backup was written. Check --namespace and your kubeconfig's context`,
+    )
   }
   const warnings: string[] = []
   const volumes = hasVolumes ? await boundVolumes(api, clusters, warnings) : []

@@ -109,7 +109,9 @@ export async function planVolumesOnly(api: ApiClient, ref: ObjectRef): Promise<R
   const claims = (await listClaims(api, cluster)).map(notTerminating)
   const steps = await planVolumes(api, { createdAt: new Date(0).toISOString(), objects: [] }, cluster, claims)
   if (steps.length + claims.length === 0)
-    throw new UsageError(`found no volume of a Cluster ${ref.namespace}/${ref.name}`)
+    throw new UsageError(
+      `found no volume of a Cluster ${ref.namespace}/${ref.name}. Look for its PVCs in the CLAIM column of 'kubectl get pv'`,
+    )
   return [{ action: namespace === undefined ? 'create' : 'unchanged', object }, ...steps]
 }
 

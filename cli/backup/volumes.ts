@@ -24,7 +24,8 @@ type Volume = StoredObject &
 /** A Cluster, or only its name. */
 type VolumeOwner = { readonly metadata: ObjectRef } & Partial<Pick<Cluster, 'spec'>>
 
-const WAYS_OUT = 'Create that PVC yourself, for example from a snapshot, or pass --no-volumes to reattach none'
+const WAYS_OUT =
+  'You can also create that PVC yourself, for example from a snapshot, or pass --no-volumes to reattach none'
 
 /** Errors: StoreError. */
 export async function boundVolumes(
@@ -88,7 +89,7 @@ function volumeStep(
   if (candidates.length > 1) {
     const names = candidates.map(nameOf).join(' and ')
     refuse(
-      `it has had several volumes, ${names}. Only one may name it in spec.claimRef: the one with the latest records`,
+      `it has had several volumes, ${names}. Keep the one with the latest records, and change spec.claimRef.name of the others`,
     )
   }
   const [volume] = candidates

@@ -115,7 +115,7 @@ function resolveListeners(settings: Settings, configs: ListenerConfigs, options:
     if (source && isWildcard(address.host)) {
       settings.refuse(
         source,
-        `would advertise ${address.host}, which clients can't connect to: say with --advertised-host or advertised.listeners which address they should use`,
+        `would advertise ${address.host}, which clients cannot connect to; set --advertised-host or advertised.listeners`,
       )
     }
     const protocol = protocols.get(name) ?? 'PLAINTEXT'

@@ -26,7 +26,9 @@ export async function awaitAdvertisedHost(
     if (start.length >= MAX_LINE_BYTES) throw new UsageError(`${path} must hold one line with HOST:PORT, but is longer`)
     await sleep(POLL_INTERVAL_MS)
   }
-  throw new UsageError(`${path} did not get a HOST:PORT and a newline within ${MAX_WAIT_MS / 1000} s`)
+  throw new UsageError(
+    `${path} did not get a HOST:PORT and a newline within ${MAX_WAIT_MS / 1000} s; write the advertised address to it, or use --advertised-host`,
+  )
 }
 
 async function readStart(path: string): Promise<string> {

@@ -29,15 +29,16 @@ export async function checkBucket(
   if (partition === undefined) return
   try {
     const isFound = await within(timers, MAX_WAIT_MS, hasKeys(bucket, `${clusterId}/`))
-    if (isFound === undefined) throw new ObjectStoreError('Unavailable', 'no answer in time')
+    if (isFound === undefined)
+      throw new ObjectStoreError('Unavailable', `tiered storage did not respond within ${MAX_WAIT_MS} ms`)
     if (isFound) return
   } catch (error) {
     if (!(error instanceof ObjectStoreError)) throw error
-    logger.warn({ err: error }, "could not check that tiered storage has this cluster's records")
+    logger.warn({ err: error }, "could not check that tiered storage has this cluster's records; starting anyway")
     return
   }
   throw new UsageError(
-    `${partition} has moved records to tiered storage, but the configured directory, or bucket and prefix, has nothing of cluster ${clusterId}: use the former one, or pass --allow-empty-tiered-storage if it is lost`,
+    `${partition} has moved records to tiered storage, but the configured location has nothing of cluster ${clusterId}: configure the previous directory, or bucket and prefix, or pass --allow-empty-tiered-storage if those records are lost`,
   )
 }
 

@@ -39,7 +39,10 @@ export function takeListenerConfigs(settings: Settings, maxPort: number): Listen
   })
   const bound = listed ?? derivedListeners(settings, advertised)
   if (bound?.endpoints.size === 0 && settings.problems.length === problemCount) {
-    settings.refuse(bound, 'has no listener for clients; Ottla needs no separate controller node')
+    settings.refuse(
+      bound,
+      'has no listener for clients; add one, or remove this node: Ottla needs no separate controller',
+    )
   }
   const isValid = settings.problems.length === problemCount
   const protocols = takeProtocols(settings, bound)
@@ -73,7 +76,8 @@ function parseEndpoints(settings: Settings, setting: Setting, maxPort: number): 
     const { host = '', port = Infinity } = parseAddress(address) ?? {}
     if (port > maxPort) settings.refuse(setting, `takes NAME://HOST:PORT with a port up to ${maxPort}, not '${item}'`)
     else if (endpoints.has(name)) settings.refuse(setting, `has the name ${name} twice`)
-    else if (name === WEB_ENDPOINT) settings.refuse(setting, `has the name ${name}, which is reserved for the web port`)
+    else if (name === WEB_ENDPOINT)
+      settings.refuse(setting, `has the name ${name}, which is reserved for the web port; rename that listener`)
     else endpoints.set(name, { host, port })
   }
   if (endpoints.size > MAX_LISTENERS) settings.refuse(setting, `has more than ${MAX_LISTENERS} listeners`)

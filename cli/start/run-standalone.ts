@@ -166,7 +166,9 @@ async function prepareTieredStorage(
   if (tieredStorage === undefined) return undefined
   if ('directory' in tieredStorage) {
     await makeDurableFolder(disk, tieredStorage.directory).catch((error: unknown) => {
-      throw new UsageError(`the tiered storage directory cannot be created: ${asError(error).message}`)
+      throw new UsageError(
+        `cannot create the tiered storage directory: ${asError(error).message}; check --tiered-storage-dir`,
+      )
     })
   }
   const { openObjectStore } = await import('../shared/tiered-storage.ts')
@@ -200,7 +202,7 @@ async function ensureCluster(
   const known = cluster.spec.brokers
   if (brokerCount < known) {
     throw new UsageError(
-      `the data folder holds the data of ${known} brokers, and --brokers ${brokerCount} would leave some out: start with --brokers ${known}`,
+      `the data directory belongs to ${known} brokers, and --brokers ${brokerCount} would leave partitions offline: start with --brokers ${known}`,
     )
   }
   return cluster.spec

@@ -110,7 +110,7 @@ describe('brokers that share a process', () => {
     assert.deepEqual(made[3]?.asked, before)
     assert.equal(brokers.broker(1), made[3]?.broker)
     assert.throws(() => brokers.start(1), refused('CONFLICT', /^Broker 1 is running already\.$/))
-    assert.throws(() => brokers.start(3), refused('UNKNOWN_BROKER', /no broker 3 here: there are 0 to 2/))
+    assert.throws(() => brokers.start(3), refused('UNKNOWN_BROKER', /no broker 3\. Broker ids are 0 to 2/))
   })
 
   it('answer on the web port of a stopped one, from which it can be started', async () => {

@@ -110,7 +110,7 @@ export class Standalone implements BrokerControl {
     this.#isClosing = true
     const outcomes = await Promise.allSettled(this.#slots.map((slot) => this.#closeSlot(slot, options)))
     const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason as unknown] : []))
-    if (errors.length > 1) throw new AggregateError(errors, `${errors.length} brokers could not be stopped in order`)
+    if (errors.length > 1) throw new AggregateError(errors, `${errors.length} brokers did not shut down cleanly`)
     if (errors.length > 0) throw errors[0]
   }
 
@@ -149,7 +149,7 @@ export class Standalone implements BrokerControl {
     const slot = this.#slots[brokerId]
     if (slot === undefined) {
       const last = this.#slots.length - 1
-      throw new BrokerControlError('UNKNOWN_BROKER', `There is no broker ${brokerId} here: there are 0 to ${last}.`)
+      throw new BrokerControlError('UNKNOWN_BROKER', `There is no broker ${brokerId}. Broker ids are 0 to ${last}.`)
     }
     if (this.#isClosing) throw new BrokerControlError('CONFLICT', 'The process is stopping.')
     if (slot.state !== from) {
@@ -169,11 +169,17 @@ export class Standalone implements BrokerControl {
       await slot.server?.join()
       slot.server?.serve()
       slot.state = 'running'
-      logger.info({ broker: brokerId }, 'started again, as it was asked for')
+      logger.info({ broker: brokerId }, 'restarted the broker on request')
     } catch (error) {
-      logger.error({ broker: brokerId, err: error }, 'the broker could not be started again')
+      logger.error(
+        { broker: brokerId, err: error },
+        'could not restart the broker; fix the cause and run ottla brokers start',
+      )
       await this.#closeServer(slot).catch((closeError: unknown) => {
-        logger.error({ broker: brokerId, err: closeError }, 'nor could it be closed in order')
+        logger.error(
+          { broker: brokerId, err: closeError },
+          'could not shut the broker down cleanly after its failed restart',
+        )
       })
       slot.problem = explain(error)
       this.#isStopped(slot)
@@ -185,9 +191,9 @@ export class Standalone implements BrokerControl {
     const { logger, explain } = this.#options
     try {
       await this.#closeServer(slot)
-      logger.info({ broker: brokerId }, 'stopped, as it was asked for')
+      logger.info({ broker: brokerId }, 'stopped the broker on request')
     } catch (error) {
-      logger.error({ broker: brokerId, err: error }, 'the broker could not be stopped in order')
+      logger.error({ broker: brokerId, err: error }, 'unclean shutdown; the broker recovers its logs at its next start')
       slot.problem = explain(error)
     }
     this.#isStopped(slot)

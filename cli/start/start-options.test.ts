@@ -85,8 +85,8 @@ describe('parseStartOptions', () => {
   for (const [name, args, message] of [
     ['an unknown flag', ['--prot', '1'], /--prot/],
     ['a positional', ['now'], /now/],
-    ['an address that is none to connect to', ['--host', '0.0.0.0'], /say with --advertised-host/],
-    ['all addresses of IPv6', ['--host', '::'], /say with --advertised-host/],
+    ['an address that is none to connect to', ['--host', '0.0.0.0'], /set --advertised-host/],
+    ['all addresses of IPv6', ['--host', '::'], /set --advertised-host/],
     ['a wildcard to advertise', ['--advertised-host', '0.0.0.0'], /to connect to, not '0\.0\.0\.0'/],
     ['an advertised host with a space', ['--advertised-host', 'a b'], /to connect to, not 'a b'/],
     ['a flag without its value', ['--port'], /--port/],

@@ -55,7 +55,7 @@ stops and starts each by itself.
   --http-port N        web port (health, metrics) of the first broker, likewise (default 8080; with --port 0, a free
                        port if that one is in use)
   --https-port N       HTTPS port of a secured broker's web console (default 8443; none with Kafka's security configs)
-  --data-dir FOLDER    where everything is kept (default ./data)
+  --data-dir DIR       where logs and metadata are stored (default ./data)
   --tiered-storage-dir DIR
                        where topics with remote.storage.enable=true keep their older records; for S3, use
                        tieredStorage in the config file (docs/use/tiered-storage.md)
@@ -165,7 +165,8 @@ async function takeAdvertisedHostFile(
 function resolveRestoreFrom(settings: Settings): string | undefined {
   const { restoreFrom: given, tieredStorageDir } = settings.options
   if (given === undefined) return undefined
-  if (!CLUSTER_ID_PATTERN.test(given.value)) settings.refuse(given, 'must be the id of the cluster to restore')
+  if (!CLUSTER_ID_PATTERN.test(given.value))
+    settings.refuse(given, 'must be the id of the cluster to restore, which names its directory in tiered storage')
   else if ((settings.tieredStorage ?? tieredStorageDir) === undefined)
     settings.refuse(given, 'needs --tiered-storage-dir, or tieredStorage in the config file')
   return given.value
@@ -256,7 +257,10 @@ async function resolveSecurity(
     secured || hasSecurityConfigs || context.allowsDowngrade ? await import('./security/kafka/kafka-security.ts') : {}
   const security = await takeKafkaSecurity?.(settings, listeners, context)
   if (security === undefined && settings.options.httpsPort)
-    settings.refuse(settings.options.httpsPort, 'requires security')
+    settings.refuse(
+      settings.options.httpsPort,
+      'requires security; add security to the config file, or remove this option',
+    )
   return security && { ...security, httpsPort }
 }
 

@@ -56,7 +56,7 @@ describe('the settings of tiered storage', () => {
     ['bucket: b, endpoint: "http://key:hunter2@localhost"', /without credentials/],
     ['bucket: b, secretAccessKey: hunter2', /secretAccessKey/],
     ['bucket: b, forcePathStyle: "yes"', /true or false/],
-    ['bucket: b, caFile: missing.crt', /missing caFile/],
+    ['bucket: b, caFile: missing.crt', /caFile missing.crt, which does not exist/],
     ['bucket: b, credentialsDir: missing', /needs the file AWS_ACCESS_KEY_ID/],
   ] as const) {
     it(`refuse ${fields}`, async () => {

@@ -21,7 +21,8 @@ export function resolveTieredStorage(settings: Settings, dataDir: string): Tiere
 function resolveS3(settings: Settings, value: unknown, origin: string): TieredStorage | undefined {
   const parsed = settings.attempt(() => parseTieredStorage(value, origin))
   const { caFile, credentialsDir } = parsed?.s3 ?? {}
-  if (caFile !== undefined && !existsSync(caFile)) settings.refuse({ origin }, `names the missing caFile ${caFile}`)
+  if (caFile !== undefined && !existsSync(caFile))
+    settings.refuse({ origin }, `has caFile ${caFile}, which does not exist`)
   for (const name of ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY']) {
     if (credentialsDir !== undefined && !existsSync(join(credentialsDir, name)))
       settings.refuse({ origin }, `needs the file ${name} in its credentialsDir ${credentialsDir}`)

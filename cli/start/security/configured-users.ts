@@ -54,7 +54,9 @@ export async function applyUsers(users: readonly ConfiguredUser[], stores: UserS
       (await store.get('User', metadata)) ??
       (await store.create({ kind: 'User', metadata, spec: { principal: wanted.name } }))
     if (principalOf(user) !== wanted.name)
-      throw new UsageError(`the user names ${wanted.name} and ${principalOf(user)} collide`)
+      throw new UsageError(
+        `the user names ${wanted.name} and ${principalOf(user)} map to the same resource name; rename one`,
+      )
     await applyUser(wanted, user, stores)
   }
   const inUse = new Set((await store.list('User')).map(verifierIdOf))

@@ -43,7 +43,7 @@ export async function recordSecurityLevel(
   const opened = open.find((name) => recorded?.split('\n').includes(name) !== true)
   if (isGuarded && opened !== undefined && !allowsDowngrade) {
     throw new UsageError(
-      `listener ${opened} would admit clients of this secured cluster without a login, and is not known to have done so before: secure it, or pass --allow-security-downgrade`,
+      `listener ${opened} would admit unauthenticated clients to this secured cluster: secure it, or pass --allow-security-downgrade`,
     )
   }
   const text = open.map((name) => `${name}\n`).join('')

@@ -84,7 +84,7 @@ function interBrokerListener(configs: SecurityConfigs, listeners: readonly Start
   const listener =
     listeners.find(({ name }) => name === protocol) ?? listeners.find((each) => each.protocol === protocol)
   if (listener === undefined && listeners.length > 0)
-    configs.settings.refuse(setting, 'names a protocol that no listener has')
+    configs.settings.refuse(setting, 'names a protocol that no listener has; use that of a listener, or remove it')
   return listener
 }
 
@@ -112,7 +112,7 @@ function resolveAuthorizer(
 function configuredUsers(settings: Settings, passwords: ReadonlyMap<string, string>): ConfiguredUser[] {
   for (const name of passwords.keys()) {
     if (name.length > MAX_PRINCIPAL_LENGTH || isReservedPrincipal(name, { isStandalone: true }))
-      settings.problems.push(`the SCRAM user name ${name.slice(0, 100)} is reserved or too long`)
+      settings.problems.push(`the SCRAM user name ${name.slice(0, 100)} is reserved or too long; choose another`)
   }
   return [...passwords].map(([name, password]) => ({ name, password }))
 }
