@@ -31,7 +31,7 @@ import { WebServer } from './web/web-server.ts'
 import type { WebSources } from './web/web-sources.ts'
 
 export interface ServerListener extends Listener {
-  /** Another port on which the same listener accepts connections. */
+  /** Another port on which the same listener accepts connections, if that port can be bound. */
   readonly secondPort?: number
   /** Port 0 stands for the bound port. Absent: the operator writes the address to `Broker.spec`. */
   readonly advertised?: Endpoint
@@ -153,7 +153,9 @@ export class BrokerServer {
       host: options.host,
       listeners: [
         ...options.listeners,
-        ...options.listeners.flatMap((each) => (each.secondPort ? [{ ...each, port: each.secondPort }] : [])),
+        ...options.listeners.flatMap((each) =>
+          each.secondPort ? [{ ...each, port: each.secondPort, isOptional: true }] : [],
+        ),
       ],
       acceptorOf: (name) => this.#security?.acceptors.get(name),
       acceptsPeers: (name) =>

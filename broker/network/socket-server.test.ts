@@ -5,9 +5,39 @@ import { ManualTime } from '../../common/testing/manual-time.ts'
 import { waitFor } from '../../common/testing/wait.ts'
 import { MemoryBudget } from './memory-budget.ts'
 import type { RequestProcessor } from './request-processor.ts'
-import { SocketServer } from './socket-server.ts'
+import { SocketServer, type Listener } from './socket-server.ts'
 
 describe('the socket server', () => {
+  const options = {
+    host: '127.0.0.1',
+    maxFrameBytes: 100,
+    maxInFlightRequests: 1,
+    maxIdleMs: -1,
+    throttleConnectionMs: () => 0,
+    limits: () => ({ maxConnections: 1, maxConnectionsPerAddress: 1 }),
+  }
+
+  it('starts without an optional port that is in use, and counts connections by listener name', async () => {
+    await using cleanup = new AsyncDisposableStack()
+    const time = new ManualTime()
+    const serverOf = (...listeners: Listener[]): SocketServer =>
+      cleanup.adopt(
+        new SocketServer({} as RequestProcessor, new MemoryBudget(1e6), time, time, silentLogger, {
+          ...options,
+          listeners,
+        }),
+        (server) => server.close(0),
+      )
+    const [taken = 0] = await serverOf({ name: 'L', port: 0 }).listen()
+    await assert.rejects(serverOf({ name: 'L', port: taken }).listen(), { code: 'EADDRINUSE' })
+    const server = serverOf({ name: 'L', port: 0 }, { name: 'L', port: taken, isOptional: true })
+    const [port = 0] = await server.listen()
+    server.serve()
+    cleanup.adopt(connect(port, '127.0.0.1'), (client) => void client.destroy())
+    await waitFor('the connection', 5000, () => server.connectionCounts[0]?.[1] === 1 || undefined)
+    assert.deepEqual(server.connectionCounts, [['L', 1]])
+  })
+
   it('disconnects a client whose unread responses use up the read budget, but not at once', async () => {
     const time = new ManualTime()
     const memory = new MemoryBudget(100e6)
@@ -18,13 +48,8 @@ describe('the socket server', () => {
       },
     }
     const server = new SocketServer(processor as RequestProcessor, memory, time, time, silentLogger, {
-      host: '127.0.0.1',
+      ...options,
       listeners: [{ name: 'L', port: 0 }],
-      maxFrameBytes: 100,
-      maxInFlightRequests: 1,
-      maxIdleMs: -1,
-      throttleConnectionMs: () => 0,
-      limits: () => ({ maxConnections: 1, maxConnectionsPerAddress: 1 }),
     })
     const [port = 0] = await server.listen()
     server.serve()

@@ -22,6 +22,8 @@ export interface Listener extends ListenerSecurity {
   readonly host?: string
   /** 0: any free port. */
   readonly port: number
+  /** The server starts even if it cannot bind this port. */
+  readonly isOptional?: boolean
 }
 
 export type OpenConnection = (socket: Socket, gate: RequestGate) => Connection
@@ -131,7 +133,10 @@ export class SocketServer {
 
   /** By listener name. */
   get connectionCounts(): readonly (readonly [listener: string, count: number])[] {
-    return this.#listeners.map(({ options, connectionCount }) => [options.name, connectionCount])
+    return [...Map.groupBy(this.#listeners, ({ options }) => options.name)].map(([name, listeners]) => [
+      name,
+      listeners.reduce((sum, { connectionCount }) => sum + connectionCount, 0),
+    ])
   }
 
   /** Resolves with the port of each listener. Errors: Node's (`EADDRINUSE`, `EACCES`, ...). */
@@ -143,11 +148,18 @@ export class SocketServer {
     return ports
   }
 
-  async #listen({ server, options: { name, host = this.#options.host, port } }: OpenListener): Promise<number> {
+  async #listen({ server, options }: OpenListener): Promise<number> {
+    const { name, host = this.#options.host, port, isOptional = false } = options
     const { promise, resolve, reject } = Promise.withResolvers<undefined>()
     server.once('error', reject)
     server.listen({ host, port, backlog: 1024 }, () => resolve(undefined))
-    await promise
+    await promise.catch((error: unknown) => {
+      if (!isOptional) throw error
+      this.#logger.warn(
+        { listener: name, port, err: error },
+        'cannot bind the second port of the listener; using only its first',
+      )
+    })
     server.off('error', reject)
     server.on('error', (error) => this.#logger.error({ listener: name, err: error }, 'the listener failed'))
     const address = server.address()

@@ -29,6 +29,8 @@ export interface Addresses {
   readonly allowsOtherHttpPort?: boolean
   /** The first is the inter-broker listener. */
   readonly listeners: readonly StartListener[]
+  /** To log at the start. */
+  readonly warning?: string
 }
 
 interface AddressOptions {
@@ -58,15 +60,42 @@ export function resolveAddresses(settings: Settings, brokers: number, isContaine
     advertisedHost: options.advertised.host ?? (isWildcard(host) ? listeners[0]?.advertised.host : undefined) ?? host,
     httpPort: settings.integer('httpPort', 0, maxPort) ?? DEFAULT_HTTP_PORT,
     ...(options.port === 0 && settings.options.httpPort === undefined && { allowsOtherHttpPort: true }),
-    listeners: configs?.bound?.isDerived ? alsoOnDefaultPort(listeners, brokers) : listeners,
+    ...(configs?.bound?.isDerived ? alsoOnDefaultPort(listeners, brokers) : { listeners }),
   }
 }
 
-/** Containers set up for 0.2.0 map the advertised port of a lone PLAINTEXT listener to the default port. */
-function alsoOnDefaultPort(listeners: readonly StartListener[], brokers: number): readonly StartListener[] {
+/**
+ * Containers map the advertised port of a lone PLAINTEXT listener either to the default port, as 0.2.0 required, or to itself.
+ * So brokers bind both. Where the two ranges overlap, a port goes to the broker that advertises it.
+ */
+function alsoOnDefaultPort(
+  listeners: readonly StartListener[],
+  brokers: number,
+): Pick<Addresses, 'listeners' | 'warning'> {
   const [only, ...others] = listeners
-  if (only?.name !== INTERNAL_LISTENER || others.length > 0 || only.protocol !== undefined) return listeners
-  return Math.abs(only.port - DEFAULT_PORT) < brokers ? listeners : [{ ...only, secondPort: DEFAULT_PORT }]
+  if (only?.name !== INTERNAL_LISTENER || others.length > 0 || only.protocol !== undefined) return { listeners }
+  const { port } = only
+  if (Math.abs(port - DEFAULT_PORT) >= brokers) {
+    const advertised = { ...only.advertised, port: only.advertised.port || port }
+    return { listeners: [{ ...only, port: DEFAULT_PORT, secondPort: port, advertised }] }
+  }
+  return {
+    listeners: port > DEFAULT_PORT ? [{ ...only, secondPort: DEFAULT_PORT }] : listeners,
+    warning: `The brokers listen on their advertised ports, ${port} to ${port + brokers - 1}. If you map those to ${DEFAULT_PORT} and up, add --port ${DEFAULT_PORT}.`,
+  }
+}
+
+/** Leaves out the second ports that the brokers need for something else. `firstPorts`: those of broker 0. */
+export function withoutTakenPorts(
+  listeners: readonly StartListener[],
+  firstPorts: readonly number[],
+  brokers: number,
+): StartListener[] {
+  return listeners.map(({ secondPort, ...listener }) =>
+    secondPort === undefined || firstPorts.some((port) => Math.abs(port - secondPort) < brokers)
+      ? listener
+      : { ...listener, secondPort },
+  )
 }
 
 function advertisedOption(settings: Settings, maxPort: number): Partial<Endpoint> | undefined {

@@ -207,7 +207,7 @@ describe("Kafka's settings in ottla start", () => {
   const MAP = { KAFKA_LISTENER_SECURITY_PROTOCOL_MAP: 'A:PLAINTEXT,B:PLAINTEXT' }
   const mapped = { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://k:29092' }
   for (const [line, environment, ...expected] of [
-    ['--container', mapped, `PLAINTEXT ${ANY} 29092 k:29092`],
+    ['--container', mapped, `PLAINTEXT ${ANY} 9092 k:29092`],
     ['--container --port 5', mapped, `PLAINTEXT ${ANY} 5 k:29092`],
     ['--container', { ...MAP, KAFKA_ADVERTISED_LISTENERS: 'A://k:1,B://l:2' }, `A ${ANY} 1 k:1`, `B ${ANY} 2 l:2`],
     ['--container', { KAFKA_CFG_ADVERTISED_LISTENERS: 'PLAINTEXT://k:29092' }, `PLAINTEXT ${ANY} 9092 k:29092`],
@@ -223,13 +223,39 @@ describe("Kafka's settings in ottla start", () => {
       assert.deepEqual(addressesOf(await optionsOf(line, environment)), expected))
   }
 
-  it('keeps the default port open for containers that map their advertised port to it', async () => {
-    const secondPortsOf = async (line: string, environment: Record<string, string>) =>
-      listenersOfBroker((await optionsOf(line, environment)).listeners, 1, []).map(({ secondPort }) => secondPort)
-    assert.deepEqual(await secondPortsOf('--container --brokers 2', mapped), [9093])
-    assert.deepEqual(await secondPortsOf('--container', { ...mapped, KAFKA_LISTENERS: 'PLAINTEXT://:1' }), [undefined])
-    const overlapping = { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://k:9093' }
-    assert.deepEqual(await secondPortsOf('--container --brokers 2', overlapping), [undefined])
+  for (const [advertised, flags, ...expected] of [
+    [29092, '--brokers 2', '9092,29092 k:29092', '9093,29093 k:29093'],
+    [29092, '--set listeners=PLAINTEXT://:1', '1 k:29092'],
+    [8080, '--brokers 1', '9092 k:8080'],
+    [8081, '--brokers 2', '9092 k:8081', '9093 k:8082'],
+    [8080, '--http-port 1', '9092,8080 k:8080'],
+    [8443, 'secured', '9092 k:8443'],
+    [9093, 'secured', '9092 k:9093'],
+    [9094, '--brokers 3', '9094,9092 k:9094', '9095,9093 k:9095', '9096 k:9096'],
+    [9094, '--brokers 3 --port 9092', '9092 k:9094', '9093 k:9095', '9094 k:9096'],
+    [9091, '--brokers 2', '9091 k:9091', '9092 k:9092'],
+  ] as const) {
+    it(`binds the default port and the advertised ${advertised} where they are free, with ${flags}`, async () => {
+      const secured =
+        'security: {plaintext: Enabled}\nlisteners: [{name: A, port: 9093, tls: {}, authentication: [MTLS]}]'
+      const { listeners, brokers } = await optionsOf(
+        `--container ${flags === 'secured' ? write('secured.yaml', secured) : flags}`,
+        { KAFKA_ADVERTISED_LISTENERS: `PLAINTEXT://k:${advertised}` },
+      )
+      const bound = Array.from({ length: brokers }, (_, brokerId) =>
+        listenersOfBroker(listeners, brokerId, [(listeners[0]?.port ?? 0) + brokerId]),
+      )
+      assert.deepEqual(
+        bound.flat().map((each) => `${[each.port, each.secondPort ?? []].flat().join()} ${authority(each.advertised)}`),
+        expected,
+      )
+    })
+  }
+
+  it('warns if a port could belong to either of two brokers', async () => {
+    const { warning } = await optionsOf('--container --brokers 3', { KAFKA_ADVERTISED_LISTENERS: 'PLAINTEXT://k:9094' })
+    assert.match(warning ?? '', /brokers listen on their advertised ports, 9094 to 9096.*add --port 9092/)
+    assert.equal((await optionsOf('--container --brokers 3', mapped)).warning, undefined)
   })
 
   it('serves no derived listener with less than its protocol', async () => {

@@ -24,8 +24,14 @@ export function listenersOfBroker(
   return listeners.map((listener, index) => {
     const port = ports[index] ?? 0
     const advertised = { ...listener.advertised, port: portOfBroker(listener.advertised.port, brokerId) || port }
-    const { secondPort } = listener
-    return { ...listener, port, advertised, ...(secondPort && { secondPort: secondPort + brokerId }) }
+    const { secondPort = 0, ...rest } = listener
+    const isOfOtherBroker = secondPort < listener.port && secondPort + brokerId >= listener.port
+    return {
+      ...rest,
+      port,
+      advertised,
+      ...(secondPort > 0 && !isOfOtherBroker && { secondPort: secondPort + brokerId }),
+    }
   })
 }
 

@@ -10,7 +10,7 @@ import { CLUSTER_ID_PATTERN } from '../../crds/types/cluster-state.ts'
 import { UsageError } from '../shared/errors.ts'
 import { parseLogLevel } from '../shared/log-level.ts'
 import type { TieredStorage } from '../shared/tiered-storage.ts'
-import { resolveAddresses, type Addresses } from './addresses.ts'
+import { resolveAddresses, withoutTakenPorts, type Addresses } from './addresses.ts'
 import { resolveBrokerConfig } from './broker-config.ts'
 import { readConfigFile } from './config-file.ts'
 import { resolveDataDir } from './data-dir.ts'
@@ -26,8 +26,6 @@ export interface StartOptions extends Addresses {
   readonly logLevel: LogLevel
   /** Broker configs, checked: dotted key to text. */
   readonly config: Readonly<Record<string, string>>
-  /** Lists the ignored Kafka settings. */
-  readonly warning?: string
   readonly security?: StartSecurity
   readonly tieredStorage?: TieredStorage
   readonly schemaRegistry?: SchemaRegistrySettings
@@ -129,9 +127,15 @@ export async function parseStartOptions(
     const heading = problems.length > 1 ? `${problems.length} problems in the configuration:\n  ` : ''
     throw new UsageError(heading + listProblems(problems, '\n  '))
   }
-  const warning = ignoredWarning(settings.ignored)
+  const warning = [addresses.warning, ignoredWarning(settings.ignored)].filter(Boolean).join(' ')
+  const otherPorts = [
+    addresses.httpPort,
+    security?.httpsPort ?? 0,
+    ...(security?.listeners ?? []).map(({ port }) => port),
+  ]
   return {
     ...addresses,
+    listeners: withoutTakenPorts(addresses.listeners, otherPorts, brokers),
     dataDir,
     brokers,
     logLevel,
@@ -143,7 +147,7 @@ export async function parseStartOptions(
     ...(mirrorKeys && { mirrorKeys }),
     ...(restoreFrom !== undefined && { restoreFrom }),
     ...(flags.values['allow-empty-tiered-storage'] === true && { allowsEmptyTieredStorage: true }),
-    ...(warning !== undefined && { warning }),
+    ...(warning !== '' && { warning }),
   }
 }
 
