@@ -10,6 +10,7 @@ import {
   type ShareFetchRequest,
   type ShareFetchResponseInput,
 } from '../protocol/messages/78-share-fetch.ts'
+import { PartitionMap } from '../replication/fetch/partition-map.ts'
 import type { Acquisition } from '../share/acquire-batches.ts'
 import type { ShareFetchResult } from '../share/share-fetch.ts'
 import type { ShareManager } from '../share/share-manager.ts'
@@ -118,11 +119,12 @@ function merged(
   acknowledged: readonly PartitionResult[],
   fetched: ShareFetchResult | undefined,
 ): Iterable<FetchedPartition> {
-  const entries = new Map<string, FetchedPartition>()
+  const entries = new PartitionMap<FetchedPartition>()
   const entryOf = (topicId: string, partitionIndex: number): FetchedPartition => {
-    const key = topicId + String(partitionIndex)
-    const entry = entries.get(key) ?? { topicId, partitionIndex, errorCode: ErrorCode.NONE, records: [] }
-    entries.set(key, entry)
+    const known = entries.get(topicId, partitionIndex)
+    if (known !== undefined) return known
+    const entry = { topicId, partitionIndex, errorCode: ErrorCode.NONE, records: [] }
+    entries.add(topicId, partitionIndex, entry)
     return entry
   }
   for (const { topicId, partition } of listed) entryOf(topicId, partition)

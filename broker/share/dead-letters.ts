@@ -7,7 +7,7 @@ import type { Clock } from '../../common/clock.ts'
 import type { ShareGroupConfig } from '../../config/group-configs.ts'
 import type { BrokerConfig } from '../../config/resolve.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
-import { PeerPool, type PeerPoolOptions } from '../peers/peer-pool.ts'
+import type { PeerPool } from '../peers/peer-pool.ts'
 import { ErrorCode, errorInfo } from '../protocol/error-codes.ts'
 import { produceApi } from '../protocol/messages/00-produce.ts'
 import { encodeBatch, type RecordToEncode } from '../protocol/records/encode-batch.ts'
@@ -22,7 +22,7 @@ import type { AcquiredRange } from './delivery-state.ts'
 
 export type MayWrite = (topicName: string) => boolean
 
-export interface DeadLettersOptions extends PeerPoolOptions {
+export interface DeadLettersOptions {
   readonly metadata: MetadataCache
   readonly config: () => BrokerConfig
   readonly clock: Clock
@@ -63,9 +63,9 @@ export class DeadLetters {
   readonly #options: DeadLettersOptions
   readonly #pool: PeerPool
 
-  constructor(options: DeadLettersOptions) {
+  constructor(options: DeadLettersOptions, pool: PeerPool) {
     this.#options = options
-    this.#pool = new PeerPool(options)
+    this.#pool = pool
   }
 
   /** Writes one batch of letters, and resolves once it is committed. Rejects with what a person has to fix, or a passing error. */
@@ -104,10 +104,6 @@ export class DeadLetters {
     }
     if (letters.length > 0) await this.#produce(topicName, partition, encodeBatch({ records: letters }))
     return { finished, letterCount: letters.length }
-  }
-
-  close(): void {
-    this.#pool.close()
   }
 
   #checkedPartitionCount(topicName: string, { mayWrite }: LetterSource): number {

@@ -3,8 +3,10 @@ import type { Timers } from '../../common/timers.ts'
 import { ConfigError } from '../../config/config-def.ts'
 import { shareGroupConfig, type ShareGroupConfig } from '../../config/group-configs.ts'
 import type { LiveConfig } from '../../config/live-config.ts'
+import { PeerPool, type PeerPoolOptions } from '../peers/peer-pool.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import type { ClientSignal } from '../replication/fetch/client-signal.ts'
+import { PartitionMap } from '../replication/fetch/partition-map.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 import { parseAcknowledgements, type AcknowledgementBatch } from './acknowledgements.ts'
@@ -17,7 +19,7 @@ import { MAX_SESSION_PARTITIONS, ShareSession, type SessionPartition } from './s
 import { newShareCounts, type ShareCounts, type SharePartitionView } from './share-view.ts'
 import { StateStore, type StateStoreOptions } from './state-store.ts'
 
-export interface ShareManagerOptions extends StateStoreOptions, DeadLettersOptions {
+export interface ShareManagerOptions extends PeerPoolOptions, StateStoreOptions, DeadLettersOptions {
   readonly store: ConfigCheckOptions['store']
   readonly replicas: ReplicaManager
   readonly configs: Pick<LiveConfig, 'subscribe'>
@@ -45,25 +47,31 @@ interface Counted extends Pick<SharePartitionView, 'groupId' | 'topicName' | 'pa
 const MAX_SHARE_PARTITIONS = 10_000
 const MAX_PARTITIONS_OF_ALL_SESSIONS = 500_000
 const MAX_CACHED_CONFIGS = 4000
+/** Enough that a write of state seldom waits behind dead letters. */
+const MAX_CONNECTIONS_PER_PEER = 16
 
 export class ShareManager {
   readonly #options: ShareManagerOptions
+  readonly #pool: PeerPool
   readonly #store: StateStore
   readonly #deadLetters: DeadLetters
   readonly #configCheck: ConfigCheck
   readonly #sessions = new Map<string, { readonly session: ShareSession; readonly detach: () => void }>()
-  readonly #partitions = new Map<string, Counted>()
-  /** The keys of those that are not loaded, oldest first. */
-  readonly #unloaded = new Set<string>()
+  /** By group id. */
+  readonly #partitions = new Map<string, PartitionMap<Counted>>()
+  /** Those that are not loaded, oldest first. */
+  readonly #unloaded = new Set<Counted>()
   readonly #configs = new Map<string, ShareGroupConfig | undefined>()
   readonly #unsubscribe: (() => void)[]
+  #partitionCount = 0
   #sessionPartitionCount = 0
   #isClosed = false
 
   constructor(options: ShareManagerOptions) {
     this.#options = options
-    this.#store = new StateStore(options)
-    this.#deadLetters = new DeadLetters(options)
+    this.#pool = new PeerPool(options, MAX_CONNECTIONS_PER_PEER)
+    this.#store = new StateStore(options, this.#pool)
+    this.#deadLetters = new DeadLetters(options, this.#pool)
     this.#configCheck = new ConfigCheck(options)
     const clear = (): void => this.#configs.clear()
     this.#unsubscribe = [options.metadata.subscribe(clear), options.configs.subscribe(clear)]
@@ -74,8 +82,9 @@ export class ShareManager {
   }
 
   *views(): Generator<SharePartitionView, void> {
-    for (const [key, { share, topicId, ...view }] of this.#partitions) {
-      if (share === undefined && this.#options.metadata.topicNameById(topicId) === undefined) this.#forget(key)
+    for (const counted of this.#allCounted()) {
+      const { share, topicId, ...view } = counted
+      if (share === undefined && this.#options.metadata.topicNameById(topicId) === undefined) this.#forget(counted)
       else yield { ...view, inFlightCount: share?.state?.countOf(RecordState.Acquired) ?? 0 }
     }
   }
@@ -133,7 +142,7 @@ export class ShareManager {
   /** Releases the member's records, also in partitions that the session no longer has (Q11). */
   closeSession({ groupId, memberId, isClosed }: ShareSession): void {
     if (isClosed) return
-    for (const counted of this.#partitions.values()) if (counted.groupId === groupId) counted.share?.expire(memberId)
+    this.#partitions.get(groupId)?.forEach(({ share }) => share?.expire(memberId))
     this.#removeSession(sessionKey(groupId, memberId))
   }
 
@@ -150,7 +159,7 @@ export class ShareManager {
       const replica = this.#findLeader(topicId, partition, access)
       if (typeof replica === 'number') return { errorCode: replica }
       if (acknowledgements.length === 0) return { errorCode: ErrorCode.NONE }
-      const share = this.#partitions.get(partitionKey(groupId, replica))?.share
+      const share = this.#partitions.get(groupId)?.get(topicId, partition)?.share
       if (share === undefined) return { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION }
       const committed = share.acknowledge(memberId, acknowledgements)
       share.mayWrite = access.mayWrite
@@ -173,10 +182,9 @@ export class ShareManager {
   close(): void {
     this.#isClosed = true
     for (const unsubscribe of this.#unsubscribe) unsubscribe()
-    for (const { share } of this.#partitions.values()) share?.close()
+    for (const { share } of this.#allCounted()) share?.close()
     for (const key of this.#sessions.keys()) this.#removeSession(key)
-    this.#store.close()
-    this.#deadLetters.close()
+    this.#pool.close()
   }
 
   #removeSession(key: string): void {
@@ -222,29 +230,10 @@ export class ShareManager {
   /** Undefined at the limit. */
   #load(groupId: string, replica: Partition, config: ShareGroupConfig): SharePartition | undefined {
     const { clock, timers, logger } = this.#options
-    const key = partitionKey(groupId, replica)
-    if (!this.#partitions.has(key) && this.#partitions.size >= MAX_SHARE_PARTITIONS) {
-      const [oldest] = this.#unloaded
-      if (oldest === undefined) {
-        logger.warn(
-          { groupId, partition: replica.key, limit: MAX_SHARE_PARTITIONS },
-          'too many share partitions are loaded',
-        )
-        return undefined
-      }
-      this.#forget(oldest)
-    }
-    const { topicId, topicName, partition } = replica
-    const counted = this.#partitions.get(key) ?? {
-      groupId,
-      topicId,
-      topicName,
-      partition,
-      counts: newShareCounts(),
-      share: undefined,
-    }
-    this.#partitions.set(key, counted)
-    this.#unloaded.delete(key)
+    const counted =
+      this.#partitions.get(groupId)?.get(replica.topicId, replica.partition) ?? this.#add(groupId, replica)
+    if (counted === undefined) return undefined
+    this.#unloaded.delete(counted)
     return (counted.share ??= new SharePartition({
       ...{ groupId, replica, clock, timers, logger },
       config: () => (config = this.configOf(groupId) ?? config),
@@ -258,22 +247,46 @@ export class ShareManager {
       deadLetters: this.#deadLetters,
       onClosed: () => {
         counted.share = undefined
-        if (Object.values(counted.counts).some((count) => count > 0)) this.#unloaded.add(key)
-        else this.#forget(key)
+        if (Object.values(counted.counts).some((count) => count > 0)) this.#unloaded.add(counted)
+        else this.#forget(counted)
       },
     }))
   }
 
-  #forget(key: string): void {
-    this.#partitions.delete(key)
-    this.#unloaded.delete(key)
+  /** Undefined at the limit. */
+  #add(groupId: string, { topicId, topicName, partition, key }: Partition): Counted | undefined {
+    if (this.#partitionCount >= MAX_SHARE_PARTITIONS) {
+      const [oldest] = this.#unloaded
+      if (oldest === undefined) {
+        this.#options.logger.warn(
+          { groupId, partition: key, limit: MAX_SHARE_PARTITIONS },
+          'refusing a share fetch: this broker is at its limit of share partitions; add brokers or stop unused share groups',
+        )
+        return undefined
+      }
+      this.#forget(oldest)
+    }
+    const counted = { groupId, topicId, topicName, partition, counts: newShareCounts(), share: undefined }
+    const ofGroup = this.#partitions.get(groupId) ?? new PartitionMap<Counted>()
+    ofGroup.add(topicId, partition, counted)
+    this.#partitions.set(groupId, ofGroup)
+    this.#partitionCount++
+    return counted
+  }
+
+  #forget(counted: Counted): void {
+    const ofGroup = this.#partitions.get(counted.groupId)
+    ofGroup?.delete(counted.topicId, counted.partition)
+    if (ofGroup?.size === 0) this.#partitions.delete(counted.groupId)
+    this.#partitionCount--
+    this.#unloaded.delete(counted)
+  }
+
+  *#allCounted(): Generator<Counted, void> {
+    for (const ofGroup of this.#partitions.values()) yield* ofGroup.values()
   }
 }
 
 function sessionKey(groupId: string, memberId: string): string {
   return `${memberId.length}:${memberId}${groupId}`
-}
-
-function partitionKey(groupId: string, { topicId, partition }: Partition): string {
-  return `${topicId}${partition}:${groupId}`
 }

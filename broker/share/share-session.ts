@@ -1,5 +1,6 @@
 /** A member's session with this broker (Q11): the partitions that it fetches, and the epoch of its next request. */
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
+import { PartitionMap } from '../replication/fetch/partition-map.ts'
 import type { SharePartition, ShareReader } from './share-partition.ts'
 
 export interface SessionPartition {
@@ -17,8 +18,9 @@ const MAX_EPOCH = 0x7fff_ffff
 export class ShareSession implements ShareReader {
   readonly groupId: string
   readonly memberId: string
+  readonly #partitions = new PartitionMap<SessionPartition>()
   /** The one that gave records longest ago comes first, so that none starves. */
-  readonly #partitions = new Map<string, SessionPartition>()
+  readonly #line = new Set<SessionPartition>()
   #nextEpoch = 1
   /** The fetch that is under way. */
   fetch: ShareReader | undefined
@@ -34,7 +36,7 @@ export class ShareSession implements ShareReader {
   }
 
   partitions(): SessionPartition[] {
-    return [...this.#partitions.values()]
+    return [...this.#line]
   }
 
   /** Throws {@link KafkaError} unless `epoch` is the next one. */
@@ -45,20 +47,23 @@ export class ShareSession implements ShareReader {
   }
 
   add(topicId: string, partition: number): void {
-    const key = topicId + String(partition)
-    if (!this.#partitions.has(key)) this.#partitions.set(key, { topicId, partition, share: undefined })
+    if (this.#partitions.get(topicId, partition) !== undefined) return
+    const added = { topicId, partition, share: undefined }
+    this.#partitions.add(topicId, partition, added)
+    this.#line.add(added)
   }
 
   forget(topicId: string, partition: number): void {
-    const key = topicId + String(partition)
-    this.#partitions.get(key)?.share?.removeReader(this)
-    this.#partitions.delete(key)
+    const found = this.#partitions.get(topicId, partition)
+    if (found === undefined) return
+    found.share?.removeReader(this)
+    this.#partitions.delete(topicId, partition)
+    this.#line.delete(found)
   }
 
   /** Moves a partition to the end of the line. */
   served(served: SessionPartition): void {
-    const key = served.topicId + String(served.partition)
-    if (this.#partitions.delete(key)) this.#partitions.set(key, served)
+    if (this.#line.delete(served)) this.#line.add(served)
   }
 
   wake(): void {

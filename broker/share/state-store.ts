@@ -1,13 +1,13 @@
 /** A partition leader's way to the stored delivery state: the group's coordinator, on this broker or another. */
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
-import { PeerPool, type PeerPoolOptions } from '../peers/peer-pool.ts'
+import type { PeerPool } from '../peers/peer-pool.ts'
 import { ErrorCode, errorCodeOf } from '../protocol/error-codes.ts'
 import { readShareGroupStateApi } from '../protocol/messages/84-read-share-group-state.ts'
 import { writeShareGroupStateApi } from '../protocol/messages/85-write-share-group-state.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { StateBatch } from './delivery-state.ts'
 
-export interface StateStoreOptions extends PeerPoolOptions {
+export interface StateStoreOptions {
   readonly brokerId: number
   readonly groups: Pick<GroupCoordinator, 'coordinatorOf' | 'readShareState' | 'writeShareState'>
 }
@@ -28,9 +28,9 @@ export class StateStore {
   readonly #options: StateStoreOptions
   readonly #pool: PeerPool
 
-  constructor(options: StateStoreOptions) {
+  constructor(options: StateStoreOptions, pool: PeerPool) {
     this.#options = options
-    this.#pool = new PeerPool(options)
+    this.#pool = pool
   }
 
   /** Fences earlier leaders (Q1). Resolves with the state or an error code. */
@@ -59,10 +59,6 @@ export class StateStore {
       (brokerId) => this.#pool.send(brokerId, WRITE, request),
     )
     return typeof result === 'number' ? result : ErrorCode.NONE
-  }
-
-  close(): void {
-    this.#pool.close()
   }
 
   /** The result for the request's one partition, or an error code. */

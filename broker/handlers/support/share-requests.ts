@@ -3,6 +3,7 @@ import { checkShareGroupId, MAX_MEMBER_ID_LENGTH } from '../../coordinator/group
 import type { RequestContext } from '../../network/api-handler.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { ShareAcknowledgeRequest } from '../../protocol/messages/79-share-acknowledge.ts'
+import { PartitionMap } from '../../replication/fetch/partition-map.ts'
 import type { ShareManager, TopicAccess } from '../../share/share-manager.ts'
 import { CLOSING_EPOCH, MAX_SESSION_PARTITIONS, type ShareSession } from '../../share/share-session.ts'
 import type { BrokerContext } from './broker-context.ts'
@@ -58,10 +59,11 @@ export async function acknowledgeAll(
     }),
   )
   if (shareSessionEpoch === CLOSING_EPOCH) shares.closeSession(session)
-  const byPartition = new Map<string, PartitionResult>()
+  const byPartition = new PartitionMap<PartitionResult>()
   for (const result of await Promise.all(results)) {
-    const key = result.topicId + String(result.partitionIndex)
-    if (!byPartition.get(key)?.errorCode) byPartition.set(key, result)
+    const first = byPartition.get(result.topicId, result.partitionIndex)
+    if (first === undefined) byPartition.add(result.topicId, result.partitionIndex, result)
+    else if (first.errorCode === ErrorCode.NONE) Object.assign(first, result)
   }
   return [...byPartition.values()]
 }

@@ -26,6 +26,10 @@ export class PartitionMap<Value> {
     if (partitions.size === 0) this.#topics.delete(topic)
   }
 
+  *values(): Generator<Value, void> {
+    for (const partitions of this.#topics.values()) yield* partitions.values()
+  }
+
   forEach(visit: (value: Value) => void): void {
     for (const partitions of this.#topics.values()) for (const value of partitions.values()) visit(value)
   }
