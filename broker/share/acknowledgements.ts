@@ -27,7 +27,10 @@ export function parseAcknowledgements(batches: readonly AcknowledgementBatch[], 
     const isOrdered = previousOffset <= firstOffset && firstOffset <= lastOffset
     const hasTypes = types.length === 1 || types.length === lastOffset - firstOffset + 1
     if (!isOrdered || !hasTypes || types.some((type) => type < 0 || type > maxType))
-      throw new KafkaError(ErrorCode.INVALID_REQUEST)
+      throw new KafkaError(
+        ErrorCode.INVALID_REQUEST,
+        'Acknowledgement batches must ascend, and have one valid type or one for each offset. RENEW needs isRenewAck.',
+      )
     // Kafka has this error for ranges that share just one offset.
     if (parsed.length > 0 && firstOffset === previousOffset)
       throw new KafkaError(ErrorCode.INVALID_RECORD_STATE, `Offset ${firstOffset} is acknowledged twice.`)

@@ -47,7 +47,10 @@ export class ConfigCheck {
       })
       return isDeepStrictEqual({ ...stored?.spec.config }, { ...metadata.groupConfig(groupId) }) ? 'current' : 'stale'
     } catch (error) {
-      logger.warn({ groupId, err: error }, "could not read a share group's config from the metadata store")
+      logger.warn(
+        { groupId, err: error },
+        "could not read a share group's config from the metadata store; if this lasts, check the broker's connection to it",
+      )
       return 'unknown'
     }
   }

@@ -110,11 +110,20 @@ export class DeadLetters {
     const { metadata, config } = this.#options
     const prefix = config().get('errors.deadletterqueue.topic.name.prefix')
     const count = metadata.topic(topicName)?.partitions.size ?? 0
-    if (!topicName.startsWith(prefix)) throw new Error(`the name of topic ${topicName} must start with "${prefix}"`)
-    if (count === 0) throw new Error(`topic ${topicName} does not exist`)
+    if (!topicName.startsWith(prefix))
+      throw new Error(
+        `dead-letter topic ${topicName} must start with "${prefix}"; change the group's errors.deadletterqueue.topic.name`,
+      )
+    if (count === 0)
+      throw new Error(
+        `dead-letter topic ${topicName} does not exist; create it with errors.deadletterqueue.group.enable=true`,
+      )
     if (!isDeadLetterTopic(metadata, topicName))
-      throw new Error(`topic ${topicName} needs errors.deadletterqueue.group.enable=true`)
-    if (!mayWrite(topicName)) throw new Error(`the group's members need the Write permission on topic ${topicName}`)
+      throw new Error(
+        `topic ${topicName} does not accept dead letters; set errors.deadletterqueue.group.enable=true on it`,
+      )
+    if (!mayWrite(topicName))
+      throw new Error(`the group's members may not write to dead-letter topic ${topicName}; grant them Write on it`)
     return count
   }
 
@@ -123,9 +132,12 @@ export class DeadLetters {
     const topicData = [{ name, partitionData: [{ index, records }] }]
     const request = { transactionalId: null, acks: -1, timeoutMs: PRODUCE_TIMEOUT_MS, topicData }
     const result = (await this.#pool.send(leaderId, PRODUCE, request))?.responses[0]?.partitionResponses[0]
-    if (result === undefined) throw new Error(`the leader of ${name}-${index} does not respond`)
+    if (result === undefined)
+      throw new Error(`dead-letter partition ${name}-${index} has no leader that responds; check its replicas`)
     if (result.errorCode !== ErrorCode.NONE)
-      throw new Error(`${name}-${index} refuses them: ${result.errorMessage ?? errorInfo(result.errorCode).name}`)
+      throw new Error(
+        `Produce to dead-letter partition ${name}-${index} failed: ${result.errorMessage ?? errorInfo(result.errorCode).name}`,
+      )
   }
 }
 
@@ -173,7 +185,10 @@ async function readOriginals(
   const read = await new Promise<ReadResult>((resolve) => log.read(startOffset, options, resolve))
   if (!read.ok) throw new Error(read.message)
   try {
-    if (read.sizeBytes === 0) throw new Error(`offset ${startOffset} cannot be read yet`)
+    if (read.sizeBytes === 0)
+      throw new Error(
+        `the source record at offset ${startOffset} is not readable yet, as during a download from tiered storage`,
+      )
     let [index, sizeBytes] = [0, 0]
     const isWanted = (offset: number): boolean => {
       while ((ranges[index]?.lastOffset ?? Infinity) < offset) index++

@@ -220,16 +220,22 @@ export class DeliveryState {
     if (acknowledgement.lastOffset < this.#startOffset) return
     if (acknowledgement.lastOffset >= this.endOffset) {
       const code = this.#ranges.length > 0 ? ErrorCode.INVALID_REQUEST : ErrorCode.INVALID_RECORD_STATE
-      throw new KafkaError(code, `Offset ${acknowledgement.lastOffset} is beyond the acquired records.`)
+      throw new KafkaError(
+        code,
+        `Offset ${acknowledgement.lastOffset} is beyond the acquired records. Acknowledge only records that were fetched from the current leader.`,
+      )
     }
     const foreign = this.#overlapping(acknowledgement).find(({ owner }) => owner !== memberId)
     if (foreign !== undefined) {
       const offset = Math.max(foreign.firstOffset, acknowledgement.firstOffset)
-      const message = `The member does not hold the lock of offset ${offset}. It may have expired.`
+      const message = `The member does not hold the acquisition lock of offset ${offset}. If it expired, acknowledge or renew sooner, or raise share.record.lock.duration.ms.`
       throw new KafkaError(ErrorCode.INVALID_RECORD_STATE, message)
     }
     if (acknowledgement.type === AcknowledgeType.Renew && !this.#config().isRenewEnabled)
-      throw new KafkaError(ErrorCode.INVALID_RECORD_STATE, 'The group has share.renew.acknowledge.enable=false.')
+      throw new KafkaError(
+        ErrorCode.INVALID_RECORD_STATE,
+        'Locks cannot be renewed. Set share.renew.acknowledge.enable=true on the group.',
+      )
   }
 
   #release(range: Range): void {

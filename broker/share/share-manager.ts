@@ -99,7 +99,10 @@ export class ShareManager {
       this.#configs.set(groupId, shareGroupConfig(metadata.groupConfig(groupId), config()))
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error
-      logger.error({ groupId, err: error }, 'a share group gets no records until its config is valid')
+      logger.error(
+        { groupId, err: error },
+        'a share group has an invalid config and gets no records; correct it with kafka-configs or in its GroupConfig',
+      )
       this.#configs.set(groupId, undefined)
     }
     return this.#configs.get(groupId)
@@ -135,7 +138,7 @@ export class ShareManager {
     this.closeSession(session)
     throw new KafkaError(
       ErrorCode.SHARE_SESSION_LIMIT_REACHED,
-      'The share sessions of this broker have too many partitions.',
+      `A share session may have ${MAX_SESSION_PARTITIONS} partitions, and all sessions of a broker ${MAX_PARTITIONS_OF_ALL_SESSIONS}. Subscribe to fewer topics, or run fewer consumers.`,
     )
   }
 

@@ -262,7 +262,11 @@ export class SharePartition implements ReadWaiter {
   async #mayLoad(isNew: boolean): Promise<boolean> {
     const { checkConfig, timers } = this.#options
     const freshness = await (isNew ? checkConfig() : within(timers, CONFIG_CHECK_TIMEOUT_MS, checkConfig()))
-    if (freshness === 'stale') this.#warn("a share group waits for this broker's copy of its config", {})
+    if (freshness === 'stale')
+      this.#warn(
+        "share delivery is paused: this broker's cached group config is stale or invalid; if this lasts, check the GroupConfig and the broker's connection to the metadata store",
+        {},
+      )
     return isNew ? freshness === 'current' : freshness !== 'stale'
   }
 
@@ -278,7 +282,10 @@ export class SharePartition implements ReadWaiter {
       const found = await log.offsetForTimestamp(Math.max(0, clock.wallMs() - reset.durationMs))
       return Math.min(found?.offset ?? Infinity, highWatermark)
     } catch (error) {
-      this.#warn("could not find a share group's start offset; retrying", { err: error })
+      this.#warn(
+        "could not look up the start offset for share.auto.offset.reset=by_duration; retrying. If this lasts, check the partition's log and tiered storage",
+        { err: error },
+      )
       return undefined
     }
   }
@@ -328,7 +335,10 @@ export class SharePartition implements ReadWaiter {
     else if (version > state.committedVersion) {
       const delayMs = backoffMs(this.#failedWrites++, FIRST_RETRY_MS, MAX_RETRY_MS)
       if (delayMs === MAX_RETRY_MS)
-        this.#warn("could not store a share group's state; retrying", { error: errorInfo(errorCode).name })
+        this.#warn(
+          "could not write share state to the group coordinator; retrying. If this lasts, check the leader and ISR of the group's __consumer_offsets partition",
+          { error: errorInfo(errorCode).name },
+        )
       await this.#sleep(delayMs)
       this.#sentVersion = state.committedVersion
     }
@@ -380,7 +390,9 @@ export class SharePartition implements ReadWaiter {
   async #writeOrGiveUp(ranges: readonly AcquiredRange[]): Promise<WrittenLetters> {
     const { groupId, replica, config, checkConfig, deadLetters } = this.#options
     if (config().deadLetterTopic === undefined && (await checkConfig()) !== 'current')
-      throw new Error('the metadata store has not confirmed that the group has no dead-letter topic')
+      throw new Error(
+        "the metadata store has not confirmed the group's dead-letter configs; check this broker's connection to it",
+      )
     const topicName = config().deadLetterTopic
     if (topicName !== undefined)
       return deadLetters.write({ groupId, replica, topicName, config: config(), mayWrite: this.mayWrite }, ranges)

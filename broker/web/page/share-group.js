@@ -17,7 +17,7 @@ const COUNTS = [
   ['rejected', 'Rejected', `Records that members rejected, ${SINCE_START}`],
   ['exhausted', 'At the limit', `Records that reached the delivery limit, ${SINCE_START}`],
   ['deadLettered', 'Dead-lettered', `Records written to the dead-letter topic, ${SINCE_START}`],
-  ['pendingDeadLetters', 'Pending letters', 'Records that wait for their dead letter to be written'],
+  ['pendingDeadLetters', 'Pending dead letters', 'Records that wait for their dead letter to be written'],
 ]
 
 /** @param {string} title @param {string} hint @param {(row: Partition) => number | undefined} value @param {boolean} isMinor */

@@ -175,7 +175,7 @@ export class ShareGroupManager {
     if (memberCount >= shareMaxSize)
       throw new KafkaError(
         ErrorCode.GROUP_MAX_SIZE_REACHED,
-        `The share group has reached its maximum capacity of ${shareMaxSize} members.`,
+        `The share group has reached its maximum capacity of ${shareMaxSize} members. Run fewer consumers, or raise group.share.max.size.`,
       )
   }
 
@@ -217,7 +217,10 @@ export class ShareGroupManager {
   #expire(groupId: string, memberId: string): Result<undefined> {
     const group = this.#groups.get(groupId)
     if (group?.membersById.has(memberId) !== true) return noRecords(undefined)
-    this.#context.logger.info({ groupId, memberId }, 'a member of a share group timed out')
+    this.#context.logger.info(
+      { groupId, memberId },
+      'removing a share group member that sent no heartbeat within share.session.timeout.ms',
+    )
     return { records: removal(group, memberId), reply: undefined }
   }
 
@@ -271,7 +274,8 @@ export function validateHeartbeat({
   const require = (condition: boolean, message: string): void => {
     if (!condition) throw new KafkaError(ErrorCode.INVALID_REQUEST, message)
   }
-  require(memberId !== '' && memberId.length <= MAX_MEMBER_ID_LENGTH, 'Invalid member id in the request.')
+  require(memberId !== '' &&
+    memberId.length <= MAX_MEMBER_ID_LENGTH, `The member id must have 1 to ${MAX_MEMBER_ID_LENGTH} characters.`)
   require(memberId.trim() !== '', "MemberId can't be empty.")
   require(groupId.trim() !== '', "GroupId can't be empty.")
   require(rackId?.trim() !== '', "RackId can't be empty.")
