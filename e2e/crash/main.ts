@@ -27,7 +27,7 @@ import { compactedTopic } from './keyed-load.ts'
 import { KillMoments } from './kill-moments.ts'
 import { allTopics } from './load.ts'
 import { Loads } from './loads.ts'
-import { type CrashOptions, parseOptions, usage } from './options.ts'
+import { type CrashOptions, parseOptions, usage } from '../lib/seeded-suite.ts'
 import { readBack } from './read-back.ts'
 import { transfersTopic } from './transfers.ts'
 
