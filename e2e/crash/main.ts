@@ -4,7 +4,7 @@
  * After restarts and at the end every promise made is compared with what the broker says (see loads.ts), and Kafka's
  * DumpLogSegments judges the files.
  */
-import { readdirSync, rmSync } from 'node:fs'
+import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { randomInt, SeededRandom } from '../../common/random.ts'
@@ -16,8 +16,6 @@ import { KafkaTools } from '../kafka/tools.ts'
 import { type BrokerProcess, chosenBrokerKind } from '../lib/broker.ts'
 import { createBroker } from '../lib/create-broker.ts'
 import { dumpLogFiles } from '../lib/dump-log.ts'
-import { makeRunFolder } from '../lib/paths.ts'
-import { MissingRequirementError } from '../../scripts/launchers/requirements.ts'
 import { sleep, waitFor } from '../../common/testing/wait.ts'
 import { positionsTopic } from './committers.ts'
 import { findCoordinator } from './coordinator.ts'
@@ -27,12 +25,9 @@ import { compactedTopic } from './keyed-load.ts'
 import { KillMoments } from './kill-moments.ts'
 import { allTopics } from './load.ts'
 import { Loads } from './loads.ts'
-import { type CrashOptions, parseOptions, usage } from '../lib/seeded-suite.ts'
+import { runSuite, type SuiteOptions } from '../lib/seeded-suite.ts'
 import { readBack } from './read-back.ts'
 import { transfersTopic } from './transfers.ts'
-
-/** How many violations are printed. */
-const shownViolations = 20
 
 /** How soon after a restart a producer must get an acknowledgement. */
 const progressTimeoutMs = 60_000
@@ -47,7 +42,8 @@ const compactedTopics = [compactedTopic.topic, offsetsTopic.topic, '__transactio
 const leaders = Object.fromEntries([...madeTopics, offsetsTopic].map(({ topic, partitions }) => [topic, partitions]))
 
 /** @returns what is wrong; nothing when all promises were kept */
-async function runCrashes(options: CrashOptions, folder: string): Promise<string[]> {
+async function runCrashes(options: SuiteOptions, folder: string): Promise<string[]> {
+  console.log(`target: ${chosenBrokerKind()}`)
   const clients = findClients()
   const tools = await KafkaTools.open()
   const broker = await createBroker(chosenBrokerKind(), tools, { folder, config: brokerConfig(options) })
@@ -69,7 +65,7 @@ async function runCrashes(options: CrashOptions, folder: string): Promise<string
 }
 
 async function crashUnderLoad(
-  options: CrashOptions,
+  options: SuiteOptions,
   broker: BrokerProcess,
   loads: Loads,
   tools: KafkaTools,
@@ -96,7 +92,7 @@ async function crashUnderLoad(
   }
 }
 
-function brokerConfig(options: CrashOptions): Record<string, string> {
+function brokerConfig(options: SuiteOptions): Record<string, string> {
   return {
     'log.retention.check.interval.ms': '1000',
     'log.segment.delete.delay.ms': '1000',
@@ -120,7 +116,11 @@ function brokerConfig(options: CrashOptions): Record<string, string> {
   }
 }
 
-async function killAgainAndAgain({ kills, seed }: CrashOptions, broker: BrokerProcess, loads: Loads): Promise<void> {
+async function killAgainAndAgain(
+  { length: kills, seed }: SuiteOptions,
+  broker: BrokerProcess,
+  loads: Loads,
+): Promise<void> {
   const random = new SeededRandom(seed)
   const moments = new KillMoments(random, {
     dataFolder: broker.dataFolder,
@@ -188,29 +188,9 @@ function isDefect(complaint: string): boolean {
   return !isCompacted || !/Non-consecutive|is followed by/.test(complaint)
 }
 
-async function main(): Promise<number> {
-  let options: CrashOptions
-  try {
-    options = parseOptions(process.argv.slice(2))
-  } catch (error) {
-    console.error(`${error instanceof Error ? error.message : String(error)}\n${usage}`)
-    return 2
-  }
-  const folder = makeRunFolder('crash')
-  console.log(`seed ${options.seed}, ${options.kills} kills, ${chosenBrokerKind()}, files in ${folder}`)
-  try {
-    const violations = await runCrashes(options, join(folder, 'broker'))
-    for (const violation of violations.slice(0, shownViolations)) console.error(`violation: ${violation}`)
-    if (violations.length > shownViolations) console.error(`... and ${violations.length - shownViolations} more`)
-    if (violations.length > 0) console.error(`run again with --seed ${options.seed}; the files are in ${folder}`)
-    else if (!options.keep) rmSync(folder, { recursive: true, force: true })
-    console.log(violations.length === 0 ? 'all promises kept' : `${violations.length} violations`)
-    return violations.length === 0 ? 0 : 1
-  } catch (error) {
-    console.error(error instanceof MissingRequirementError ? error.message : error)
-    console.error(`run again with --seed ${options.seed}; the files are in ${folder}`)
-    return 1
-  }
-}
-
-process.exitCode = await main()
+process.exitCode = await runSuite({
+  name: 'crash',
+  unit: 'kills',
+  defaultLength: 50,
+  run: (options, folder) => runCrashes(options, join(folder, 'broker')),
+})

@@ -3,8 +3,6 @@
  * processes are killed and frozen and links are cut, as a seed draws it. In the end every promise made is compared with what
  * the logs hold (e2e/crash/ledger.ts), and the replicas with one another.
  */
-import { rmSync } from 'node:fs'
-import { join } from 'node:path'
 import { SeededRandom } from '../../common/random.ts'
 import { Ledger } from '../crash/ledger.ts'
 import { allTopics, Load } from '../crash/load.ts'
@@ -16,12 +14,10 @@ import { clientTraits } from '../interop/world.ts'
 import { openJavaClients } from '../kafka/java-clients.ts'
 import { KafkaTools } from '../kafka/tools.ts'
 import { dumpLogFiles } from '../lib/dump-log.ts'
-import { makeRunFolder } from '../lib/paths.ts'
-import { MissingRequirementError } from '../../scripts/launchers/requirements.ts'
 import { sleep, waitFor } from '../../common/testing/wait.ts'
 import { BROKER_COUNT, Cluster } from './cluster.ts'
 import { drawBroker, drawFault } from './faults.ts'
-import { parseOptions, usage, type RobustnessOptions } from './options.ts'
+import { runSuite, type SuiteOptions } from '../lib/seeded-suite.ts'
 import { compareReplicas } from './replicas.ts'
 
 const topics = [...allTopics, transfersTopic]
@@ -29,12 +25,11 @@ const internalTopics = ['__consumer_offsets', '__transaction_state'].map((topic)
   topic,
   partitions: BROKER_COUNT,
 }))
-const shownViolations = 20
 /** How long after all is well again producers may take to get an acknowledgement, and replicas to be in sync. */
 const recoveryTimeoutMs = 60_000
 
 /** @returns what is wrong; nothing when all promises were kept */
-async function run(options: RobustnessOptions, folder: string): Promise<string[]> {
+async function run(options: SuiteOptions, folder: string): Promise<string[]> {
   const clients = findClients()
   const tools = await KafkaTools.open()
   const cluster = await Cluster.start(folder, {
@@ -98,7 +93,7 @@ async function goWrong(
   ledger: Ledger,
   load: Load,
   transfers: Transfers,
-  { seed, seconds }: RobustnessOptions,
+  { seed, length: seconds }: SuiteOptions,
 ): Promise<void> {
   const random = new SeededRandom(seed)
   const endMs = performance.now() + seconds * 1000
@@ -137,29 +132,4 @@ async function progress(ledger: Ledger, load: Load): Promise<void> {
   })
 }
 
-async function main(): Promise<number> {
-  let options: RobustnessOptions
-  try {
-    options = parseOptions(process.argv.slice(2))
-  } catch (error) {
-    console.error(`${error instanceof Error ? error.message : String(error)}\n${usage}`)
-    return 2
-  }
-  const folder = makeRunFolder('robustness')
-  console.log(`seed ${options.seed}, ${options.seconds} s of faults, files in ${folder}`)
-  try {
-    const violations = await run(options, join(folder, 'cluster'))
-    for (const violation of violations.slice(0, shownViolations)) console.error(`violation: ${violation}`)
-    if (violations.length > shownViolations) console.error(`... and ${violations.length - shownViolations} more`)
-    if (violations.length > 0) console.error(`run again with --seed ${options.seed}; the files are in ${folder}`)
-    else if (!options.keep) rmSync(folder, { recursive: true, force: true })
-    console.log(violations.length === 0 ? 'all promises kept' : `${violations.length} violations`)
-    return violations.length === 0 ? 0 : 1
-  } catch (error) {
-    console.error(error instanceof MissingRequirementError ? error.message : error)
-    console.error(`run again with --seed ${options.seed}; the files are in ${folder}`)
-    return 1
-  }
-}
-
-process.exitCode = await main()
+process.exitCode = await runSuite({ name: 'robustness', unit: 'seconds', defaultLength: 1800, run })
