@@ -3,8 +3,9 @@ import { findCoordinatorApi } from '../../broker/protocol/messages/10-find-coord
 import { offsetCommitApi } from '../../broker/protocol/messages/08-offset-commit.ts'
 import { offsetFetchApi } from '../../broker/protocol/messages/09-offset-fetch.ts'
 import { sleep, waitFor } from '../../common/testing/wait.ts'
+import { GroupLedger, type Protocol } from '../crash/group-ledger.ts'
+import { ClassicMember, ConsumerMember, type GroupMember } from '../crash/group-member.ts'
 import type { Contestant } from './contestants.ts'
-import { areOfOneMind, ClassicMember, ConsumerMember, type Member, type Membership } from './group-members.ts'
 import { Load } from './load.ts'
 import { processCpuSeconds, residentBytes } from './machine.ts'
 import type { Metric, Outcome } from './measure.ts'
@@ -19,6 +20,13 @@ const COMMITTING_GROUPS = 100
 const MEMBERS = 100
 /** Two for each member. */
 const REBALANCED_PARTITIONS = 200
+const MEMBERSHIP = {
+  partitions: REBALANCED_PARTITIONS,
+  heartbeatMs: 100,
+  sessionTimeoutMs: 30_000,
+  rebalanceTimeoutMs: 60_000,
+  isBrief: true,
+}
 
 const rebalanceTime = { unit: 'ms', better: 'lower' } as const satisfies Partial<Metric>
 
@@ -80,53 +88,41 @@ async function commitOnce(contestant: Contestant, seconds: number): Promise<Outc
 
 /** A group of a hundred starts at once, one more comes, one goes. */
 export async function rebalance(bench: Bench): Promise<void> {
-  const kinds = [
-    ['classic protocol', ClassicMember],
-    ['consumer protocol', ConsumerMember],
-  ] as const
-  for (const [kind, memberClass] of kinds) {
-    const what = `rebalance of ${MEMBERS} members, ${kind}`
+  for (const protocol of ['classic', 'consumer'] as const) {
+    const what = `rebalance of ${MEMBERS} members, ${protocol} protocol`
     await bench.recorder.inTurn('rebalance', what, bench.options.rounds, bench.running, (contestant) =>
-      rebalanceOnce(contestant, (client, membership) => new memberClass(client, membership)),
+      rebalanceOnce(contestant, protocol),
     )
   }
 }
 
-async function rebalanceOnce(
-  contestant: Contestant,
-  createMember: (client: WireClient, membership: Membership) => Member,
-): Promise<Outcome> {
+async function rebalanceOnce(contestant: Contestant, protocol: Protocol): Promise<Outcome> {
   const cpuBefore = process.cpuUsage()
   const topic = await contestant.createTopic('rebalance', REBALANCED_PARTITIONS)
-  const membership = { groupId: `bench-rebalance-${groupNumber++}`, topic, partitions: REBALANCED_PARTITIONS }
-  await findCoordinators(contestant, [membership.groupId])
-  const clients: WireClient[] = []
-  for (let count = 0; count <= MEMBERS; count++) clients.push(await WireClient.connect(contestant.broker))
-  const all = clients.map((client) => createMember(client, membership))
-  const failed = Promise.withResolvers<never>()
-  const isEnded: Promise<void>[] = []
-  const run = (members: readonly Member[]): void => {
-    for (const member of members) isEnded.push(member.run().catch(failed.reject))
+  const ledger = new GroupLedger(`bench-rebalance-${groupNumber++}`, protocol)
+  await findCoordinators(contestant, [ledger.group])
+  const Member = protocol === 'classic' ? ClassicMember : ConsumerMember
+  const newMember = (): GroupMember => new Member(contestant.broker, ledger, { ...MEMBERSHIP, topic })
+  const [last, others] = [newMember(), Array.from({ length: MEMBERS }, newMember)]
+  const all = [...others, last]
+  const run = (members: readonly GroupMember[]): void => {
+    for (const member of members) void member.run()
   }
-  const [last] = all.slice(-1)
-  if (last === undefined) throw new Error('no members')
-  const others = all.slice(0, -1)
-  const timed = async (members: readonly Member[], trigger: () => Promise<void> | void): Promise<number> => {
+  const timed = async (members: readonly GroupMember[], trigger: () => Promise<void> | void): Promise<number> => {
     const startedMs = performance.now()
     await trigger()
-    const isDone = (): number | undefined =>
-      areOfOneMind(members, membership.partitions) ? performance.now() - startedMs : undefined
-    return await Promise.race([
-      waitFor(`${members.length} members to be of one mind`, 120_000, isDone, 2),
-      failed.promise,
-    ])
+    const isDone = (): number | undefined => {
+      if (ledger.violations.length > 0) throw new Error(ledger.violations.join('; '))
+      return areOfOneMind(members) ? performance.now() - startedMs : undefined
+    }
+    return await waitFor(`${members.length} members to be of one mind`, 120_000, isDone, 2)
   }
   try {
+    for (const member of all) await member.connect()
     const startMs = await timed(others, () => run(others))
     const joinMs = await timed(all, () => run([last]))
     const leaveMs = await timed(others, () => last.leave())
     for (const member of others) await member.leave()
-    await Promise.all(isEnded)
     const { user, system } = process.cpuUsage(cpuBefore)
     return {
       toolCpuSeconds: (user + system) / 1e6,
@@ -137,9 +133,18 @@ async function rebalanceOnce(
       ],
     }
   } finally {
-    for (const client of clients) await client.close()
+    for (const member of all) await member.kill()
     await contestant.deleteTopic(topic)
   }
+}
+
+/** All say that they have ended the same rebalance, and each partition is with one of them, in fair shares. */
+function areOfOneMind(members: readonly GroupMember[]): boolean {
+  const epoch = members[0]?.view.epoch
+  const leastShare = Math.floor(REBALANCED_PARTITIONS / members.length)
+  if (epoch === 0 || members.some(({ view }) => view.epoch !== epoch || view.owned.length < leastShare)) return false
+  const owned = members.flatMap(({ view }) => view.owned)
+  return owned.length === REBALANCED_PARTITIONS && new Set(owned).size === REBALANCED_PARTITIONS
 }
 
 const OFFSETS_TOPICS = 10

@@ -4,7 +4,7 @@ import type { Address } from '../bench/wire-client.ts'
 import { sleep, waitFor } from '../../common/testing/wait.ts'
 import { describeGroup } from './coordinator.ts'
 import { GroupLedger, type Protocol, whyUnsettled } from './group-ledger.ts'
-import { ClassicMember, ConsumerMember, type GroupMember, type Subscription } from './group-member.ts'
+import { ClassicMember, ConsumerMember, type GroupMember } from './group-member.ts'
 
 export const membersTopic = { topic: 'crash-members', partitions: 6, config: {} } as const
 
@@ -15,6 +15,11 @@ const groups: readonly (readonly [group: string, protocol: Protocol])[] = [
   ['members-consumer-2', 'consumer'],
 ]
 
+/** Short, so that groups miss their dead soon. */
+export const sessionTimeoutMs = 1000
+export const heartbeatMs = 150
+const subscription = { ...membersTopic, sessionTimeoutMs, heartbeatMs, rebalanceTimeoutMs: 5000 }
+
 const maxMembers = 4
 
 /** How soon after a restart a group that nobody joins or leaves must be stable. */
@@ -24,16 +29,13 @@ export class GroupChurn {
   readonly counts = { joined: 0, left: 0, killed: 0, settled: 0, totalMs: 0, longestMs: 0 }
   readonly #groups: ChurningGroup[]
 
-  constructor(address: Address, topicId: string, seed: number) {
-    const { topic, partitions } = membersTopic
-    const subscription = { topic, topicId, partitions }
+  constructor(address: Address, seed: number) {
     this.#groups = groups.map(
       ([group, protocol], index) =>
         new ChurningGroup(
           new GroupLedger(group, protocol),
           protocol,
           address,
-          subscription,
           new SeededRandom(seed + index),
           this.counts,
         ),
@@ -77,7 +79,6 @@ class ChurningGroup {
   readonly ledger: GroupLedger
   readonly #protocol: Protocol
   readonly #address: Address
-  readonly #subscription: Subscription
   readonly #random: Random
   readonly #counts: { joined: number; left: number; killed: number }
   readonly #members = new Map<GroupMember, Promise<void>>()
@@ -91,14 +92,12 @@ class ChurningGroup {
     ledger: GroupLedger,
     protocol: Protocol,
     address: Address,
-    subscription: Subscription,
     random: Random,
     counts: { joined: number; left: number; killed: number },
   ) {
     this.ledger = ledger
     this.#protocol = protocol
     this.#address = address
-    this.#subscription = subscription
     this.#random = random
     this.#counts = counts
   }
@@ -157,7 +156,7 @@ class ChurningGroup {
 
   #add(): void {
     const Member = this.#protocol === 'classic' ? ClassicMember : ConsumerMember
-    const member = new Member(this.#address, this.ledger, this.#subscription)
+    const member = new Member(this.#address, this.ledger, subscription)
     this.#members.set(member, member.run())
     this.#counts.joined += 1
   }
@@ -175,6 +174,6 @@ class ChurningGroup {
     const views = [...this.#members.keys()].map(({ view }) => view)
     const described = await describeGroup(this.#address, this.ledger.group, this.#protocol, views)
     if (described.epoch !== undefined && views.length > 0) this.ledger.described(described.epoch, mark)
-    return whyUnsettled(views, described, this.#subscription.partitions)
+    return whyUnsettled(views, described, subscription.partitions)
   }
 }

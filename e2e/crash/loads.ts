@@ -31,14 +31,12 @@ export class Loads {
   readonly #groups: GroupChurn
   readonly #transfers: Transfers
 
-  /** `membersTopicId`: of the topic to which members of groups subscribe. */
   constructor(
     tools: KafkaTools,
     clients: InstalledClients,
     javaClients: JavaClients,
     broker: BrokerProcess,
     admin: InteropClient,
-    membersTopicId: string,
     seed: number,
   ) {
     this.#producers = new Load(tools, clients, broker.bootstrap, this.ledger)
@@ -46,7 +44,7 @@ export class Loads {
     this.#keyed = new KeyedLoad(clients, broker, admin, this.#keys, seed + 10)
     this.#churn = new TopicChurn(admin, new SeededRandom(seed + 1))
     this.#churn.start()
-    this.#groups = new GroupChurn(broker, membersTopicId, seed + 20)
+    this.#groups = new GroupChurn(broker, seed + 20)
     this.#groups.start()
     this.#transfers = new Transfers(javaClients, broker.bootstrap, seed + 30)
   }

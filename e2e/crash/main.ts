@@ -8,7 +8,7 @@ import { readdirSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { randomInt, SeededRandom } from '../../common/random.ts'
-import { type DescribedTopic, type InteropClient, WorkerClient } from '../interop/client.ts'
+import { type InteropClient, WorkerClient } from '../interop/client.ts'
 import { findClients } from '../interop/install-clients.ts'
 import { clientTraits } from '../interop/world.ts'
 import { openJavaClients } from '../kafka/java-clients.ts'
@@ -19,8 +19,7 @@ import { dumpLogFiles } from '../lib/dump-log.ts'
 import { sleep, waitFor } from '../../common/testing/wait.ts'
 import { positionsTopic } from './committers.ts'
 import { findCoordinator } from './coordinator.ts'
-import { membersTopic } from './group-churn.ts'
-import { heartbeatMs, sessionTimeoutMs } from './group-member.ts'
+import { heartbeatMs, membersTopic, sessionTimeoutMs } from './group-churn.ts'
 import { compactedTopic } from './keyed-load.ts'
 import { KillMoments } from './kill-moments.ts'
 import { allTopics } from './load.ts'
@@ -55,8 +54,7 @@ async function runCrashes(options: SuiteOptions, folder: string): Promise<string
     // Segments of the topic of offsets are to be compacted soon.
     await findCoordinator(broker, 'any')
     await admin.call('alterConfig', { topic: offsetsTopic.topic, key: 'segment.ms', value: '1500' })
-    const { topicId = '' } = await admin.call<DescribedTopic>('describeTopic', { topic: membersTopic.topic })
-    const loads = new Loads(tools, clients, await openJavaClients(tools), broker, admin, topicId, options.seed)
+    const loads = new Loads(tools, clients, await openJavaClients(tools), broker, admin, options.seed)
     return await crashUnderLoad(options, broker, loads, tools)
   } finally {
     await broker.kill().catch(() => undefined)
