@@ -18,8 +18,11 @@ jobs:
       # The gate installs Debian packages, and runs Kubernetes nodes in network namespaces.
       image: node:26-bookworm
       options: --privileged --init
-      # containerd cannot keep its overlay mounts on the container's own overlay file system.
-      volumes: [/var/lib/ottla-kubernetes-volume]
+      volumes:
+        # containerd cannot keep its overlay mounts on the container's own overlay file system.
+        - /var/lib/ottla-kubernetes-volume
+        # The runner has not loaded br_netfilter.
+        - /lib/modules:/lib/modules:ro
     env:
       OTTLA_KUBERNETES_STATE: /var/lib/ottla-kubernetes-volume/state
     steps:
@@ -28,11 +31,11 @@ jobs:
           # Some tests run earlier releases, which they take from the history.
           fetch-depth: 0
           persist-credentials: false
-      - name: Install Java and Maven
+      - name: Install Java, Maven and modprobe
         run: |
           git config --global --add safe.directory "$GITHUB_WORKSPACE"
           apt-get update
-          apt-get install --yes --no-install-recommends default-jdk-headless maven
+          apt-get install --yes --no-install-recommends default-jdk-headless maven kmod
       - uses: actions/setup-go@v6
         with:
           go-version: stable
