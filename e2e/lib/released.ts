@@ -21,14 +21,21 @@ export const FIRST_RELEASE: Release = {
   reportedVersion: '0.1.0',
   transactionVersion: 0,
 }
-export const LATEST_RELEASE: Release = {
+export const SECOND_RELEASE: Release = {
   version: '0.2.0',
   commit: 'c1a99f98061f039409c419c56500ab877d864224',
   reportedVersion: '0.1.0',
   transactionVersion: 2,
 }
+export const THIRD_RELEASE: Release = {
+  version: '0.3.0',
+  commit: 'dd745448de60fafd1a7e717d97d2d5034452def4',
+  reportedVersion: '0.3.0',
+  transactionVersion: 2,
+}
+export const LATEST_RELEASE = THIRD_RELEASE
 /** Oldest first. */
-export const RELEASES: readonly Release[] = [FIRST_RELEASE, LATEST_RELEASE]
+export const RELEASES: readonly Release[] = [FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE]
 
 /** Builds between 0.1.0 and 0.2.0 that users may run: one with transactions, and one with security and a journal too. */
 export const TRANSACTIONS_BUILD = '95fd64fecf17598f0e4a9436922294556b050fed'

@@ -19,7 +19,7 @@ import { KafkaTools } from '../kafka/tools.ts'
 import { freePort } from '../../common/testing/net.ts'
 import { OttlaBroker } from '../lib/ottla-broker.ts'
 import { makeRunFolder } from '../lib/paths.ts'
-import { JOURNAL_BUILD, LATEST_RELEASE, releasedCheckout } from '../lib/released.ts'
+import { JOURNAL_BUILD, releasedCheckout, RELEASES } from '../lib/released.ts'
 import { BROKER_CONFIG, eventuallyEqual } from './fixture.ts'
 
 const JOURNALED = Array.from({ length: 200 }, (_, index) => `record ${index}`)
@@ -28,9 +28,8 @@ const ACL = { principal: 'User:app', host: '*', operation: 3, permissionType: 3 
 const ACL_TOPIC = { resourceType: 2, resourceName: 'orders' }
 const LITERAL = 3
 
-describe(`a standalone upgrade of a secured broker from ${LATEST_RELEASE.version}, after kill -9`, () => {
-  defineTests(LATEST_RELEASE.commit)
-})
+for (const { version, commit } of RELEASES.slice(1))
+  describe(`a standalone upgrade of a secured broker from ${version}, after kill -9`, () => defineTests(commit))
 describe('a standalone upgrade of a secured broker from a build before 0.2.0, after kill -9', () => {
   defineTests(JOURNAL_BUILD)
 })

@@ -7,7 +7,7 @@ import { KafkaTools } from '../kafka/tools.ts'
 import { createBroker } from '../lib/create-broker.ts'
 import type { BrokerProcess, StartOptions } from '../lib/broker.ts'
 import { makeRunFolder } from '../lib/paths.ts'
-import { LATEST_RELEASE, releasedCheckout, RELEASES } from '../lib/released.ts'
+import { FIRST_RELEASE, releasedCheckout, RELEASES } from '../lib/released.ts'
 import { BROKER_CONFIG, eventuallyEqual, type Clients } from './fixture.ts'
 import { StoredState } from './fixtures.ts'
 import { transactionVersion } from './fixtures/transactions.ts'
@@ -54,7 +54,7 @@ for (const { release, ending, title } of RELEASES.flatMap((release) => ENDINGS.m
       })
     }
 
-    if (release === LATEST_RELEASE) {
+    if (release !== FIRST_RELEASE) {
       describe(`after a rollback to ${release.version}`, () => {
         before(async () => {
           await broker[ending]()
