@@ -875,7 +875,8 @@ export const BROKER_CONFIGS = {
     importance: 'medium',
     validator: atLeast(0),
     update: 'cluster-wide',
-    documentation: 'Known to tools that reset it; a broker has one log dir, so nothing moves between log dirs.',
+    documentation:
+      'No effect: a broker has one log directory. It is accepted because kafka-reassign-partitions resets it.',
   },
   'replica.fetch.backoff.ms': {
     type: 'int',

@@ -55,7 +55,7 @@ export const TOPIC_CONFIGS = {
     defaultValue: '9',
     importance: 'medium',
     validator: between(1, 17),
-    documentation: 'The level used when compression.type is lz4.',
+    documentation: 'No effect: the lz4 encoder has only one level.',
     synonyms: [{ name: 'compression.lz4.level' }],
   },
   'compression.type': {
@@ -95,7 +95,8 @@ export const TOPIC_CONFIGS = {
     defaultValue: '60000',
     importance: 'medium',
     validator: atLeast(0),
-    documentation: 'How long a removed segment stays on disk under another name before its files are deleted.',
+    documentation:
+      'How long the directory of a deleted replica stays on disk under another name. Unlike in Kafka, segments that retention or compaction removes are deleted at once.',
     synonyms: [{ name: 'log.segment.delete.delay.ms' }],
   },
   'flush.messages': {
@@ -112,7 +113,8 @@ export const TOPIC_CONFIGS = {
     defaultValue: MAX_LONG,
     importance: 'medium',
     validator: atLeast(0),
-    documentation: 'The longest time that appended records stay without an fsync, where flush.messages allows it.',
+    documentation:
+      'With flush.messages above 1, the age at which appended records are fsynced. It is checked once a second.',
     synonyms: [{ name: 'log.flush.interval.ms' }, { name: 'log.flush.scheduler.interval.ms' }],
   },
   'follower.replication.throttled.replicas': {
@@ -218,14 +220,15 @@ export const TOPIC_CONFIGS = {
     defaultValue: '1',
     importance: 'medium',
     validator: atLeast(1),
-    documentation: 'How many replicas must be in sync for a write with acks=all to be accepted.',
+    documentation:
+      'How many replicas must be in sync for a write with acks=all to be accepted, and for consumers to see new records. A partition with fewer replicas needs all of them.',
     synonyms: [{ name: 'min.insync.replicas' }],
   },
   preallocate: {
     type: 'boolean',
     defaultValue: 'false',
     importance: 'medium',
-    documentation: 'Whether the file of a new segment gets its full size at once.',
+    documentation: 'No effect: segment files always grow as records are appended.',
     synonyms: [{ name: 'log.preallocate' }],
   },
   'remote.log.copy.disable': {

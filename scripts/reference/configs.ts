@@ -9,7 +9,8 @@ import { code, codeList, page, prose, table } from './markdown.ts'
 export function configReference(): string {
   return page('Configs', 'config/', [
     "Configs have Kafka's names, types and bounds, and Ottla's own begin with `ottla.`. [Topics and configs](../use/topics.md) shows how to set them.\n" +
-      'A few [defaults differ from Kafka](../start/standalone.md#defaults-that-differ-from-kafka).',
+      'A few [defaults differ from Kafka](../start/standalone.md#defaults-that-differ-from-kafka). Those marked "No effect" are validated, stored and\n' +
+      'described, so that tools and manifests written for Kafka work, but change nothing.',
     '## Topic configs',
     'A topic without its own value takes that of the first listed broker config that is set.',
     configTable<TopicConfigDef>(TOPIC_CONFIGS, 'Broker config', ({ synonyms }) =>
@@ -33,8 +34,10 @@ export function configReference(): string {
       '[some of them as its own options](../start/standalone.md#use-your-kafka-configuration), and the same holds for the next table.',
     unsupportedTable(REFUSED),
     '## Ignored Kafka configs',
-    "A file or a Cluster's spec may hold these, and gets one warning. `kafka-configs --alter` rejects them.",
-    unsupportedTable(IGNORED),
+    "A file or a Cluster's spec may hold these, and gets one warning. `kafka-configs --alter` accepts them, but does not store or describe them.",
+    unsupportedTable(IGNORED.filter(({ isReadOnly }) => !isReadOnly)),
+    'These are ignored at the start too, but `kafka-configs --alter` rejects them, as it does in Kafka:',
+    unsupportedTable(IGNORED.filter(({ isReadOnly }) => isReadOnly)),
   ])
 }
 

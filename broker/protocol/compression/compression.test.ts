@@ -84,7 +84,6 @@ describe('compression', () => {
     const size = (type: CompressionType, level: number): number => compress(type, data, { [type]: level }).length
     assert.ok(size('gzip', 9) < size('gzip', 1))
     assert.ok(size('zstd', 19) < size('zstd', 1))
-    assert.ok(decompress('lz4', compress('lz4', data, { lz4: 17 }), LIMIT).equals(data))
   })
 
   it('reads concatenated streams, as Java does', () => {

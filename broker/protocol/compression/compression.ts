@@ -19,12 +19,10 @@ import { ZstdContext } from './zstd-context.ts'
 export const compressionTypes = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const
 export type CompressionType = (typeof compressionTypes)[number]
 
-/** `compression.gzip.level` and its siblings; absent = the codec's default. */
+/** `compression.gzip.level` and its siblings; absent = the codec's default. The lz4 encoder has one level. */
 export interface CompressionLevels {
   /** -1 (zlib's choice) or 1 to 9. */
   readonly gzip?: number
-  /** 1 to 17. Taken, and without effect: the native encoder has one level. */
-  readonly lz4?: number
   /** -131072 to 22. */
   readonly zstd?: number
 }

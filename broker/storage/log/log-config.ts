@@ -79,7 +79,6 @@ export function logConfigFrom(resolve: (key: string) => string): LogConfig {
       type: compressionTypeFrom(resolve('compression.type').trim()),
       levels: {
         gzip: integer('compression.gzip.level'),
-        lz4: integer('compression.lz4.level'),
         zstd: integer('compression.zstd.level'),
       },
     },
