@@ -65,11 +65,11 @@ export async function ensureClient(
 }
 
 function waitingFor(
-  kind: string,
+  kind: 'Topic' | 'User',
   object: { readonly metadata: { readonly name: string } } & Pick<Topic | User, 'status'>,
 ): NotReadyError {
   return new NotReadyError(
-    `${kind}NotReady`,
+    kind === 'Topic' ? 'TopicNotReady' : 'UserNotReady',
     `Waiting for ${kind} ${object.metadata.name}. ${readyCondition(object)?.message ?? ''}`.trim(),
   )
 }
