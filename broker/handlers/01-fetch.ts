@@ -148,6 +148,8 @@ function consumerParams(
     isReadCommitted: request.isolationLevel === 1,
     acceptsRegions: context.sendsRegions === true,
     isFollowerAllowed: context.apiVersion >= FIRST_VERSION_WITH_RACKS,
+    // The Reader of kafka-go sends such requests.
+    needsRecords: context.apiVersion < FIRST_VERSION_WITH_RACKS && plan.source.size === 1,
     preferredReplica: closestReplica(broker, request.rackId),
   }
 }

@@ -132,7 +132,12 @@ export class Copy implements TopicPartition {
       if (epoch > this.#leaderEpoch)
         this.#fail('a copy has local leader epochs', `has the epoch ${epoch} at ${baseOffset}`)
       if (!recordBatch.isValid(buffer, position)) this.#fail(SAME_RECORDS, `has a wrong CRC at ${baseOffset}`)
-      if (recordBatch.recordsCount(buffer, position) === 0) continue
+      if (recordBatch.recordsCount(buffer, position) === 0) {
+        const isFollowed = recordBatch.batchEnd(buffer, position) < buffer.length
+        if (isFollowed && baseOffset < (this.mirror.endOffset ?? Infinity))
+          this.#fail("only the last batch of a consumer's response is empty", `has an empty batch at ${baseOffset}`)
+        continue
+      }
       const batch = this.source.committedBatch(recordBatch.maxTimestamp(buffer, position))
       const isPastEnd = baseOffset >= (this.mirror.endOffset ?? Infinity)
       if (batch === undefined || !isCopyOf(batch, buffer, position)) {

@@ -247,6 +247,13 @@ const ROWS = [
     replace: '',
     mirroring: 'uncommittedSealing',
   },
+  {
+    name: 'M16: consumers get every empty batch',
+    file: 'broker/replication/fetch/read-copy.ts',
+    find: 'isLast || recordBatch.recordsCount(buffer, position) > 0',
+    replace: 'true',
+    mirroring: 'holesAfterFailover',
+  },
 ] as const
 
 export const MIRRORING_MUTATIONS = ROWS.map((row) => ({ ...row, brokers: 3, seeds: 5 }))

@@ -52,7 +52,7 @@ export class DelayedFetch implements PassListener, SourceWaiter {
   passed(pass: ReadPass): void {
     const source = this.#source
     const { minBytes, maxWaitMs, signal } = this.#params
-    if (!this.#mayWait || pass.sizeBytes >= minBytes || pass.isUrgent || !source.isOpenFor(signal)) {
+    if (!this.#mayWait || pass.newBytes >= minBytes || pass.isUrgent || !source.isOpenFor(signal)) {
       this.#done(pass)
       return
     }
@@ -108,15 +108,14 @@ export class DelayedFetch implements PassListener, SourceWaiter {
     if (!wanted.isAtEnd && this.#hasUrgentNews(replica, wanted)) return Infinity
     const params = this.#params
     const upperBoundOffset = upperBoundOf(replica, params)
+    const startOffset = Math.max(wanted.fetchOffset, wanted.gapEndOffset)
     const hasRecords =
-      upperBoundOffset > wanted.fetchOffset &&
-      params.isHeldBack?.(replica) !== true &&
-      !replica.log.needsDownload(wanted.fetchOffset)
+      upperBoundOffset > startOffset && params.isHeldBack?.(replica) !== true && !replica.log.needsDownload(startOffset)
     if (hasRecords && this.#minBytes === 1) return 1
     if (params.follower !== undefined && replica.highWatermark !== wanted.highWatermark)
       this.#lingerTimer ??= this.#dependencies.timers.schedule(params.follower.lingerMs, this.#complete)
     if (!hasRecords) return 0
-    return Math.min(wanted.maxBytes, replica.log.estimateBytesBetween(wanted.fetchOffset, upperBoundOffset))
+    return Math.min(wanted.maxBytes, replica.log.estimateBytesBetween(startOffset, upperBoundOffset))
   }
 
   #hasUrgentNews(changed: Partition, wanted: FetchPartition): boolean {

@@ -44,6 +44,8 @@ export class FetchPartition implements ReadWaiter {
   replica: Partition | undefined
   /** The last pass found the reader at the end, and nothing has changed since. */
   isAtEnd = false
+  /** The last pass found no record from the fetch offset up to here; -1: it met no such gap. */
+  gapEndOffset = -1
 
   constructor(source: FetchSource, topic: string, partition: number) {
     this.source = source
@@ -139,6 +141,7 @@ export class FetchSource {
   /** A pass is about to read from this replica, or has found none. */
   reading(wanted: FetchPartition, replica: Partition | undefined): void {
     wanted.isAtEnd = false
+    wanted.gapEndOffset = -1
     if (replica === wanted.replica) return
     unwatch(wanted)
     // While a pass was at the disk, the source may have closed or forgotten the partition.

@@ -21,6 +21,8 @@ export interface FetchParams {
   readonly isFollowerAllowed?: boolean
   /** Whether records may come as file regions. Not for a follower, which reads records that may yet be truncated. */
   readonly acceptsRegions?: boolean
+  /** Whether the client may be one that loses its position on a response of only empty batches (M16). */
+  readonly needsRecords?: boolean
   /** The replica that a client had better read from; undefined: this one. */
   readonly preferredReplica?: ((partition: Partition, fetchOffset: number) => number | undefined) | undefined
 }

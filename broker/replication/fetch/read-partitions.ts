@@ -8,6 +8,7 @@ import type { FetchPartition } from './fetch-source.ts'
 import { upperBoundOf, type FetchParams } from './fetch-types.ts'
 import type { Partition } from '../partition.ts'
 import type { ReadBudget, ReadGrant } from './read-budget.ts'
+import { isCopiedOffset, readCopy } from './read-copy.ts'
 
 export interface PassListener {
   passed(pass: ReadPass): void
@@ -21,6 +22,8 @@ export class ReadPass {
   /** In the order of the requested partitions. */
   readonly results: FetchPartitionResult[] = []
   sizeBytes = 0
+  /** Of those, the ones that can hold a record that is new to the reader. */
+  newBytes = 0
   /** Whether something must be told at once: an error, a diverging epoch, a follower's new log start. */
   isUrgent = false
   /** What the records lie in, and their share of the budget: to be released once they were sent. */
@@ -80,7 +83,7 @@ export class ReadPass {
     }
     const result = resultWithoutRecords(partition, request, params, this.#hasWaited)
     const maxBytes = Math.min(request.maxBytes, this.#grant.bytes - this.sizeBytes)
-    const minOneMessage = this.sizeBytes === 0
+    const minOneMessage = this.newBytes === 0
     if (result !== undefined || (maxBytes <= 0 && !minOneMessage)) {
       this.#take(request, result ?? resultOf(partition))
       return
@@ -101,13 +104,22 @@ export class ReadPass {
     const upperBoundOffset = upperBoundOf(partition, params)
     const options = { maxBytes, minOneMessage, upperBoundOffset, acceptsRegion: params.acceptsRegions, mayMiss: true }
     const { log } = partition
-    if (params.isReadCommitted && params.follower === undefined) log.readCommitted(request.fetchOffset, options, onRead)
+    if (params.follower === undefined && isCopiedOffset(partition.entry.mirror, request.fetchOffset)) {
+      void readCopy(log, request.fetchOffset, options, params).then(
+        ({ read, abortedTransactions, gapEndOffset = -1 }) => {
+          request.gapEndOffset = gapEndOffset
+          onRead(read, abortedTransactions)
+        },
+      )
+    } else if (params.isReadCommitted && params.follower === undefined)
+      log.readCommitted(request.fetchOffset, options, onRead)
     else log.read(request.fetchOffset, options, onRead)
   }
 
   #take(request: FetchPartition, result: FetchPartitionResult, mayWait = false): void {
     this.results.push(result)
     this.sizeBytes += result.sizeBytes
+    if (request.gapEndOffset < 0) this.newBytes += result.sizeBytes
     this.isUrgent ||=
       (result.errorCode !== ErrorCode.NONE && !mayWait) ||
       result.divergingEpoch !== undefined ||
