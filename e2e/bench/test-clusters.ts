@@ -116,8 +116,8 @@ async function compareCommands(bench: Bench, current: string, earlier: string): 
     median(starts.filter(({ checkout }) => checkout === wanted).map(({ startMs }) => startMs)) ?? NaN
   return [
     time('this checkout', medianOf(current)),
-    time('the earlier one', medianOf(earlier)),
-    share('relative to the earlier one', medianOf(current), medianOf(earlier)),
+    time('the baseline checkout', medianOf(earlier)),
+    share('relative to the baseline checkout', medianOf(current), medianOf(earlier)),
   ]
 }
 

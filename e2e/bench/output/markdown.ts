@@ -52,12 +52,15 @@ export function markdownReport(results: Results, plots: readonly Plot[]): string
   ])
 }
 
-/** Of the run's log, only what casts doubt on the figures. */
+/** Of the run's log, only what flatters Ottla. */
 export function manualSection(results: Results, plots: readonly Plot[]): string {
+  const unfinished = results.warmUps.filter(({ contestant, isSteady }) => contestant.startsWith('kafka') && !isSteady)
   return paragraphs([
     table(['Term', 'Meaning'], TERMS),
+    ...unfinished.map(
+      (warmUp) => `**On ${describeSetup(warmUp)}, Kafka was still warming up, so those ratios flatter Ottla.**`,
+    ),
     ...comparison(results, plots),
-    bullets(results.warmUps.filter(({ isSteady }) => !isSteady).map(describeWarmUp)),
   ])
 }
 

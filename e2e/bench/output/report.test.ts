@@ -120,17 +120,33 @@ describe('benchmark report', () => {
     using root = checkoutCopy()
     const results = fullRun()
     const warmUp = { contestant: 'kafka', brokers: 1, cpuSecondsPerGb: [9, 3], seconds: 60 } as const
-    results.warmUps.push({ ...warmUp, isSteady: true }, { ...warmUp, brokers: 3, isSteady: false })
+    results.warmUps.push(
+      { ...warmUp, isSteady: true },
+      { ...warmUp, brokers: 3, isSteady: false },
+      { ...warmUp, contestant: 'ottla', isSteady: false },
+    )
+    const slowest = results.cells.findIndex(({ cell }) => cell.partitions === 1000)
+    results.cells[slowest] = measured(allCells[slowest] ?? single, {
+      kafka: [500],
+      'kafka-fsync': [50],
+      'ottla-fsync': [150],
+      ottla: [550],
+    })
     await publish(results, root.path)
     const [readme = '', page = ''] = ['README.md', PAGE].map((path) => readFileSync(join(root.path, path), 'utf8'))
     for (const text of [readme, page])
-      assertIncludes(text, 'in both:** 3.00 and 3.00 times', 'fsyncs: 0.60 and 0.60 times')
+      assertIncludes(
+        text,
+        '| Defaults (only Ottla fsyncs) | 0.5× | 0.6× |\n| Neither fsyncs | 1.1× | 1.1× |\n| Both fsync | 3.0× | 3.0× |',
+        'with defaults is 0.3×, at 1,000 partitions on 1 broker.',
+        "25% of Kafka's memory on one broker, and 25% on three.",
+      )
     assertIncludes(page, '](../images/bench-cpu.svg)')
     assert.deepEqual(
       globSync('**/*.svg', { cwd: root.path }).sort(),
       ['cpu', 'latency', 'throughput'].map((name) => `docs/images/bench-${name}.svg`),
     )
-    assert.deepEqual(page.match(/Warm-up of [^:]*/g), ['Warm-up of Kafka, 3 brokers'])
+    assert.deepEqual(page.match(/On .* warming up|Warm-up of/g), ['On 3 brokers, Kafka was still warming up'])
     assert.doesNotMatch(page, /(?<!--)\b(target|aim|missed|contestant|cell|baseline|capped)s?\b/i)
   })
 

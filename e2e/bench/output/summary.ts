@@ -1,4 +1,6 @@
 /** The three ratios of Ottla to Kafka, over groups of workloads, and the headline that quotes them. */
+import assert from 'node:assert/strict'
+
 import { type Cell, describeSetup, isReadOnly } from '../matrix/cells.ts'
 import {
   type Comparison,
@@ -77,37 +79,32 @@ export function shareOfDisk({ cells }: Results, name: ContestantName): number {
 
 /** Throws if the run lacks one of its figures. */
 export function headline(results: Results): string {
-  const of = (each: Group, comparison: Comparison): string => {
+  const of = (each: Group, comparison: Comparison): number => {
     const value = groupRatio(results, each, comparison)
     if (Number.isNaN(value)) throw new Error(`the results lack a figure of the headline: ${each.title}`)
-    return value.toFixed(2)
+    return value
   }
-  const both = (define: (brokers: 1 | 3) => Group, comparison: Comparison): string =>
-    `${of(define(1), comparison)} and ${of(define(3), comparison)}`
-  const produce = (comparison: Comparison): string =>
-    `${both(allProduce, comparison)} times Kafka's rate (a fleet of small producers: ${both(fleet, comparison)}; ` +
-    `the worst workload: ${of(worst, comparison)})`
+  // Rounds vary too much for a second decimal.
+  const times = (value: number): string => `${value.toFixed(1)}×`
+  const row = (title: string, comparison: Comparison): string =>
+    `| ${[title, ...onBoth(allProduce).map((each) => times(of(each, comparison)))].join(' | ')} |`
+  const percent = (brokers: 1 | 3): string => `${(100 * of(resident(brokers), DEFAULTS)).toFixed(0)}%`
+  const worstRatio = of(worst, DEFAULTS)
+  const worstCell = results.cells.find(
+    (each) => produces(each.cell) && ratio(each, DEFAULTS, throughput) === worstRatio,
+  )
+  assert.ok(worstCell)
+  const partitions = worstCell.cell.partitions.toLocaleString('en-US')
   return [
-    `Beside a warm Apache Kafka ${results.kafkaVersion}, on one broker and on three, Ottla produces at:`,
+    `| Produce rate, relative to Kafka ${results.kafkaVersion} | 1 broker | 3 brokers |`,
+    '| --- | --: | --: |',
+    row('Defaults (only Ottla fsyncs)', DEFAULTS),
+    row('Neither fsyncs', WITHOUT_FSYNC),
+    row('Both fsync', WITH_FSYNC),
     '',
-    `- **With fsync in both:** ${produce(WITH_FSYNC)}.`,
-    `- **With each one's defaults**, where only Ottla fsyncs: ${produce(DEFAULTS)}.`,
-    `- **With fsync in neither:** ${produce(WITHOUT_FSYNC)}.`,
-    '',
-    `It reads at ${of(reads, DEFAULTS)} times Kafka's rate, and uses ${both(resident, DEFAULTS)} times its memory.`,
-    ...describeStart(results),
+    `These are means over several workloads. The worst case with defaults is ${times(worstRatio)}, at ${partitions} partitions on ${describeSetup(worstCell.cell)}.`,
+    `Under load, Ottla uses ${percent(1)} of Kafka's memory on one broker, and ${percent(3)} on three.`,
   ].join('\n')
-}
-
-function describeStart({ measurements }: Results): string[] {
-  const metrics = measurements
-    .filter(({ part, contestant }) => part === 'startup' && contestant === 'ottla-fsync')
-    .flatMap((measurement) => measurement.metrics)
-  const medianIn = (unit: string): number =>
-    spreadOf(metrics.filter((metric) => metric.unit === unit).map(({ value }) => value)).median
-  return metrics.length === 0
-    ? []
-    : [`It starts in ${medianIn('s').toFixed(1)} s with ${medianIn('MB').toFixed(0)} MB.`]
 }
 
 function minimum(values: readonly number[]): number {
