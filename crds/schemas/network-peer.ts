@@ -13,10 +13,12 @@ const requirement = object<LabelRequirement>('', {
 })
 
 function selector(description: string): Schema<LabelSelector> {
-  return object<LabelSelector>(description, {
+  const schema = object<LabelSelector>(description, {
     matchLabels: optional(map('Labels that must all match.', labelValue, ITEMS)),
     matchExpressions: optional(list('Requirements that must all hold.', requirement, ITEMS)),
   })
+  const url = 'https://kubernetes.io/docs/reference/kubernetes-api/common-definitions/label-selector/'
+  return { ...schema, kubernetesType: { name: 'LabelSelector', url } }
 }
 
 export function cidrs(description: string): Schema<readonly string[]> {

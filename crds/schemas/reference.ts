@@ -8,7 +8,7 @@ const HEAD = `# Resource reference
 All kinds have the API version \`${API_VERSION}\`; \`kubectl explain\` shows the same descriptions, and \`kubectl get ottla\` lists all
 Ottla resources. Fields in **bold** are required.
 
-For examples, see [Installing on Kubernetes](../start/kubernetes.md).
+For examples, see [Installing on Kubernetes](../start/kubernetes.md). [Condition reasons](conditions.md) explains \`status.conditions\`.
 `
 
 /** The page for users, in Markdown. */
@@ -44,11 +44,12 @@ function rows(path: string, schema: AnySchema): string[] {
     const shown = isRequired ? `**\`${at}\`**` : `\`${at}\``
     const row = `| ${shown} | ${typeWords(field)} | ${cell(field)} |`
     // All conditions have the same fields, in every kind of Kubernetes'.
-    return name === 'conditions' ? [row] : [row, ...rows(at, field)]
+    return name === 'conditions' || field.kubernetesType !== undefined ? [row] : [row, ...rows(at, field)]
   })
 }
 
-function typeWords({ type, items, values, enum: options, writtenAs }: AnySchema): string {
+function typeWords({ type, items, values, enum: options, writtenAs, kubernetesType }: AnySchema): string {
+  if (kubernetesType !== undefined) return `[${kubernetesType.name}](${kubernetesType.url})`
   if (writtenAs !== undefined) return writtenAs.join(' or ')
   if (options !== undefined) return options.map((option) => `\`${option}\``).join(', ')
   if (items !== undefined) return `list of ${typeWords(items)}`

@@ -19,6 +19,8 @@ export interface AnySchema {
   readonly fieldsForServer?: readonly string[]
   /** An object whose fields are another's business. */
   readonly isOpen?: true
+  /** A type of Kubernetes, which the field reference links to instead of listing its fields. */
+  readonly kubernetesType?: { readonly name: string; readonly url: string }
   readonly items?: AnySchema
   readonly enum?: readonly string[]
   readonly pattern?: RegExp
