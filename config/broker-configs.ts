@@ -674,7 +674,8 @@ export const BROKER_CONFIGS = {
     // What the topic itself takes: a smaller value would be refused each time that a client asks for its coordinator.
     validator: TOPIC_CONFIGS['segment.bytes'].validator,
     update: 'read-only',
-    documentation: 'The segment size of __consumer_offsets; small, so that compaction and loading are quick.',
+    documentation:
+      'The segment.bytes that __consumer_offsets is created with; small, so that compaction and loading are quick.',
   },
   'ottla.connection.max.requests': {
     type: 'int',

@@ -64,7 +64,7 @@ stops and starts each by itself.
   --schema-registry URL
                        the registry whose schemas the console decodes records with; for a login, set
                        OTTLA_SCHEMA_REGISTRY_USERNAME and OTTLA_SCHEMA_REGISTRY_PASSWORD; for a CA or a login in files, use
-                       schemaRegistry in the config file, or OTTLA_SCHEMA_REGISTRY (docs/start/standalone.md)
+                       schemaRegistry in the config file, or OTTLA_SCHEMA_REGISTRY (docs/use/schemas.md)
   --brokers N          how many brokers to run (default 1); with 3 or more, topics get 3 replicas, 2 of them in sync
                        at least for acks=all (default.replication.factor, min.insync.replicas)
   --set KEY=VALUE      a broker config by Kafka's name, such as log.retention.hours=24; may be repeated (or --override)

@@ -81,7 +81,7 @@ describe('groups of the consumer protocol (KIP-848)', () => {
   for (const client of fullClients) {
     it(`${client}: a static member comes back; one that was killed only after its session`, async () => {
       await TestGroup.use(`consumer-static-${client}`, 6, async (group) => {
-        // A successor has to start within the session, and on a busy machine a JVM takes longer than the usual one.
+        // A successor has to start within the session timeout, and on a busy machine a JVM takes longer than this suite's 6 s.
         const session = ['--add-config', 'consumer.session.timeout.ms=25000']
         await tool('kafka-configs', '--alter', '--entity-type', 'groups', '--entity-name', group.id, ...session)
         await group.write(5)
