@@ -38,6 +38,7 @@ import type { ApiHandler } from './network/api-handler.ts'
 import { registerBroker } from './lifecycle/broker-lifecycle.ts'
 import type { BrokerContext } from './handlers/support/broker-context.ts'
 import { ConfigAdmin } from './admin/config-admin.ts'
+import { checkVolumeAge } from './lifecycle/older-volume.ts'
 import { controlledShutdown } from './lifecycle/controlled-shutdown.ts'
 import { FetchSessionCache } from './handlers/support/fetch-session.ts'
 import { withConsoleQueries, type AnswerConsoleQuery } from './handlers/support/console-query.ts'
@@ -365,6 +366,7 @@ export class Broker {
     if (this.access === undefined) refuseIfSecured(this.metadata.cluster?.spec.features?.[SECURITY_VERSION])
     else if (securityLevel < SECURED) await this.features.markVolume({ [SECURITY_VERSION]: SECURED })
     await this.access?.credentials.start()
+    await checkVolumeAge(brokerId, this.logs, this.metadata, this.#dependencies)
     const incarnation = randomUuid(random)
     this.#lease = this.#leaseKeeper(incarnation)
     this.#brokerEpoch = await registerBroker(
@@ -569,6 +571,7 @@ export class Broker {
               isDiskFull: this.logs.isBelowFloor,
               volume: { ...this.logs.volume, floorBytes: this.#options.config.get('ottla.disk.free.bytes.min') },
             },
+      volumeSequence: () => this.logs.sequence.text,
       heartbeatIntervalMs: config.get('broker.heartbeat.interval.ms'),
       sessionTimeoutMs: config.get('broker.session.timeout.ms'),
       onLost: onLeaseLost ?? throwUncaught,

@@ -166,6 +166,12 @@ export class BrokerNode {
     this.#disk = new MemoryDisk({ folders: ['/'], ...this.#diskOptions() })
   }
 
+  /** Its disk is replaced by a `copy` of an earlier one; the process has to have ended. */
+  restoreDisk(copy: MemoryDisk): void {
+    this.#world.trace.add(this.name, 'has an older copy of its disk')
+    this.#disk = copy.copy(this.#diskOptions())
+  }
+
   /** What a person does where logs failed, or the metadata went back: both ask for another start. */
   restartIfNeeded(): void {
     const isOlder = this.isStarted && this.#startedAtRestore < this.#world.store.restoreCount

@@ -13,7 +13,13 @@ import type { Logger } from '../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import { brokerObjectName } from '../../crds/types/broker.ts'
 import { encodeHealthReport, HEALTH_REPORT_ANNOTATION, type HealthReport } from '../../crds/rules/health-report.ts'
-import { leaseName, NO_HOLDER, UNHEALTHY_ANNOTATION, type LeaseSpec } from '../../crds/types/lease.ts'
+import {
+  leaseName,
+  NO_HOLDER,
+  UNHEALTHY_ANNOTATION,
+  VOLUME_SEQUENCE_ANNOTATION,
+  type LeaseSpec,
+} from '../../crds/types/lease.ts'
 import type { ObjectRef } from '../../crds/types/resource.ts'
 import { StoreError, type PatchOperation, type ResourceStore } from '../../store/resource-store.ts'
 import type { HealthProbe } from './health-probe.ts'
@@ -29,6 +35,8 @@ export interface LeaseKeeperOptions {
   readonly probe: Pick<HealthProbe, 'check'>
   /** Sent with each renewal; undefined until the broker serves. */
   readonly report?: () => HealthReport | undefined
+  /** Sent with each write of the annotations. */
+  readonly volumeSequence?: () => string
   /** `broker.heartbeat.interval.ms`. */
   readonly heartbeatIntervalMs: number
   /** `broker.session.timeout.ms`. */
@@ -94,6 +102,7 @@ export class LeaseKeeper {
       await store.patch('Lease', this.#ref, [
         { op: 'test', path: '/spec/holderIdentity', value: incarnation },
         { op: 'replace', path: '/spec/holderIdentity', value: NO_HOLDER },
+        this.#annotate({}),
       ])
     } catch (error) {
       if (!(error instanceof StoreError)) throw error
@@ -194,7 +203,7 @@ export class LeaseKeeper {
     const annotations = { [UNHEALTHY_ANNOTATION]: this.#nextSpec().renewTime }
     this.#isMarked = true
     try {
-      await this.#write([{ op: 'add', path: '/metadata/annotations', value: annotations }])
+      await this.#write([this.#annotate(annotations)])
     } catch (error) {
       if (error instanceof LeaseLostError) this.#end(error)
       else if (!(error instanceof StoreError)) throw error
@@ -207,10 +216,17 @@ export class LeaseKeeper {
     const renewal = { op: 'replace', path: '/spec/renewTime', value: renewTime } as const
     const report = this.#options.report?.()
     const value = report && { [HEALTH_REPORT_ANNOTATION]: encodeHealthReport(this.#options.incarnation, report) }
-    const annotation = { op: 'add', path: '/metadata/annotations', value: value ?? {} } as const
+    const annotation = this.#annotate(value ?? {})
     if (this.#isMarked || report !== undefined) await this.#write([renewal, annotation])
     else await this.#write([renewal])
     this.#isMarked = false
+  }
+
+  /** Replaces all annotations. */
+  #annotate(annotations: Readonly<Record<string, string>>): PatchOperation {
+    const sequence = this.#options.volumeSequence?.()
+    const value = { ...annotations, ...(sequence !== undefined && { [VOLUME_SEQUENCE_ANNOTATION]: sequence }) }
+    return { op: 'add', path: '/metadata/annotations', value }
   }
 
   /** Changes the Lease while it is held. Errors: StoreError for an outage, {@link LeaseLostError}. */

@@ -38,6 +38,7 @@ import { LogCleaner, type CleanerStats } from './log-cleaner/log-cleaner.ts'
 import { WorkerKernel } from './log-cleaner/worker-kernel.ts'
 import { LogTasks } from './log-tasks.ts'
 import { LostLogs, type Losses } from './recovery/lost-logs.ts'
+import { VolumeSequence } from './recovery/volume-sequence.ts'
 import { EarlyWrites } from './write/early-writes.ts'
 import { TailCache } from './write/tail-cache.ts'
 import type { UnifiedLog } from './log/unified-log.ts'
@@ -89,6 +90,7 @@ export class LogManager {
   readonly #cleanerCheckpoints: Coalesced
   #dir: LogDir | undefined
   #lostLogs: LostLogs | undefined
+  #sequence: VolumeSequence | undefined
   #failure: Error | undefined
   /** How many recovery points the running round of checkpoints has moved. */
   #round: { moved: number } | undefined
@@ -107,7 +109,11 @@ export class LogManager {
     this.#folderSync = new Coalesced(() => disk.syncFolder(options.folder))
     this.#recoveryPoints = new Coalesced(() => this.#writeCheckpoint('recoveryPoint'))
     this.#logStartOffsets = new Coalesced(() => this.#writeCheckpoint('logStartOffset'))
-    this.#highWatermarks = new Coalesced(() => this.#writeCheckpoint('highWatermark'))
+    this.#highWatermarks = new Coalesced(async () => {
+      await this.#writeCheckpoint('highWatermark')
+      if (this.#state !== 'new')
+        await this.sequence.advance(this.#logs.values().reduce((sum, log) => sum + log.nextOffset, 0))
+    })
     this.#cleanerCheckpoints = new Coalesced(() => this.#writeCheckpoint('cleanerCheckpoint'))
     this.#cleaner = new LogCleaner(
       {
@@ -272,6 +278,7 @@ export class LogManager {
     this.#dir = dir
     try {
       this.#lostLogs = await LostLogs.open(disk, folder)
+      this.#sequence = await VolumeSequence.open(disk, folder, dir.directoryId)
       await recoverJournal(this.#journalDirectory, this.#lostLogs, logger)
       await this.#loadAll(dir)
       this.#state = 'open'
@@ -407,6 +414,16 @@ export class LogManager {
   /** Logs that have lost what was durable, and of which the operator does not know yet. */
   get losses(): Losses {
     return this.#openLostLogs.losses
+  }
+
+  /** These logs may lack records, or be missing. Durable when it resolves. */
+  async noteLostTails(names: readonly string[]): Promise<void> {
+    await this.#openLostLogs.addTails(names)
+  }
+
+  get sequence(): VolumeSequence {
+    invariant(this.#sequence !== undefined, 'the log manager was opened')
+    return this.#sequence
   }
 
   /** The operator knows of the losses. */

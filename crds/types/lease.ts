@@ -24,6 +24,9 @@ export type Lease = Resource<'Lease', LeaseSpec, never>
  */
 export const UNHEALTHY_ANNOTATION = 'ottla.dev/unhealthy'
 
+/** `DIRECTORY_ID/NUMBER`: how far the holder's volume has got (docs/design/replication.md, R37). */
+export const VOLUME_SEQUENCE_ANNOTATION = 'ottla.dev/volume-sequence'
+
 /** What a Lease says once its holder has stopped in order. */
 export const NO_HOLDER = ''
 

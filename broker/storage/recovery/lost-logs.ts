@@ -43,6 +43,16 @@ export class LostLogs {
     const set = isWhole ? this.#logs : this.#tails
     if (set.has(name)) return
     set.add(name)
+    await this.#write()
+  }
+
+  /** As {@link add}, for the ends of many logs. */
+  async addTails(names: readonly string[]): Promise<void> {
+    for (const name of names) this.#tails.add(name)
+    await this.#write()
+  }
+
+  async #write(): Promise<void> {
     const written = this.#writing.then(() =>
       this.#disk.replaceFile(`${this.#folder}/${LOST_LOGS_FILE}`, JSON.stringify(this.losses)),
     )
