@@ -5,17 +5,10 @@ import type { Endpoint } from '../../crds/types/broker.ts'
 import type { Mirror } from '../../crds/types/mirror.ts'
 import type { PeerApi, PeerConnection, PeerNetwork } from '../peers/peer-network.ts'
 import { asSourceError, SourceError } from '../peers/source-error.ts'
-import { ErrorCode, errorInfo } from '../protocol/error-codes.ts'
-import { listOffsetsApi } from '../protocol/messages/02-list-offsets.ts'
-import { metadataApi, type MetadataResponse } from '../protocol/messages/03-metadata.ts'
+import { metadataApi } from '../protocol/messages/03-metadata.ts'
 import type { Decoded, Input, Message } from '../protocol/schema.ts'
 import type { MirrorContext } from './mirror-context.ts'
-
-export interface SourceMetadata {
-  readonly clusterId: string
-  /** By name. One that was asked for and cannot be described has an error code. */
-  readonly topics: ReadonlyMap<string, MetadataResponse['topics'][number]>
-}
+import { SourceMetadata } from './source-metadata.ts'
 
 interface Channel {
   readonly connection: PeerConnection
@@ -23,7 +16,6 @@ interface Channel {
   throttledUntilMs: number
 }
 
-export const LIST_OFFSETS = { ...listOffsetsApi, apiVersion: 7 }
 const METADATA_API = { ...metadataApi, apiVersion: 12 }
 const REQUEST_TIMEOUT_MS = 10_000
 const MAX_THROTTLE_MS = 60_000
@@ -65,7 +57,7 @@ export class SourceCluster {
       throw new SourceError('InvalidResponse', `the source reports more than ${MAX_BROKERS} brokers`)
     }
     this.#setBrokers(new Map(brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }])))
-    return { clusterId, topics: new Map(topics.map((topic) => [topic.name ?? '', topic])) }
+    return new SourceMetadata(clusterId, new Map(topics.map((topic) => [topic.name ?? '', topic])))
   }
 
   /** To a broker of the last {@link describe}, or to any. For responses without byte fields. */
@@ -147,14 +139,6 @@ export class SourceCluster {
 export function throttleMsOf(response: object): number {
   const { throttleTimeMs = 0 } = response as { throttleTimeMs?: number }
   return Math.min(Math.max(throttleTimeMs, 0), MAX_THROTTLE_MS)
-}
-
-/** For an error code that the source returned about `subject`, such as `orders-0`. */
-export function refusal(errorCode: number, subject: string): SourceError {
-  const { name } = errorInfo(errorCode)
-  const message = `the source returned ${name} for ${subject}`
-  if (name.endsWith('_AUTHORIZATION_FAILED')) return new SourceError('NotAuthorized', message)
-  return new SourceError(errorCode === ErrorCode.UNSUPPORTED_VERSION ? 'Unsupported' : 'SourceUnreachable', message)
 }
 
 function endpointOf(address: string): Endpoint {

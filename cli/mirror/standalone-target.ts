@@ -3,6 +3,7 @@ import { open, type FileHandle } from 'node:fs/promises'
 import { isMap, isSeq, parseDocument, Scalar, YAMLSeq } from 'yaml'
 import type { MirrorsView } from '../../broker/web/api/mirrors.ts'
 import { asError } from '../../common/as-error.ts'
+import { FileTooLargeError } from '../../common/read-limited.ts'
 import { authority } from '../../crds/rules/authority.ts'
 import { UsageError } from '../shared/errors.ts'
 import type { WebClient } from '../shared/web-client.ts'
@@ -45,10 +46,11 @@ export function standaloneTarget(client: WebClient, configPath: string | undefin
 
 /** In place, because a rename would lose the owner, a symbolic link or a container's mount of the file. */
 async function rewrite(file: FileHandle, edit: (text: string) => string): Promise<void> {
-  if ((await file.stat()).size > MAX_FILE_BYTES) throw new Error('it is larger than 1 MiB')
+  if ((await file.stat()).size > MAX_FILE_BYTES) throw new FileTooLargeError(MAX_FILE_BYTES)
   const before = await file.readFile()
   const after = Buffer.from(edit(new TextDecoder('utf-8', { fatal: true }).decode(before)))
-  if (after.length > MAX_FILE_BYTES) throw new Error('it would be larger than 1 MiB')
+  if (after.length > MAX_FILE_BYTES)
+    throw new Error(`with the promotion, ${new FileTooLargeError(MAX_FILE_BYTES).message}`)
   // Line ends are valid after either text. They claim the space first, so that a full disk leaves the old text whole.
   const padded = Buffer.alloc(Math.max(before.length, after.length), '\n')
   await writeAll(file, padded.subarray(before.length), before.length)

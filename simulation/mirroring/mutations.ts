@@ -94,16 +94,16 @@ const ROWS = [
   },
   {
     name: 'M6: the cluster id is not pinned',
-    file: 'broker/mirror/copy/copier.ts',
-    find: 'clusterId !== from.clusterId',
+    file: 'broker/mirror/source-metadata.ts',
+    find: 'this.clusterId !== from.clusterId',
     replace: 'false',
     mirroring: 'otherCluster',
   },
   {
     name: 'M6: offsets are copied from a recreated topic',
     file: 'broker/mirror/offsets/offset-round.ts',
-    find: ' && found?.topicId === from.topicId',
-    replace: '',
+    find: 'described.original(name, from)',
+    replace: 'described.topics.get(name)',
     mirroring: 'recreatedTopic',
   },
   {

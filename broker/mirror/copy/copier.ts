@@ -8,10 +8,10 @@ import type { TimerHandle } from '../../../common/timers.ts'
 import { TokenBucket } from '../../../common/token-bucket.ts'
 import type { MirrorProblem, TopicCopyReport } from '../../../crds/types/mirror.ts'
 import { SourceError } from '../../peers/source-error.ts'
-import { ErrorCode } from '../../protocol/error-codes.ts'
 import type { Partition } from '../../replication/partition.ts'
 import type { MirrorContext } from '../mirror-context.ts'
-import { refusal, type SourceCluster, type SourceMetadata } from '../source-cluster.ts'
+import type { SourceCluster } from '../source-cluster.ts'
+import type { SourceMetadata } from '../source-metadata.ts'
 import { topicReports } from './copy-report.ts'
 import type { FetchBudget } from './fetch-budget.ts'
 import { PartitionCopy } from './partition-copy.ts'
@@ -253,18 +253,11 @@ export class Copier implements FetcherOwner {
 
 function leaderOf(
   { from, partition, sourceLeaderEpoch }: PartitionCopy,
-  { clusterId, topics }: SourceMetadata,
+  metadata: SourceMetadata,
 ): { leaderId: number; leaderEpoch: number } | SourceError {
   const { topicName, key } = partition
-  if (clusterId !== from.clusterId) {
-    return new SourceError('SourceGone', `the source is not the cluster from which ${topicName} was copied`)
-  }
-  const topic = topics.get(topicName)
-  if (topic === undefined || topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
-    return new SourceError('SourceGone', `${topicName} was deleted on the source`)
-  }
-  if (topic.errorCode !== ErrorCode.NONE) return refusal(topic.errorCode, topicName)
-  if (topic.topicId !== from.topicId) return new SourceError('SourceGone', `${topicName} was recreated on the source`)
+  const topic = metadata.original(topicName, from)
+  if (topic instanceof SourceError) return topic
   const index = partition.partition
   const listed = topic.partitions[index]
   const found = listed?.partitionIndex === index ? listed : topic.partitions.find((p) => p.partitionIndex === index)

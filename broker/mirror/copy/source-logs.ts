@@ -2,15 +2,13 @@
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import { offsetForLeaderEpochApi } from '../../protocol/messages/23-offset-for-leader-epoch.ts'
 import { partitionKey } from '../../../crds/types/partition-slice.ts'
-import { LIST_OFFSETS, refusal, type SourceCluster } from '../source-cluster.ts'
+import { CONSUMER, EARLIEST, LATEST, listOffsets, type ListedOffsets } from '../list-offsets.ts'
+import { refusal } from '../refusal.ts'
+import type { SourceCluster } from '../source-cluster.ts'
 import type { PartitionCopy } from './partition-copy.ts'
 import { malformed } from './source-batches.ts'
 
 const EPOCH_END_API = { ...offsetForLeaderEpochApi, apiVersion: 4 }
-const EARLIEST = -2
-/** Until a new leader's high watermark has reached its epoch, this gets OFFSET_NOT_AVAILABLE (KIP-207). */
-const LATEST = -1
-const CONSUMER = -1
 
 /** Resolves with a function that gives the arguments for a copy's `resume`, or throws that partition's error. */
 export async function describeLogs(
@@ -18,8 +16,8 @@ export async function describeLogs(
   nodeId: number,
   copies: readonly PartitionCopy[],
 ): Promise<(copy: PartitionCopy) => Parameters<PartitionCopy['resume']>> {
-  const starts = await listOffsets(source, nodeId, copies, EARLIEST)
-  const ends = await listOffsets(source, nodeId, copies, LATEST)
+  const starts = await listSourceOffsets(source, nodeId, copies, EARLIEST)
+  const ends = await listSourceOffsets(source, nodeId, copies, LATEST)
   const withEpoch = new Set(copies.filter(({ epochToCheck }) => epochToCheck >= 0))
   const epochEnds = await listEpochEnds(source, nodeId, [...withEpoch])
   return (copy) => {
@@ -30,26 +28,18 @@ export async function describeLogs(
   }
 }
 
-async function listOffsets(
+export function listSourceOffsets(
   source: SourceCluster,
   nodeId: number,
   copies: readonly PartitionCopy[],
-  timestamp: number,
-): Promise<Map<string, { errorCode: number; offset: number }>> {
-  const { topics } = await source.send(nodeId, LIST_OFFSETS, {
-    replicaId: CONSUMER,
-    topics: byTopic(copies).map(([name, ofTopic]) => ({
-      name,
-      partitions: ofTopic.map(({ partition, sourceLeaderEpoch }) => ({
-        partitionIndex: partition.partition,
-        currentLeaderEpoch: sourceLeaderEpoch,
-        timestamp,
-      })),
-    })),
-  })
-  return new Map(
-    topics.flatMap(({ name, partitions }) => partitions.map((each) => [partitionKey(name, each.partitionIndex), each])),
-  )
+  timestamp: typeof EARLIEST | typeof LATEST,
+): Promise<ListedOffsets> {
+  const wanted = copies.map(({ partition, sourceLeaderEpoch }) => ({
+    name: partition.topicName,
+    partitionIndex: partition.partition,
+    currentLeaderEpoch: sourceLeaderEpoch,
+  }))
+  return listOffsets(source, nodeId, timestamp, wanted)
 }
 
 async function listEpochEnds(
@@ -60,7 +50,7 @@ async function listEpochEnds(
   if (copies.length === 0) return new Map()
   const { topics } = await source.send(nodeId, EPOCH_END_API, {
     replicaId: CONSUMER,
-    topics: byTopic(copies).map(([topic, ofTopic]) => ({
+    topics: [...Map.groupBy(copies, ({ partition }) => partition.topicName)].map(([topic, ofTopic]) => ({
       topic,
       partitions: ofTopic.map(({ partition, sourceLeaderEpoch, epochToCheck }) => ({
         partition: partition.partition,
@@ -72,10 +62,6 @@ async function listEpochEnds(
   return new Map(
     topics.flatMap(({ topic, partitions }) => partitions.map((each) => [partitionKey(topic, each.partition), each])),
   )
-}
-
-function byTopic(copies: readonly PartitionCopy[]): [string, PartitionCopy[]][] {
-  return [...Map.groupBy(copies, ({ partition }) => partition.topicName)]
 }
 
 function resultOf<Result extends { errorCode: number }>(results: ReadonlyMap<string, Result>, key: string): Result {

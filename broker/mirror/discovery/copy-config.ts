@@ -4,7 +4,8 @@ import { parseTopicConfig } from '../../../config/topic-configs.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import { describeConfigsApi, type DescribeConfigsResponse } from '../../protocol/messages/32-describe-configs.ts'
-import { refusal, type SourceCluster } from '../source-cluster.ts'
+import { refusal } from '../refusal.ts'
+import type { SourceCluster } from '../source-cluster.ts'
 
 type Config = Readonly<Record<string, string>>
 

@@ -7,6 +7,7 @@ import { LOCAL_NAMESPACE } from '../../../crds/types/resource.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import { TestCluster } from '../../testing/test-cluster.ts'
+import { SourceMetadata } from '../source-metadata.ts'
 import { Discovery, type DiscoverySource } from './discovery.ts'
 
 const SOURCE_CONFIG = { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'retention.bytes': '-1' }
@@ -44,7 +45,7 @@ describe('Discovery', () => {
         const each = Array.from({ length: partitions }, (_, partitionIndex) => ({ partitionIndex, leaderId: 1 }))
         return [name, { errorCode, topicId, partitions: each }] as const
       })
-      return Promise.resolve({ clusterId: 'source', topics: new Map(described) })
+      return Promise.resolve(new SourceMetadata('source', new Map(described) as never))
     },
     send: (_nodeId: unknown, _api: unknown, body: { resources?: { resourceName: string }[] }) => {
       onSend()

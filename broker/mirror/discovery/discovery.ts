@@ -11,10 +11,11 @@ import { SUCCESS, type AdminOutcome } from '../../admin/admin-outcome.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { MirrorContext } from '../mirror-context.ts'
-import type { SourceCluster, SourceMetadata } from '../source-cluster.ts'
+import type { SourceCluster } from '../source-cluster.ts'
+import { SourceMetadata, type SourceTopic } from '../source-metadata.ts'
 import { copyConfig, keepingAll, describeConfigs, type DescribedConfig } from './copy-config.ts'
 import { findSourceAdvances } from './source-advance.ts'
-import { isSelected, selectTopics, type SourceTopic } from './topic-selection.ts'
+import { isSelected, selectTopics } from './topic-selection.ts'
 
 export type DiscoveryContext = Pick<
   MirrorContext,
@@ -127,8 +128,8 @@ export class Discovery {
     // Configs are described by name. The retention of a successor must not delete the records of its predecessor (M6).
     const after = writes.size > 0 ? await this.#source.describe([...writes.keys()]) : described
     await forEachConcurrently([...writes], CONCURRENT_WRITES, async ([name, write]) => {
-      const isSame =
-        after.clusterId === described.clusterId && after.topics.get(name)?.topicId === followed.get(name)?.topicId
+      const ids = { clusterId: described.clusterId, topicId: followed.get(name)?.topicId ?? '' }
+      const isSame = !(after.original(name, ids) instanceof SourceError)
       if (!isSame || !this.#isResponsible() || revisionOf(this.#source.mirror) !== revisionOf(mirror)) {
         problems.set(name, { reason: 'InvalidTopic', message: 'the topic or the Mirror has just changed; retrying' })
         return
@@ -154,12 +155,13 @@ export class Discovery {
 
   /** The list of all topics omits those that the login may not describe, so names without a wildcard are asked for too. */
   async #describe({ spec }: Mirror): Promise<SourceMetadata> {
-    const { clusterId, topics } = await this.#source.describe(null)
+    const all = await this.#source.describe(null)
+    const { clusterId, topics } = all
     if (clusterId.length > MAX_CLUSTER_ID_LENGTH) throw new SourceError('InvalidResponse', 'the cluster id is too long')
     const missing = spec.topics.filter((name) => !name.includes('*') && !topics.has(name) && isSelected(spec, name))
-    if (missing.length === 0) return { clusterId, topics }
+    if (missing.length === 0) return all
     const named = await this.#source.describe([...new Set(missing)])
-    return { clusterId, topics: named.clusterId === clusterId ? new Map([...named.topics, ...topics]) : topics }
+    return named.clusterId === clusterId ? new SourceMetadata(clusterId, new Map([...named.topics, ...topics])) : all
   }
 
   /** Undefined if the copy is up to date. Errors: SourceError. */

@@ -1,12 +1,13 @@
 /** Finds records that the source has beyond the end of a promoted copy (M11). */
 import type { MirrorProblem } from '../../../crds/types/mirror.ts'
+import { partitionKey } from '../../../crds/types/partition-slice.ts'
 import type { MetadataCache } from '../../metadata/metadata-cache.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
-import { LIST_OFFSETS, refusal, type SourceCluster } from '../source-cluster.ts'
-import type { SourceTopic } from './topic-selection.ts'
-
-const LATEST = -1n
+import { LATEST, listOffsets } from '../list-offsets.ts'
+import { refusal } from '../refusal.ts'
+import type { SourceCluster } from '../source-cluster.ts'
+import type { SourceTopic } from '../source-metadata.ts'
 
 /** By topic name: `SourceAdvanced`, or why that could not be checked. */
 export async function findSourceAdvances(
@@ -25,26 +26,17 @@ export async function findSourceAdvances(
   const problems = new Map<string, MirrorProblem>()
   const advances = new Map<string, number>()
   const requests = [...Map.groupBy(partitions, ({ leaderId }) => leaderId)].map(async ([leaderId, led]) => {
-    const byName = Map.groupBy(led, ({ name }) => name)
-    const ends = new Map(led.map(({ name, partitionIndex, endOffset }) => [`${name} ${partitionIndex}`, endOffset]))
-    const topics = [...byName].map(([name, each]) => ({
-      name,
-      partitions: each.map(({ partitionIndex }) => ({ partitionIndex, timestamp: LATEST })),
-    }))
     try {
-      const response = await source.send(leaderId, LIST_OFFSETS, { replicaId: -1, topics })
-      for (const { name, partitions: results } of response.topics) {
-        for (const { partitionIndex, errorCode, offset } of results) {
-          const endOffset = ends.get(`${name} ${partitionIndex}`)
-          if (endOffset === undefined) continue
-          if (errorCode !== ErrorCode.NONE)
-            problems.set(name, refusal(errorCode, `partition ${partitionIndex}`).problem)
-          else if (offset > endOffset) advances.set(name, (advances.get(name) ?? 0) + offset - endOffset)
-        }
+      const listed = await listOffsets(source, leaderId, LATEST, led)
+      for (const { name, partitionIndex, endOffset } of led) {
+        const key = partitionKey(name, partitionIndex)
+        const { errorCode = ErrorCode.NONE, offset = -1 } = listed.get(key) ?? {}
+        if (errorCode !== ErrorCode.NONE) problems.set(name, refusal(errorCode, key).problem)
+        else if (offset > endOffset) advances.set(name, (advances.get(name) ?? 0) + offset - endOffset)
       }
     } catch (error) {
       if (!(error instanceof SourceError)) throw error
-      for (const name of byName.keys()) problems.set(name, error.problem)
+      for (const { name } of led) problems.set(name, error.problem)
     }
   })
   await Promise.all(requests)

@@ -9,10 +9,10 @@ import {
 } from '../../../crds/types/mirror.ts'
 import { isInternalTopic, topicNameProblem } from '../../../crds/types/topic.ts'
 import type { MetadataCache } from '../../metadata/metadata-cache.ts'
+import { SourceError } from '../../peers/source-error.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
-import { refusal, type SourceMetadata } from '../source-cluster.ts'
-
-export type SourceTopic = NonNullable<ReturnType<SourceMetadata['topics']['get']>>
+import { refusal } from '../refusal.ts'
+import type { SourceMetadata, SourceTopic } from '../source-metadata.ts'
 
 export interface Selection {
   /** The topics to create or to keep up to date, by name. */
@@ -45,22 +45,11 @@ export function selectTopics(mirror: Mirror, source: SourceMetadata, metadata: M
     if (copy?.origin.name === mirror.metadata.name) copies.set(name, copy)
   }
   for (const [name, { origin, isFollowing }] of copies) {
-    const topic = source.topics.get(name)
-    if (
-      topic?.errorCode === ErrorCode.NONE &&
-      topic.topicId === origin.topicId &&
-      source.clusterId === origin.clusterId
-    ) {
-      if (isFollowing) selection.followed.set(name, topic)
-      else if (isSelected(spec, name)) selection.promoted.set(name, topic)
-    } else if (isFollowing) {
-      const message = 'the source has deleted, recreated or hidden the topic'
-      const isGone = topic === undefined || topic.errorCode === ErrorCode.NONE || isUnknown(topic)
-      selection.problems.set(
-        name,
-        isGone ? { reason: 'SourceGone', message } : refusal(topic.errorCode, 'the topic').problem,
-      )
-    }
+    const topic = source.original(name, origin)
+    if (topic instanceof SourceError) {
+      if (isFollowing) selection.problems.set(name, topic.problem)
+    } else if (isFollowing) selection.followed.set(name, topic)
+    else if (isSelected(spec, name)) selection.promoted.set(name, topic)
   }
   const others = offered.filter(([name]) => !copies.has(name)).sort(([a], [b]) => (a < b ? -1 : 1))
   const room = Math.max(0, MAX_MIRRORED_TOPICS - copies.size)
@@ -90,7 +79,8 @@ function creationProblem(
   spec: MirrorSpec,
   metadata: MetadataCache,
 ): MirrorProblem | undefined {
-  if (isUnknown(topic)) return { reason: 'TopicNotFound', message: 'the source has no such topic' }
+  if (topic.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
+    return { reason: 'TopicNotFound', message: "the source has no such topic: correct the name in the Mirror's topics" }
   if (topic.errorCode !== ErrorCode.NONE) return refusal(topic.errorCode, 'the topic').problem
   const other = copyOf(name, metadata)
   if (other?.isFollowing === true) {
@@ -103,11 +93,12 @@ function creationProblem(
   }
   if (spec.promote?.some((promotion) => promotion.topic === name)) {
     // A promotion that was meant for an earlier copy would promote the new one, and perhaps while it is empty.
-    return { reason: 'ListedInPromote', message: 'to copy the topic, remove it from promote' }
+    return {
+      reason: 'ListedInPromote',
+      message: "the topic is in the Mirror's promote, so it is not created: remove it there to copy it",
+    }
   }
-  return TOPIC_ID.test(topic.topicId) ? undefined : { reason: 'Unsupported', message: 'the topic has no topic id' }
-}
-
-function isUnknown({ errorCode }: SourceTopic): boolean {
-  return errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+  if (TOPIC_ID.test(topic.topicId)) return undefined
+  const message = 'the topic has no topic id on the source: raise inter.broker.protocol.version there to 2.8 or later'
+  return { reason: 'Unsupported', message }
 }

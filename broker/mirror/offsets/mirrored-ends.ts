@@ -3,9 +3,7 @@ import { NO_LEADER, partitionKey, type PartitionEntry } from '../../../crds/type
 import type { TopicImage } from '../../metadata/metadata-cache.ts'
 import type { PeerPool } from '../../peers/peer-pool.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
-import { LIST_OFFSETS } from '../source-cluster.ts'
-
-const LATEST = -1
+import { LATEST, listOffsets } from '../list-offsets.ts'
 
 export interface DescribedTopic extends TopicImage {
   /** By partition. */
@@ -29,21 +27,13 @@ export async function mirroredEnds(
     }
   }
   const ask = async ([leader, led]: [number, typeof open]): Promise<void> => {
-    const wanted = [...Map.groupBy(led, ({ name }) => name)].map(([name, partitions]) => ({
-      name,
-      partitions: partitions.map(({ partitionIndex, sourceLeaderEpoch, entry }) => ({
-        partitionIndex,
-        currentLeaderEpoch: entry.leaderEpoch,
-        timestamp: LATEST,
-        mirroredTopicId: entry.topicId,
-        sourceLeaderEpoch,
-      })),
+    const wanted = led.map(({ entry, ...each }) => ({
+      ...each,
+      currentLeaderEpoch: entry.leaderEpoch,
+      mirroredTopicId: entry.topicId,
     }))
-    const response = await peers.send(leader, LIST_OFFSETS, { replicaId: -1, topics: wanted })
-    for (const { name, partitions } of response?.topics ?? []) {
-      for (const { partitionIndex, errorCode, offset } of partitions)
-        if (errorCode === ErrorCode.NONE) ends.set(partitionKey(name, partitionIndex), offset)
-    }
+    for (const [key, { errorCode, offset }] of await listOffsets(peers, leader, LATEST, wanted))
+      if (errorCode === ErrorCode.NONE) ends.set(key, offset)
   }
   await Promise.all([...Map.groupBy(open, ({ entry }) => entry.leader)].map(ask))
   return ends

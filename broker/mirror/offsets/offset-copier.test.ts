@@ -11,6 +11,7 @@ import { GroupHarness } from '../../coordinator/group/testing/group-harness.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { ListOffsetsRequest } from '../../protocol/messages/02-list-offsets.ts'
+import { SourceMetadata } from '../source-metadata.ts'
 import { OFFSET_COPY_INTERVAL_MS, OffsetCopier } from './offset-copier.ts'
 import { MAX_GROUPS } from './offset-round.ts'
 
@@ -56,14 +57,11 @@ class World {
         return mirror()
       },
       brokerIds: [1],
-      describe: () =>
-        this.#answer({
-          ...this.sourceIds,
-
-          topics: new Map([
-            ['t', { ...this.sourceIds, partitions: [{ partitionIndex: 0, leaderEpoch: this.sourceEpoch }] }],
-          ]),
-        }),
+      describe: () => {
+        const { clusterId, topicId } = this.sourceIds
+        const topic = { errorCode: 0, topicId, partitions: [{ partitionIndex: 0, leaderEpoch: this.sourceEpoch }] }
+        return this.#answer(new SourceMetadata(clusterId, new Map([['t', topic as never]])))
+      },
       send: (_nodeId: unknown, api: { request: { name: string } }, body: never) =>
         this.#answer(this.#respond(api.request.name, body)),
     }

@@ -23,6 +23,7 @@ import type { PeerPool } from '../../peers/peer-pool.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { SourceCluster } from '../source-cluster.ts'
+import { OTHER_CLUSTER } from '../source-metadata.ts'
 import { mirroredEnds, type DescribedTopic } from './mirrored-ends.ts'
 import { fetchOffsets, fetchShareOffsets, findCoordinators, listGroups, type SourceGroup } from './source-groups.ts'
 
@@ -114,8 +115,7 @@ export class OffsetRound {
     }
     const { clusterId } = await this.#source.describe([])
     for (const [name, { from }] of topics) if (from.clusterId !== clusterId) this.#incompleteTopics.add(name)
-    if (this.#incompleteTopics.size === topics.size)
-      throw new SourceError('SourceGone', 'the source is not the cluster from which the topics were copied')
+    if (this.#incompleteTopics.size === topics.size) throw new SourceError('SourceGone', OTHER_CLUSTER)
     const names = patterns.filter((pattern) => !pattern.includes('*'))
     add(names)
     if (names.length === patterns.length) return
@@ -158,11 +158,12 @@ export class OffsetRound {
     const described = await this.#source.describe(topics.map(({ name }) => name))
     for (const topic of topics) {
       const { name, from } = topic
-      const found = described.topics.get(name)
-      if (described.clusterId === from.clusterId && found?.topicId === from.topicId) {
+      const found = described.original(name, from)
+      if (found instanceof SourceError) this.#incompleteTopics.add(name)
+      else {
         const sourceLeaderEpochs = new Map(found.partitions.map((each) => [each.partitionIndex, each.leaderEpoch]))
         same.set(name, { ...topic, sourceLeaderEpochs })
-      } else this.#incompleteTopics.add(name)
+      }
     }
     return same
   }

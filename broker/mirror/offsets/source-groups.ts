@@ -5,7 +5,8 @@ import { offsetFetchApi, type OffsetFetchResponse } from '../../protocol/message
 import { findCoordinatorApi } from '../../protocol/messages/10-find-coordinator.ts'
 import { listGroupsApi } from '../../protocol/messages/16-list-groups.ts'
 import { describeShareGroupOffsetsApi } from '../../protocol/messages/90-describe-share-group-offsets.ts'
-import { refusal, type SourceCluster } from '../source-cluster.ts'
+import { refusal } from '../refusal.ts'
+import type { SourceCluster } from '../source-cluster.ts'
 
 type Source = Pick<SourceCluster, 'send'>
 export type SourceGroup = OffsetFetchResponse['groups'][number]
