@@ -164,7 +164,7 @@ const ROWS = [
     mirroring: 'groupOffsets',
   },
   {
-    name: 'M10: local commits are replaced',
+    name: 'M17: local commits are replaced',
     file: 'broker/coordinator/group/offsets/mirrored-offsets.ts',
     find: 'hasLocalCommit || ',
     replace: '',

@@ -1,5 +1,5 @@
 /**
- * Commits the offsets that a Mirror read from its source (docs/design/mirroring.md, M10).
+ * Commits the offsets that a Mirror read from its source (docs/design/mirroring.md, M10 and M17).
  *
  * Invariants:
  * - A group's offsets in a topic are left alone while a member subscribes to it, or one of them was committed here.

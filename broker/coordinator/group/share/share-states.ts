@@ -138,7 +138,7 @@ export class ShareStates {
   }
 
   /**
-   * Resets to the start offsets that a Mirror read from its source (docs/design/mirroring.md, M10). Members of other topics
+   * Resets to the start offsets that a Mirror read from its source (docs/design/mirroring.md, M18). Members of other topics
    * may stay: no leader has loaded a state that this replaces.
    */
   commitMirrored(groupId: string, topics: readonly MirroredTopicOffsets[]): Result<MirroredCommit> {
