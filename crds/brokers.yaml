@@ -5,7 +5,7 @@ metadata:
   name: brokers.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: b8a3d9c3c96f71ce
+    ottla.dev/definition: 721f0fffaeebe6d4
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -233,6 +233,26 @@ spec:
                               description: Offsets that the source deleted before they were copied, since the leaders started.
                               type: integer
                               format: int64
+                            openTransaction:
+                              description: One of the transactions that are open on the source.
+                              type: object
+                              required:
+                                - partition
+                                - producerId
+                                - firstOffset
+                              properties:
+                                partition:
+                                  description: Its partition.
+                                  type: integer
+                                  format: int64
+                                producerId:
+                                  description: Its producer id on the source.
+                                  type: integer
+                                  format: int64
+                                firstOffset:
+                                  description: Where it starts.
+                                  type: integer
+                                  format: int64
                             quietPartitions:
                               description: Those that are ready for a planned promotion.
                               type: integer

@@ -14,7 +14,8 @@ const MAX_TOPIC_BYTES = 500_000
 
 const TOO_MANY_PROBLEMS: MirrorProblem = {
   reason: 'TooManyTopics',
-  message: 'the Mirrors have too many topics to report on',
+  message:
+    "the Mirrors have too many topics for a broker's status, which holds about 4,000: promote some, or narrow the Mirrors' topics",
 }
 
 export function mirrorReports(running: Iterable<ReportingMirror>): Record<string, MirrorReport> {

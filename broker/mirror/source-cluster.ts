@@ -52,9 +52,13 @@ export class SourceCluster {
       topics: topicNames?.map((name) => ({ name })) ?? null,
       allowAutoTopicCreation: false,
     })
-    if (clusterId === null) throw new SourceError('Unsupported', 'the source has no cluster id')
+    if (clusterId === null)
+      throw new SourceError('Unsupported', 'the source has no cluster id: it must be Kafka 3.1 or later, or compatible')
     if (brokers.length > MAX_BROKERS) {
-      throw new SourceError('InvalidResponse', `the source reports more than ${MAX_BROKERS} brokers`)
+      throw new SourceError(
+        'InvalidResponse',
+        `the source reports more than ${MAX_BROKERS} brokers, which is a Mirror's limit`,
+      )
     }
     this.#setBrokers(new Map(brokers.map(({ nodeId, host, port }) => [nodeId, { host, port }])))
     return new SourceMetadata(clusterId, new Map(topics.map((topic) => [topic.name ?? '', topic])))
@@ -120,7 +124,11 @@ export class SourceCluster {
 
   #endpointOf(nodeId: number): Endpoint {
     const endpoint = this.#brokers.get(nodeId)
-    if (endpoint === undefined) throw new SourceError('SourceUnreachable', `the source has no broker ${nodeId}`)
+    if (endpoint === undefined)
+      throw new SourceError(
+        'SourceUnreachable',
+        `the source does not list its broker ${nodeId}; if this lasts, check that it runs`,
+      )
     return endpoint
   }
 

@@ -17,5 +17,9 @@ export class SourceError extends Error {
 
 export function asSourceError(error: Error): SourceError {
   if (error instanceof SourceError) return error
-  return new SourceError('SourceUnreachable', 'the connection to the source failed', { cause: error })
+  return new SourceError(
+    'SourceUnreachable',
+    'the connection to the source failed: check that it runs, and the network',
+    { cause: error },
+  )
 }

@@ -384,7 +384,10 @@ export class Partition {
     if (!this.isOnline) return failure(ErrorCode.KAFKA_STORAGE_ERROR)
     if (!this.isLeader) return failure(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     if (this.isReadOnly) {
-      return failure(ErrorCode.POLICY_VIOLATION, `${this.topicName} is a mirror, and read-only until it is promoted`)
+      return failure(
+        ErrorCode.POLICY_VIOLATION,
+        `${this.topicName} is a Mirror's copy, and read-only until it is promoted: see ottla mirror status`,
+      )
     }
     if (requiredAcks === -1 && this.isUnderMinIsr) {
       return failure(

@@ -16,6 +16,7 @@ import {
   type MirrorStatus,
   type OffsetCopyReport,
   type OffsetCopyStatus,
+  type OpenTransaction,
   type PartitionMirror,
   type Promotion,
   type PromotionBlocker,
@@ -139,6 +140,13 @@ const progress = {
   lag: optional(integer('The offsets that the copy is behind the source. Absent if unknown.')),
   caughtUpAt: optional(text("When the copy last had all of the source's records.")),
   lostOffsets: optional(integer('Offsets that the source deleted before they were copied, since the leaders started.')),
+  openTransaction: optional(
+    object<OpenTransaction>('One of the transactions that are open on the source.', {
+      partition: integer('Its partition.'),
+      producerId: integer('Its producer id on the source.'),
+      firstOffset: integer('Where it starts.'),
+    }),
+  ),
 }
 
 const offsetCopy = {

@@ -44,15 +44,28 @@ export const MIRRORED_TOPIC_STATES = ['NotCopied', 'Following', 'Stopped', 'Prom
 export const PROMOTION_BLOCKERS = {
   Problem: 'the problem of the topic or of its Mirror has to be fixed first',
   PartitionsMissing: 'not every partition of the source exists here yet',
-  NoReport: 'not every leader has compared its partitions with the source yet',
+  NoReport: "not every partition's leader has compared it with the source yet",
   Lagging: 'the copy is behind the source',
   OpenTransactions: 'the source has open transactions',
   SourceActive: 'the source has to stay unchanged for 30 s: stop its producers',
-  Sealing: 'the leaders are ending the copy',
+  Sealing: 'the partition leaders are ending the copy, which needs their in-sync replicas',
   GroupOffsets: 'the topic accepts writes, but the final group offsets are not copied yet',
 } as const
 
 export type PromotionBlocker = keyof typeof PROMOTION_BLOCKERS
+
+/** As the source knows it. */
+export interface OpenTransaction {
+  readonly partition: number
+  readonly producerId: number
+  readonly firstOffset: number
+}
+
+export function blockerMessage(blockedBy: PromotionBlocker, open: OpenTransaction | undefined): string {
+  if (blockedBy !== 'OpenTransactions' || open === undefined) return PROMOTION_BLOCKERS[blockedBy]
+  const { partition, producerId, firstOffset } = open
+  return `${PROMOTION_BLOCKERS[blockedBy]}, such as that of producer ${producerId} in partition ${partition} from offset ${firstOffset}: let the producer end it, wait for its transaction.timeout.ms, or abort it there with kafka-transactions`
+}
 
 export interface MirroredTopicStatus {
   readonly name: string
@@ -67,6 +80,8 @@ export interface MirroredTopicStatus {
   readonly lostOffsets?: number
   /** Also set if no promotion is requested. */
   readonly blockedBy?: PromotionBlocker
+  /** One of those that block it. */
+  readonly openTransaction?: OpenTransaction
   readonly problem?: MirrorProblem
 }
 
@@ -110,6 +125,8 @@ export const STOP_MESSAGES = {
   Diverged: 'the source no longer has the records that were copied, as after an unclean election',
   Stale: 'the source may have removed tombstones or transaction markers before they were copied',
 } as const
+
+export const STOP_REMEDY = 'Promote the topic by force, or delete its Topic to copy it again'
 
 /** Part of a partition's entry (M1). The operator writes `following` and `sealing`; the leader writes the rest. */
 export interface PartitionMirror extends MirroredFrom {
@@ -165,6 +182,8 @@ export interface TopicCopyReport {
   /** Those that have equalled the source for {@link QUIET_MS}, with no open transaction (M11). */
   readonly quietPartitions: number
   readonly openTransactions?: number
+  /** The oldest of one partition. */
+  readonly openTransaction?: OpenTransaction
   /** Offsets that the source deleted before they were copied, since this broker started (M8). */
   readonly lostOffsets?: number
   readonly problem?: MirrorProblem

@@ -122,6 +122,7 @@ describe('the copy of a partition', () => {
     const { source, log, run, report } = await start(batches)
     await run()
     assert.deepEqual([log.lastStableOffset, report()?.openTransactions], [0, 1])
+    assert.deepEqual(report()?.openTransaction, { partition: 0, producerId: 1, firstOffset: 0 })
     source.batches.push(marker(5, 1, 'COMMIT'))
     await run()
     assert.equal(log.lastStableOffset, 6)
@@ -260,6 +261,12 @@ describe('the copy of a partition', () => {
       assert.deepEqual([report()?.problem, log.nextOffset], [undefined, 3])
     })
   }
+
+  it('names the partition and offset of a record in an old format, and the cure', async () => {
+    const { run, report } = await start([at(0, 2), damaged((bytes) => (bytes[16] = 1))])
+    await run()
+    assert.match(report()?.problem?.message ?? '', /^orders-0 at offset \d: .*format 0 or 1.*kafka-delete-records/)
+  })
 
   it('names the first failure after a long silence, but not a leader change', async () => {
     const { source, time, run, report } = await start([at(0, 2)])

@@ -64,7 +64,8 @@ export class Copier implements FetcherOwner {
   }
 
   get report(): Record<string, TopicCopyReport> {
-    const full = { reason: 'DiskFull', message: `broker ${this.#context.brokerId} has too little disk space` } as const
+    const message = `copying pauses, because broker ${this.#context.brokerId} has less than twice ottla.disk.free.bytes.min free: grow its volume, or shorten the retention`
+    const full = { reason: 'DiskFull', message } as const
     const states = [...this.#routes.values()].map(({ copy, problem }) => ({
       copy,
       problem: copy.stopped ?? problem ?? (this.#context.hasSpace() ? undefined : full),
@@ -220,10 +221,11 @@ export class Copier implements FetcherOwner {
     const { key: partition, log } = route.copy.partition
     route.failedAtOffset = log.nextOffset
     const isLasting = route.failures >= TRANSIENT_FAILURES || clock.monotonicMs() - route.answeredMs >= TRANSIENT_MS
-    if (!(error instanceof SourceError)) logger.warn({ partition, err: error }, 'could not resume a mirrored partition')
+    if (!(error instanceof SourceError))
+      logger.warn({ partition, err: error }, 'could not resume a mirrored partition; retrying')
     else if (error.reason !== 'SourceUnreachable' || isLasting) {
       if (route.problem?.reason !== error.reason)
-        logger.warn({ partition, ...error.problem }, 'cannot copy a partition')
+        logger.warn({ partition, ...error.problem }, 'cannot copy a partition; retrying')
       route.problem = error.problem
     }
   }
@@ -262,7 +264,10 @@ function leaderOf(
   const listed = topic.partitions[index]
   const found = listed?.partitionIndex === index ? listed : topic.partitions.find((p) => p.partitionIndex === index)
   if (found === undefined || found.leaderId < 0 || found.leaderEpoch < sourceLeaderEpoch) {
-    return new SourceError('SourceUnreachable', `${key} has no leader on the source`)
+    return new SourceError(
+      'SourceUnreachable',
+      `${key} has no leader on the source; if this lasts, check the source's brokers`,
+    )
   }
   return found
 }

@@ -1,5 +1,6 @@
 import type { Clock } from '../../../common/clock.ts'
-import type { MirrorProblem, TopicCopyReport } from '../../../crds/types/mirror.ts'
+import type { MirrorProblem, OpenTransaction, TopicCopyReport } from '../../../crds/types/mirror.ts'
+import { FIRST_MIRRORED_PRODUCER_ID } from '../../storage/producer/producer-state.ts'
 import { openTransactions } from './own-batches.ts'
 import type { PartitionCopy } from './partition-copy.ts'
 
@@ -24,6 +25,7 @@ function topicReport(states: readonly CopyState[], notBeforeMs: number, clock: C
   let caughtUpMs = nowMs
   let quietPartitions = 0
   let openCount = 0
+  let openTransaction: OpenTransaction | undefined
   let lostOffsets = 0
   for (const { copy, problem } of states) {
     const { log } = copy.partition
@@ -32,7 +34,14 @@ function topicReport(states: readonly CopyState[], notBeforeMs: number, clock: C
     lag += ownLag ?? NaN
     caughtUpMs = Math.min(caughtUpMs, copy.progress.caughtUpMs ?? NaN)
     if (ownLag === 0 && isStable && problem === undefined && copy.progress.isQuiet(notBeforeMs)) quietPartitions++
-    if (!isStable) openCount += openTransactions(log).length
+    const open = isStable ? [] : openTransactions(log)
+    openCount += open.length
+    const oldest = open.find(({ currentTxnFirstOffset }) => currentTxnFirstOffset <= log.lastStableOffset)
+    openTransaction ??= oldest && {
+      partition: copy.partition.partition,
+      producerId: oldest.producerId - FIRST_MIRRORED_PRODUCER_ID,
+      firstOffset: oldest.currentTxnFirstOffset,
+    }
     lostOffsets += copy.lostOffsets
   }
   const first = states.find(({ copy }) => copy.stopped !== undefined) ?? states.find(({ problem }) => problem)
@@ -42,6 +51,7 @@ function topicReport(states: readonly CopyState[], notBeforeMs: number, clock: C
     ...(!Number.isNaN(lag) && { lag }),
     ...(!Number.isNaN(caughtUpMs) && { caughtUpAt: new Date(clock.wallMs() - (nowMs - caughtUpMs)).toISOString() }),
     ...(openCount > 0 && { openTransactions: openCount }),
+    ...(openTransaction && { openTransaction }),
     ...(lostOffsets > 0 && { lostOffsets }),
     ...(first?.problem && { problem: first.problem }),
   }

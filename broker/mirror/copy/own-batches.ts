@@ -6,6 +6,7 @@ import { SourceError } from '../../peers/source-error.ts'
 import type { UnifiedLog } from '../../storage/log/unified-log.ts'
 import { NO_TXN, type ProducerStateEntry } from '../../storage/producer/producer-state.ts'
 
+export const USE_MIRROR_MAKER = 'A Mirror cannot copy that: use MirrorMaker for this topic'
 const MAX_BATCH_OFFSETS = 2 ** 31 - 1
 /** Each of the widest batches takes a segment. */
 const MAX_GAP_OFFSETS = 4096 * MAX_BATCH_OFFSETS
@@ -13,7 +14,7 @@ const MAX_GAP_OFFSETS = 4096 * MAX_BATCH_OFFSETS
 /** Empty batches that take the offsets from `startOffset` up to `endOffset` (M2). */
 export function fillers(startOffset: number, endOffset: number, partitionLeaderEpoch: number): Buffer[] {
   if (endOffset - startOffset > MAX_GAP_OFFSETS) {
-    throw new SourceError('Unsupported', `the source skips more than ${MAX_GAP_OFFSETS} offsets`)
+    throw new SourceError('Unsupported', `the source skips more than ${MAX_GAP_OFFSETS} offsets. ${USE_MIRROR_MAKER}`)
   }
   const batches: Buffer[] = []
   for (let baseOffset = startOffset; baseOffset < endOffset; baseOffset += MAX_BATCH_OFFSETS) {

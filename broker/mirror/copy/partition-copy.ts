@@ -4,6 +4,7 @@
  */
 import {
   STOP_MESSAGES,
+  STOP_REMEDY,
   type MirroredFrom,
   type MirrorProblem,
   type PartitionMirror,
@@ -98,15 +99,15 @@ export class PartitionCopy {
 
   /** Takes the source's response to {@link fetchOffset}. Returns whether that appended anything. */
   take(source: SourceLog, records: Buffer): boolean {
-    const { log, leaderEpoch, stats } = this.partition
+    const { log, leaderEpoch, stats, key } = this.partition
     const fetchOffset = this.fetchOffset ?? Infinity
     if (source.highWatermark < log.nextOffset) {
-      throw new SourceError('SourceUnreachable', `the source's leader of ${this.partition.key} is behind the copy`)
+      throw new SourceError('SourceUnreachable', `the source's leader of ${key} is behind the copy; retrying`)
     }
     this.#note(source)
-    const batches = checkBatches(records, source.highWatermark)
+    const batches = checkBatches(records, source.highWatermark, `${key} at offset ${fetchOffset}`)
     if (batches.length === 0 && recordBatch.batchEnd(records, 0) >= 0 && fetchOffset < source.highWatermark) {
-      throw malformed('a batch beyond its high watermark')
+      throw malformed(`a batch beyond the high watermark of ${key}`)
     }
     if (this.#unconfirmed !== undefined) {
       if (batches.length === 0) return false
@@ -140,7 +141,10 @@ export class PartitionCopy {
     if (this.#unconfirmed !== undefined || this.#stopped !== undefined || offset <= log.logStartOffset) return
     if (this.leadership.end !== undefined) return
     log.deleteRecordsBefore(offset).catch((error: unknown) => {
-      this.#context.logger.warn({ partition: key, err: error }, 'the log start could not follow the source')
+      this.#context.logger.warn(
+        { partition: key, err: error },
+        'could not delete the records that the source has deleted; retrying',
+      )
     })
   }
 
@@ -187,7 +191,8 @@ export class PartitionCopy {
   }
 
   #note({ logStartOffset, highWatermark }: SourceLog): void {
-    if (logStartOffset > highWatermark) throw malformed('a log that ends before it starts')
+    if (logStartOffset > highWatermark)
+      throw malformed(`a high watermark below the log start offset of ${this.partition.key}`)
     this.#sourceStartOffset = logStartOffset
     this.progress.sourceEndsAt(highWatermark, this.#context.clock.monotonicMs())
   }
@@ -218,12 +223,12 @@ export class PartitionCopy {
     const { key, log } = this.partition
     this.#context.logger.error(
       { partition: key, reason, endOffset: log.nextOffset },
-      'a mirrored partition has stopped',
+      `a mirrored partition has stopped: ${STOP_MESSAGES[reason]}. ${STOP_REMEDY}`,
     )
     return new SourceError(reason, this.#problem(reason).message)
   }
 
   #problem(reason: StopReason): MirrorProblem {
-    return { reason, message: `${this.partition.key}: ${STOP_MESSAGES[reason]}` }
+    return { reason, message: `${this.partition.key}: ${STOP_MESSAGES[reason]}. ${STOP_REMEDY}` }
   }
 }

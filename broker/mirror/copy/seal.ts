@@ -28,5 +28,9 @@ export function seal(
     return
   }
   const outcome = log.appendAsFollower(Buffer.concat(batches), leaderEpoch)
-  if (!outcome.ok) logger.warn({ partition: key, reason: outcome.message }, 'could not seal a mirrored partition')
+  if (!outcome.ok)
+    logger.warn(
+      { partition: key, reason: outcome.message },
+      'could not write the abort markers and offset gap of a promotion; retrying',
+    )
 }

@@ -3,13 +3,13 @@ import { SourceError } from '../../peers/source-error.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { RecordsError } from '../../protocol/records/records-error.ts'
 import { FIRST_MIRRORED_PRODUCER_ID } from '../../storage/producer/producer-state.ts'
-import { fillers, isFiller } from './own-batches.ts'
+import { fillers, isFiller, USE_MIRROR_MAKER } from './own-batches.ts'
 
 /**
  * Checks the whole batches below `highWatermark`, and moves their producer ids to the mirrored range, in place. Returns those
- * before the first bad one, and throws if there are none.
+ * before the first bad one, and throws if there are none. `where` names the partition and offset for that error.
  */
-export function checkBatches(records: Buffer, highWatermark: number): Buffer {
+export function checkBatches(records: Buffer, highWatermark: number, where: string): Buffer {
   let position = 0
   try {
     for (let nextOffset = 0, end; (end = recordBatch.batchEnd(records, position)) >= 0; position = end) {
@@ -23,14 +23,18 @@ export function checkBatches(records: Buffer, highWatermark: number): Buffer {
     }
   } catch (error) {
     if (!(error instanceof RecordsError || error instanceof SourceError)) throw error
-    if (position === 0) throw error instanceof SourceError ? error : malformed('a malformed batch', error)
+    const { reason, message } = error instanceof SourceError ? error : malformed('a malformed batch')
+    if (position === 0) throw new SourceError(reason, `${where}: ${message}`, { cause: error })
   }
   return records.subarray(0, position)
 }
 
 function checkBatch(records: Buffer, position: number, minOffset: number): void {
   if (recordBatch.magic(records, position) !== recordBatch.CURRENT_MAGIC) {
-    throw new SourceError('Unsupported', 'the source has records in message format 0 or 1')
+    throw new SourceError(
+      'Unsupported',
+      'the source has records in message format 0 or 1. Delete them there with kafka-delete-records; in a compacted topic, first produce their keys again and add delete to its cleanup.policy. Or add the topic to excludeTopics, delete its copy, and use MirrorMaker',
+    )
   }
   if (!recordBatch.isValid(records, position)) throw malformed('a batch with a wrong CRC')
   const count = recordBatch.recordsCount(records, position)
@@ -41,12 +45,13 @@ function checkBatch(records: Buffer, position: number, minOffset: number): void 
     throw malformed('a compressed marker')
   }
   if (!Number.isSafeInteger(recordBatch.producerId(records, position))) {
-    throw new SourceError('Unsupported', 'the source has producer ids from 2^53')
+    throw new SourceError('Unsupported', `the source has a producer id of 2^53 or more. ${USE_MIRROR_MAKER}`)
   }
 }
 
-export function malformed(what: string, cause?: Error): SourceError {
-  return new SourceError('InvalidResponse', `the source returned ${what}`, { cause })
+export function malformed(what: string): SourceError {
+  const message = `the source returned ${what}; if this lasts, check its segments with kafka-dump-log, and any proxy in front of it`
+  return new SourceError('InvalidResponse', message)
 }
 
 export interface Continuation {

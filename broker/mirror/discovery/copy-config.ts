@@ -60,7 +60,8 @@ export function copyConfig(own: Config, described: DescribedConfig | undefined, 
   for (const name of FOLLOWED.filter((each) => !Object.hasOwn(overrides, each))) {
     const value = described?.configs.find((config) => config.name === name)?.value ?? undefined
     if (value !== undefined) followed[name] = checked(name, value)
-    else if (REQUIRED.includes(name)) throw new SourceError('InvalidResponse', `the source did not return ${name}`)
+    else if (REQUIRED.includes(name))
+      throw new SourceError('InvalidResponse', `the source did not return ${name}: set it in the Mirror's config`)
   }
   // One Mirror has one set of overrides for topics of all kinds.
   const isCompacted = { ...followed, ...overrides }['cleanup.policy']?.includes('compact') === true

@@ -157,7 +157,11 @@ export class Discovery {
   async #describe({ spec }: Mirror): Promise<SourceMetadata> {
     const all = await this.#source.describe(null)
     const { clusterId, topics } = all
-    if (clusterId.length > MAX_CLUSTER_ID_LENGTH) throw new SourceError('InvalidResponse', 'the cluster id is too long')
+    if (clusterId.length > MAX_CLUSTER_ID_LENGTH)
+      throw new SourceError(
+        'InvalidResponse',
+        `the source's cluster id has over ${MAX_CLUSTER_ID_LENGTH} characters: check source.bootstrapServers`,
+      )
     const missing = spec.topics.filter((name) => !name.includes('*') && !topics.has(name) && isSelected(spec, name))
     if (missing.length === 0) return all
     const named = await this.#source.describe([...new Set(missing)])
@@ -177,7 +181,10 @@ export class Discovery {
     const placed = [...(metadata.topic(name)?.partitions.values() ?? [])]
     const partitions = topic.partitions.length
     if (partitions > MAX_PARTITIONS_PER_TOPIC) {
-      throw new SourceError('InvalidTopic', `a topic has at most ${MAX_PARTITIONS_PER_TOPIC} partitions`)
+      throw new SourceError(
+        'InvalidTopic',
+        `the source has ${partitions} partitions, and the limit is ${MAX_PARTITIONS_PER_TOPIC}: add the topic to excludeTopics`,
+      )
     }
     const config = copyConfig(resource?.spec.config ?? {}, described, mirror.spec.config)
     if (resource === undefined && placed.length === 0) {
@@ -195,7 +202,8 @@ export class Discovery {
           timeoutMs: PLACEMENT_TIMEOUT_MS,
           isValidateOnly: false,
         })
-        if (outcome.errorCode === ErrorCode.NONE) logger.info({ mirror: origin.name, topic: name }, 'created a copy')
+        if (outcome.errorCode === ErrorCode.NONE)
+          logger.info({ mirror: origin.name, topic: name }, 'created a mirrored topic')
         // Its own status says why it is not placed yet.
         return metadata.topicResource(name) === undefined ? outcome : SUCCESS
       }

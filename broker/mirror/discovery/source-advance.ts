@@ -41,7 +41,7 @@ export async function findSourceAdvances(
   })
   await Promise.all(requests)
   for (const [name, count] of advances) {
-    const message = `the source has ${count} offsets beyond the promotion, which are not copied: stop its producers`
+    const message = `the source has ${count} offsets beyond the promotion, which are not copied: stop its producers, and send those records here yourself`
     problems.set(name, { reason: 'SourceAdvanced', message })
   }
   return problems

@@ -73,7 +73,7 @@ export class OffsetCopier {
       await this.#copy()
     } catch (error) {
       if (error instanceof InvariantError) throw error
-      logger.error({ mirror: this.#source.mirror.metadata.name, err: error }, 'group offsets could not be copied')
+      logger.error({ mirror: this.#source.mirror.metadata.name, err: error }, 'could not copy group offsets; retrying')
     }
     if (!this.#isClosed) this.#timer = timers.schedule(OFFSET_COPY_INTERVAL_MS, () => void this.#repeat())
   }

@@ -109,7 +109,10 @@ export class OffsetRound {
         if (groupIds.has(groupId) || !shards.has(groups.partitionFor(groupId) ?? -1)) continue
         if (!matchesAny(patterns, groupId)) continue
         if (groupIds.size === MAX_GROUPS)
-          throw new SourceError('Unsupported', `spec.groups matches over ${MAX_GROUPS} groups of one broker`)
+          throw new SourceError(
+            'Unsupported',
+            `spec.groups matches over ${MAX_GROUPS} groups of one broker: narrow it, or add brokers`,
+          )
         groupIds.add(groupId)
       }
     }
@@ -189,7 +192,10 @@ export class OffsetRound {
       if (Buffer.byteLength(metadata ?? '') > MAX_METADATA_BYTES) {
         this.#fail(
           [groupId],
-          new SourceError('Unsupported', `a commit has over ${MAX_METADATA_BYTES} bytes of metadata`),
+          new SourceError(
+            'Unsupported',
+            `an offset of ${partitionKey(name, partition)} has over ${MAX_METADATA_BYTES} bytes of metadata: leave its group out of spec.groups`,
+          ),
         )
         return []
       }
@@ -210,7 +216,10 @@ export class OffsetRound {
       )
     } catch (error) {
       if (!(error instanceof KafkaError && SHARE_LIMIT_ERRORS.includes(error.code))) throw error
-      throw new SourceError('Unsupported', `a share group cannot be copied: ${error.message}`)
+      throw new SourceError(
+        'Unsupported',
+        `a share group cannot be copied, so leave it out of spec.groups: ${error.message}`,
+      )
     }
   }
 

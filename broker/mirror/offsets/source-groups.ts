@@ -94,6 +94,9 @@ export async function fetchShareOffsets(
 
 function groupError(errorCode: number | undefined): SourceError {
   return errorCode === undefined
-    ? new SourceError('InvalidResponse', 'the source omitted a group from its response')
+    ? new SourceError(
+        'InvalidResponse',
+        "the source omitted a group from its response; if this lasts, check the source's brokers",
+      )
     : refusal(errorCode, 'a group in spec.groups')
 }

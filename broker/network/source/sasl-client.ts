@@ -66,10 +66,13 @@ async function scram(
   const { reply: challenge } = await step(`n,,${first}`)
   const [, nonce = '', salt = '', count] = /^r=([^,]+),s=([\w+/=]+),i=(\d{1,9})(,|$)/.exec(challenge) ?? []
   const iterations = Number(count)
-  if (!nonce.startsWith(ownNonce)) throw failure('sent an invalid SCRAM challenge')
+  if (!nonce.startsWith(ownNonce))
+    throw failure('sent an invalid SCRAM challenge: check that the address is a Kafka listener')
   // Fewer would make the proof cheap to crack, and more would occupy a thread that disks need.
   if (iterations < MIN_SCRAM_ITERATIONS || iterations > MAX_SCRAM_ITERATIONS) {
-    throw failure(`asks for SCRAM iterations outside ${MIN_SCRAM_ITERATIONS} to ${MAX_SCRAM_ITERATIONS}`)
+    throw failure(
+      `asks for SCRAM iterations outside ${MIN_SCRAM_ITERATIONS} to ${MAX_SCRAM_ITERATIONS}: set the user's password again with a count in that range`,
+    )
   }
   const { algorithm, bytes } = SCRAM_HASHES[mechanism]
   const saltBytes = Buffer.from(salt, 'base64')
@@ -82,7 +85,7 @@ async function scram(
   const proof = Buffer.from(hmac(salted, 'Client Key').map((byte, index) => byte ^ signature.readUInt8(index)))
   const { reply, sessionLifetimeMs } = await step(`${final},p=${proof.toString('base64')}`)
   if (reply.split(',')[0] !== `v=${hmac(serverKey, transcript).toString('base64')}`) {
-    throw failure('did not prove that it knows the password')
+    throw failure('sent a wrong SCRAM signature, so it may not be the source: check the address and the CA')
   }
   return sessionLifetimeMs
 }

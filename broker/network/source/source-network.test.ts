@@ -125,7 +125,7 @@ describe("the network to a Mirror's source", () => {
   it('refuses a SCRAM server that does not know the password, or weakens the proof', async () => {
     credentials = LOGIN
     for (const [from, to, expected] of [
-      [/^v=.../, 'v=AAAA', /did not prove/],
+      [/^v=.../, 'v=AAAA', /wrong SCRAM signature/],
       [/^r=./, 'r=x', /invalid SCRAM challenge/],
       [/i=\d+$/, 'i=1', /iterations outside/],
       [/i=\d+$/, 'i=999999999', /iterations outside/],
@@ -165,7 +165,7 @@ describe("the network to a Mirror's source", () => {
       [ca.cert, /^TlsFailed: .*ERR_TLS_CERT_ALTNAME_INVALID/],
       [own.ca, /^TlsFailed: .*UNABLE_TO_VERIFY/],
       [undefined, /^TlsFailed: .*UNABLE_TO_VERIFY/],
-      ['', /^CredentialsMissing: the CA is not PEM/],
+      ['', /^CredentialsMissing: the CA must be PEM/],
     ] as const) {
       credentials = { ...LOGIN, ca: trusted }
       const outcome = await call(connect(source, { authentication: 'PLAIN' }))
@@ -194,7 +194,10 @@ describe("the network to a Mirror's source", () => {
     hosts = [`127.0.0.1:${allowed.endpoint.port}`]
     assert.match(await call(connect(refused)), /^HostNotAllowed: 127\.0\.0\.1:\d+ is not in mirrorHosts/)
     const malformed = connect({ endpoint: { ...allowed.endpoint, host: '127.0.0.1\nquoted' } })
-    assert.match(await call(malformed), /^HostNotAllowed: an address of the source is not a host name[\w ]*$/)
+    assert.match(
+      await call(malformed),
+      /^HostNotAllowed: an address of the source is not a host name[\w ]*: check its advertised.listeners$/,
+    )
     const connection = connect(allowed)
     assert.equal(await call(connection), 'ok')
     hosts = []

@@ -96,7 +96,7 @@ class SourceConnection implements PeerConnection {
     const waiting: Waiting = {
       timeoutMs,
       timer: this.#options.timers.schedule(timeoutMs, () =>
-        this.#giveUp(this.#unreachable(`did not answer within ${timeoutMs} ms`)),
+        this.#giveUp(this.#unreachable(`did not answer within ${timeoutMs} ms: check its load, and the network`)),
       ),
       isFetch: api.request.apiKey === ApiKey.Fetch,
       run: (session) => {
@@ -129,7 +129,10 @@ class SourceConnection implements PeerConnection {
   async #start(waiting: Waiting): Promise<void> {
     const { access, mirror, clock } = this.#options
     if (!isValidEndpoint(this.#endpoint)) {
-      throw new SourceError('HostNotAllowed', 'an address of the source is not a host name or IP address with a port')
+      throw new SourceError(
+        'HostNotAllowed',
+        'an address of the source is not a host name or IP address with a port: check its advertised.listeners',
+      )
     }
     let session = this.#session
     if (session === undefined || session.isEnded || clock.monotonicMs() >= this.#recheckAtMs) {
@@ -144,7 +147,7 @@ class SourceConnection implements PeerConnection {
     await session.prepare(waiting.timeoutMs)
     if (this.#queue[0] !== waiting) return
     if (waiting.isFetch && (this.#fetchSession ??= session) !== session) {
-      throw this.#unreachable('was reconnected between two fetches')
+      throw this.#unreachable('was reconnected between two fetches; retrying')
     }
     waiting.run(session)
   }

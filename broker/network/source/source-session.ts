@@ -150,7 +150,11 @@ export class SourceSession {
       const limits = `${MAX_RESPONSE_BYTES / 2 ** 20} MiB and ${MAX_RESPONSE_ELEMENTS} array elements`
       return new SourceError('InvalidResponse', `${who} sent a response that is malformed or over ${limits}${tlsHint}`)
     }
-    if (!this.#isConnected) return new SourceError('SourceUnreachable', `cannot connect to ${who}${detail}`)
+    if (!this.#isConnected)
+      return new SourceError(
+        'SourceUnreachable',
+        `cannot connect to ${who}${detail}: check the address, that the broker runs, and firewalls or NetworkPolicies`,
+      )
     const closed = `${who} closed the connection${detail}`
     // A broker that stops also closes connections, but a wrong setting has never worked.
     const isSuspect = !this.#options.history.hasServed
@@ -181,7 +185,8 @@ function secureContextOf(
     throw new SourceError('CredentialsMissing', 'TLS authentication needs a certificate and its private key')
   }
   // Node would trust the public CAs in place of an empty one.
-  if (ca?.includes('BEGIN CERTIFICATE') === false) throw new SourceError('CredentialsMissing', 'the CA is not PEM')
+  if (ca?.includes('BEGIN CERTIFICATE') === false)
+    throw new SourceError('CredentialsMissing', 'the CA must be PEM, with a line BEGIN CERTIFICATE')
   try {
     return createSecureContext({ ca, ...(hasKeyPair && authentication !== 'None' && { cert, key }) })
   } catch (error) {

@@ -1,6 +1,6 @@
 /** GET /api/v1/mirrors: each Mirror's status, as the console and `ottla mirror` show it. */
 import {
-  PROMOTION_BLOCKERS,
+  blockerMessage,
   type Mirror,
   type MirroredTopicStatus,
   type OffsetCopyStatus,
@@ -60,7 +60,7 @@ function mirrorView({ metadata, spec, status = {} }: Mirror, access: Access | un
       const promotion = modes.get(topic.name)
       return {
         ...topic,
-        ...(topic.blockedBy && { blockedByMessage: PROMOTION_BLOCKERS[topic.blockedBy] }),
+        ...(topic.blockedBy && { blockedByMessage: blockerMessage(topic.blockedBy, topic.openTransaction) }),
         ...(promotion && { promotion }),
       }
     }),

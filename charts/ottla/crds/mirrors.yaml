@@ -5,7 +5,7 @@ metadata:
   name: mirrors.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 0eb3741491c69534
+    ottla.dev/definition: 249ee44038b33ba2
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -292,6 +292,26 @@ spec:
                         description: Offsets that the source deleted before they were copied, since the leaders started.
                         type: integer
                         format: int64
+                      openTransaction:
+                        description: One of the transactions that are open on the source.
+                        type: object
+                        required:
+                          - partition
+                          - producerId
+                          - firstOffset
+                        properties:
+                          partition:
+                            description: Its partition.
+                            type: integer
+                            format: int64
+                          producerId:
+                            description: Its producer id on the source.
+                            type: integer
+                            format: int64
+                          firstOffset:
+                            description: Where it starts.
+                            type: integer
+                            format: int64
                       lastKnownLag:
                         description: 'While the lag is unknown: its last value.'
                         type: integer

@@ -124,6 +124,14 @@ describe('the Mirror controller', () => {
     assert.equal((await world.topic(NAME))?.spec.mirror, undefined)
   })
 
+  it('names an open transaction that blocks a promotion', async () => {
+    await edit({ promote: PLANNED })
+    await report(0)
+    await report(1, { openTransactions: 1, openTransaction: { partition: 1, producerId: 7, firstOffset: 42 } })
+    await reconcile()
+    assert.match((await mirror()).status?.conditions?.[1]?.message ?? '', /producer 7 in partition 1 from offset 42/)
+  })
+
   it('waits for a partition that its watch has not shown yet', async () => {
     await edit({ promote: PLANNED })
     for (const id of [0, 1]) await report(id)

@@ -44,7 +44,7 @@ export async function reconcileMirrorAccess(
     names = hasMirrorHosts(cluster) ? await secretNames(store) : []
     secretVersions = await copySecrets(api, cluster, names.slice(0, MAX_MIRROR_SECRETS))
     if (names.length > MAX_MIRROR_SECRETS) {
-      const message = `Mirrors name ${names.length} Secrets, and brokers get only those of the oldest ${MAX_MIRROR_SECRETS}`
+      const message = `Mirrors name ${names.length} Secrets, and brokers get only those of the oldest ${MAX_MIRROR_SECRETS}: let Mirrors share a Secret, or delete some`
       problem = { reason: 'TooManyMirrorSecrets', message }
     }
   } catch (error) {

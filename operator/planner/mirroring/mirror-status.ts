@@ -1,7 +1,7 @@
 /** The status of a Mirror, from the entries and the brokers' reports. Pure. */
 import {
+  blockerMessage,
   MAX_SKIPPED_GROUP_NAMES,
-  PROMOTION_BLOCKERS,
   type MirroredTopicStatus,
   type MirrorProblem,
   type MirrorStatus,
@@ -14,7 +14,7 @@ type Verdict = Pick<Condition, 'status' | 'reason' | 'message'>
 
 const NOT_A_COPY: MirrorProblem = {
   reason: 'TopicNotFound',
-  message: 'it is in spec.promote, but is no copy of this Mirror',
+  message: 'it is in spec.promote, but this Mirror has not copied it: correct or remove the name',
 }
 
 /** `now` (RFC 3339) goes into a condition only where its status flips. */
@@ -125,6 +125,6 @@ function promotion(requested: readonly MirroredTopicStatus[]): Verdict {
   const waiting = requested.find(({ state }) => state !== 'Promoted')
   if (waiting === undefined)
     return { status: 'True', reason: 'Promoted', message: 'every topic in spec.promote is promoted' }
-  const { name, blockedBy = 'Sealing' } = waiting
-  return { status: 'False', reason: blockedBy, message: `${name}: ${PROMOTION_BLOCKERS[blockedBy]}` }
+  const { name, blockedBy = 'Sealing', openTransaction } = waiting
+  return { status: 'False', reason: blockedBy, message: `${name}: ${blockerMessage(blockedBy, openTransaction)}` }
 }

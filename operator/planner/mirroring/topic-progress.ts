@@ -5,6 +5,7 @@ import {
   MAX_OFFSET_GAP,
   revisionOf,
   STOP_MESSAGES,
+  STOP_REMEDY,
   type DiscoveryReport,
   type Mirror,
   type MirroredTopicStatus,
@@ -91,6 +92,7 @@ function followingProgress(
     ['SourceActive', sum((copy) => copy.quietPartitions) < topic.entries.length],
   ]
   const [blockedBy] = checks.find(([, blocks]) => blocks) ?? []
+  const openTransaction = copies.find((copy) => copy.openTransaction)?.openTransaction
   return {
     state: stopped === undefined ? 'Following' : 'Stopped',
     ...(lag !== undefined && { lag }),
@@ -98,6 +100,7 @@ function followingProgress(
     ...(caughtUpAt !== undefined && { caughtUpAt }),
     ...(lostOffsets > 0 && { lostOffsets }),
     ...(blockedBy !== undefined && { blockedBy }),
+    ...(blockedBy === 'OpenTransactions' && openTransaction && { openTransaction }),
     ...(problem && { problem }),
   }
 }
@@ -122,7 +125,7 @@ function stopProblem({ entries }: CopiedTopic): MirrorProblem | undefined {
   const reasons = entries.flatMap(({ mirror }) => mirror?.stopped ?? [])
   const [reason] = reasons
   if (reason === undefined) return undefined
-  const message = `${reasons.length} of ${entries.length} partitions have stopped: ${STOP_MESSAGES[reason]}. Promote the topic by force, or delete its Topic to copy it again`
+  const message = `${reasons.length} of ${entries.length} partitions have stopped: ${STOP_MESSAGES[reason]}. ${STOP_REMEDY}`
   return { reason, message }
 }
 
