@@ -19,6 +19,7 @@ describe('OfflineReporter', () => {
   let ends: Record<string, ReplicaLogEnd>
   let patches: number
   let isAway: boolean
+  let isReplyLost: boolean
   let warnings: number
 
   beforeEach(async () => {
@@ -27,6 +28,7 @@ describe('OfflineReporter', () => {
     ends = {}
     patches = 0
     isAway = false
+    isReplyLost = false
     warnings = 0
     const random = new SeededRandom(1)
     store = await openLocalStore({ disk: new MemoryDisk(), folder: '/m', clock: time, random, logger: silentLogger })
@@ -37,9 +39,12 @@ describe('OfflineReporter', () => {
       get: (...args) => store.get(...args),
       list: (...args) => store.list(...args),
       create: (...args) => store.create(...args),
-      patch: (...args) => {
+      patch: async (...args) => {
         patches++
-        return isAway ? Promise.reject(new StoreError('Unavailable', 'away')) : store.patch(...args)
+        if (isAway) throw new StoreError('Unavailable', 'away')
+        const patched = await store.patch(...args)
+        if (isReplyLost) throw new StoreError('UnknownOutcome', 'no reply')
+        return patched
       },
       delete: (...args) => store.delete(...args),
       watch: (...args) => store.watch(...args),
@@ -120,6 +125,17 @@ describe('OfflineReporter', () => {
     isAway = false
     await time.advance(1000)
     assert.deepEqual(await offline(), ['a-0'])
+  })
+
+  it('clears a report whose reply was lost once the replica recovers', async () => {
+    isReplyLost = true
+    keys = ['a-0']
+    await time.advance(1000)
+    assert.deepEqual(await offline(), ['a-0'])
+    isReplyLost = false
+    keys = []
+    await time.advance(1000)
+    assert.deepEqual(await offline(), [])
   })
 
   it('says nothing in the name of another incarnation', async () => {

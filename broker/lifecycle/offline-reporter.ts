@@ -33,7 +33,7 @@ const NOTHING = '{}'
 
 export class OfflineReporter {
   readonly #options: OfflineReporterOptions
-  #reported = ''
+  #reported: string | undefined = ''
   #reportedEnds = NOTHING
   #timer: TimerHandle | undefined
   /** Nothing was sent the last time, and no look is due before its time. */
@@ -106,6 +106,8 @@ export class OfflineReporter {
       if (!this.#isFailing)
         logger.warn({ err: error }, "the offline partitions couldn't be reported; it is tried again")
       this.#isFailing = true
+      // The write may have taken effect.
+      this.#reported = undefined
     }
   }
 }
