@@ -1,9 +1,7 @@
-import { StoreError } from '../../store/resource-store.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 
 /**
  * Does the same again and again, each time a while after the last one has ended; for the first time after that while.
- * With `onStoreError`, a run that the store fails is reported there, and the next one follows as usual.
  */
 export class Repetition {
   readonly #timers: Timers
@@ -13,19 +11,10 @@ export class Repetition {
   #running: Promise<void> = Promise.resolve()
   #isClosed = false
 
-  constructor(
-    timers: Timers,
-    pauseMs: () => number,
-    run: () => Promise<void>,
-    onStoreError?: (error: StoreError) => void,
-  ) {
+  constructor(timers: Timers, pauseMs: () => number, run: () => Promise<void>) {
     this.#timers = timers
     this.#pauseMs = pauseMs
-    this.#run = () =>
-      run().catch((error: unknown) => {
-        if (!(error instanceof StoreError) || onStoreError === undefined) throw error
-        onStoreError(error)
-      })
+    this.#run = run
   }
 
   start(): void {

@@ -7,7 +7,8 @@ import type { Condition } from '../../../crds/types/resource.ts'
 import type { ResourceStore } from '../../../store/resource-store.ts'
 import { type DrainPlan, planDrain } from '../../planner/drain.ts'
 import { writeConditions, withCondition } from '../conditions.ts'
-import { Repetition } from '../repetition.ts'
+import { periodicController } from '../periodic-controller.ts'
+import type { Repetition } from '../repetition.ts'
 import { HANDOVERS_PER_PASS } from '../slice-edits.ts'
 
 /**
@@ -66,7 +67,7 @@ export function drainController(options: DrainOptions): Repetition {
     if (mayWait && told.every((isTold) => isTold)) ticksToWait = IDLE_TICKS
   }
   const warn = (err: Error): void => logger.warn({ err }, 'the drain of brokers could not be looked at')
-  return new Repetition(timers, () => TICK_MS, tick, warn)
+  return periodicController(timers, () => TICK_MS, tick, warn)
 }
 
 /** Writes the condition of a broker where it is another; false where it could not be. Errors: StoreError. */

@@ -7,7 +7,8 @@ import { refOf } from '../../../crds/types/resource.ts'
 import type { ResourceStore } from '../../../store/resource-store.ts'
 import { planFill } from '../../planner/fill.ts'
 import { BrokerFacts } from '../broker-facts.ts'
-import { Repetition } from '../repetition.ts'
+import { periodicController } from '../periodic-controller.ts'
+import type { Repetition } from '../repetition.ts'
 
 /**
  * Moves replicas to brokers that joined a cluster with data, as long as their annotation {@link FILL_ANNOTATION} asks for it,
@@ -27,7 +28,7 @@ const TICK_MS = 2000
 export function fillController(options: FillOptions): Repetition {
   const warn = (err: Error): void => options.logger.warn({ err }, 'new brokers could not be given their replicas')
   const tick = (): Promise<void> => fill(options)
-  return new Repetition(options.timers, () => TICK_MS, tick, warn)
+  return periodicController(options.timers, () => TICK_MS, tick, warn)
 }
 
 async function fill({ store, logger, brokers: watched }: FillOptions): Promise<void> {

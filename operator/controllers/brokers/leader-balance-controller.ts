@@ -5,7 +5,8 @@ import type { Timers } from '../../../common/timers.ts'
 import type { LiveConfig } from '../../../config/live-config.ts'
 import type { ResourceStore } from '../../../store/resource-store.ts'
 import { LeaderHistory } from '../../planner/leader-balance.ts'
-import { Repetition } from '../repetition.ts'
+import { periodicController } from '../periodic-controller.ts'
+import type { Repetition } from '../repetition.ts'
 
 /**
  * Gives leaderships back to their preferred brokers, gradually (`auto.leader.rebalance.enable`): looks now and then, by
@@ -34,7 +35,7 @@ export function leaderBalanceController({ store, clock, timers, config, logger }
     logger.info(told, 'leaderships go back to their preferred brokers')
   }
   const pauseMs = (): number => config.current.get('leader.imbalance.check.interval.seconds') * 1000
-  return new Repetition(timers, pauseMs, look, (err) => {
+  return periodicController(timers, pauseMs, look, (err) => {
     // Brokers hear late of changes that come right after an outage: all partitions stay where they are for a while.
     history = new LeaderHistory()
     logger.warn({ err }, 'the balance of leaders could not be looked at')

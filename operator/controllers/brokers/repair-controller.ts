@@ -17,7 +17,8 @@ import { planRepair } from '../../planner/collocation.ts'
 import { FailureDomains } from '../../planner/failure-domains.ts'
 import { topicOf, type KeyedEntry } from '../../planner/placement.ts'
 import type { BrokerFacts } from '../broker-facts.ts'
-import { Repetition } from '../repetition.ts'
+import { periodicController } from '../periodic-controller.ts'
+import type { Repetition } from '../repetition.ts'
 import type { SliceView } from '../slice-view.ts'
 import { isPinned } from '../topics/pinned-partitions.ts'
 import { hasCommand } from '../topics/topic-entries.ts'
@@ -69,7 +70,7 @@ export function repairController(options: RepairOptions): Repetition {
     logger.info({ partitions: [...changes.keys()] }, 'moving replicas that share a node')
   }
   const warn = (err: Error): void => logger.warn({ err }, 'could not move replicas that share a node; retrying')
-  return new Repetition(timers, () => TICK_MS, tick, warn)
+  return periodicController(timers, () => TICK_MS, tick, warn)
 }
 
 function plan(

@@ -6,7 +6,8 @@ import { clusterStateRef, type ClusterState } from '../../../crds/types/cluster-
 import { deletionsOf, MAX_DELETION_RECORDS, tieredDeletionsOf } from '../../../crds/types/deletions.ts'
 import { refOf } from '../../../crds/types/resource.ts'
 import type { StoreError, ResourceStore } from '../../../store/resource-store.ts'
-import { Repetition } from '../repetition.ts'
+import { periodicController } from '../periodic-controller.ts'
+import type { Repetition } from '../repetition.ts'
 import { SliceView } from '../slice-view.ts'
 
 /** Topic names by topic id. */
@@ -98,7 +99,7 @@ export function deletionPruner({ store, timers, logger, watched }: PrunerOptions
     // Invalid: another writer of the ClusterState came first.
     if (err.reason !== 'Invalid') logger.warn({ err }, 'could not remove deletion records; retrying')
   }
-  return new Repetition(timers, () => PRUNE_INTERVAL_MS, tick, warn)
+  return periodicController(timers, () => PRUNE_INTERVAL_MS, tick, warn)
 }
 
 async function prune(store: ResourceStore): Promise<void> {

@@ -23,7 +23,8 @@ import { annotate } from '../../../store/annotations.ts'
 import type { ResourceStore } from '../../../store/resource-store.ts'
 import { setReplicas } from '../../../store/topic-patches.ts'
 import type { BrokerFacts } from '../broker-facts.ts'
-import { Repetition } from '../repetition.ts'
+import { periodicController } from '../periodic-controller.ts'
+import type { Repetition } from '../repetition.ts'
 import type { SliceView } from '../slice-view.ts'
 import type { TopicView } from './topic-view.ts'
 
@@ -51,7 +52,7 @@ export function internalTopicControllers(options: InternalTopicOptions): Repetit
       if (isActing() && topic !== undefined && isManaged(topic)) await reconcile(options, topic)
     }
     const warn = (err: Error): void => logger.warn({ err, topic: name }, 'could not resize an internal topic; retrying')
-    return new Repetition(timers, () => TICK_MS, tick, warn)
+    return periodicController(timers, () => TICK_MS, tick, warn)
   })
 }
 
