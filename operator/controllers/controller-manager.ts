@@ -1,5 +1,6 @@
 import type { Clock } from '../../common/clock.ts'
 import type { Logger } from '../../common/logger.ts'
+import type { PeriodicTask } from '../../common/periodic-task.ts'
 import type { Random } from '../../common/random.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { Broker, BrokerStatus } from '../../crds/types/broker.ts'
@@ -25,7 +26,6 @@ import { repairController, type RepairDelayMs } from './brokers/repair-controlle
 import { reconcileMirrors } from './mirrors/mirror-controller.ts'
 import type { Notices } from './notices.ts'
 import { RecoveryController } from './recovery/recovery-controller.ts'
-import type { Repetition } from './repetition.ts'
 import { SettlementController } from './settlement-controller.ts'
 import { SliceView } from './slice-view.ts'
 import { TopicController } from './topics/topic-controller.ts'
@@ -104,7 +104,7 @@ class ControllerManager implements StandbyControllers {
   readonly #settlementController: SettlementController
   readonly #livenessController: LivenessController
   /** The controllers that poll. */
-  readonly #repetitions: readonly Repetition[]
+  readonly #repetitions: readonly PeriodicTask[]
   readonly #topicQueue: WorkQueue
   readonly #brokerQueue: WorkQueue
   /** Of its own: a failover does not wait for the acknowledgement of another broker, which may take long, or fail. */

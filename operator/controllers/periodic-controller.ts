@@ -1,6 +1,6 @@
+import { PeriodicTask } from '../../common/periodic-task.ts'
 import type { Timers } from '../../common/timers.ts'
 import { StoreError } from '../../store/resource-store.ts'
-import { Repetition } from './repetition.ts'
 
 /** A run that fails with a StoreError is reported to `onStoreError`, and the next one follows as usual. */
 export function periodicController(
@@ -8,8 +8,8 @@ export function periodicController(
   periodMs: () => number,
   run: () => Promise<void>,
   onStoreError: (error: StoreError) => void,
-): Repetition {
-  return new Repetition(timers, periodMs, () =>
+): PeriodicTask {
+  return new PeriodicTask(timers, periodMs, () =>
     run().catch((error: unknown) => {
       if (!(error instanceof StoreError)) throw error
       onStoreError(error)

@@ -1,6 +1,7 @@
 import { readAssignment } from './assignment.ts'
 import type { Clock } from '../../../common/clock.ts'
 import type { Logger } from '../../../common/logger.ts'
+import type { PeriodicTask } from '../../../common/periodic-task.ts'
 import type { Timers } from '../../../common/timers.ts'
 import { DRAINED_CONDITION, type Broker, type DrainedReason } from '../../../crds/types/broker.ts'
 import type { Condition } from '../../../crds/types/resource.ts'
@@ -8,7 +9,6 @@ import type { ResourceStore } from '../../../store/resource-store.ts'
 import { type DrainPlan, planDrain } from '../../planner/drain.ts'
 import { writeConditions, withCondition } from '../conditions.ts'
 import { periodicController } from '../periodic-controller.ts'
-import type { Repetition } from '../repetition.ts'
 import { HANDOVERS_PER_PASS } from '../slice-edits.ts'
 
 /**
@@ -40,7 +40,7 @@ const MESSAGES: Readonly<Record<DrainedReason, string>> = {
   NotEnoughBrokers: 'Some replicas stay: there are not enough other brokers that take replicas.',
 }
 
-export function drainController(options: DrainOptions): Repetition {
+export function drainController(options: DrainOptions): PeriodicTask {
   const { store, timers, logger } = options
   let ticksToWait = 0
   let quietLooks = 0

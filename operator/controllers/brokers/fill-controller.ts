@@ -1,5 +1,6 @@
 import { readAssignment } from './assignment.ts'
 import type { Logger } from '../../../common/logger.ts'
+import type { PeriodicTask } from '../../../common/periodic-task.ts'
 import type { Timers } from '../../../common/timers.ts'
 import { annotationPointer } from '../../../store/annotations.ts'
 import { FILL_ANNOTATION, type Broker } from '../../../crds/types/broker.ts'
@@ -8,7 +9,6 @@ import type { ResourceStore } from '../../../store/resource-store.ts'
 import { planFill } from '../../planner/fill.ts'
 import { BrokerFacts } from '../broker-facts.ts'
 import { periodicController } from '../periodic-controller.ts'
-import type { Repetition } from '../repetition.ts'
 
 /**
  * Moves replicas to brokers that joined a cluster with data, as long as their annotation {@link FILL_ANNOTATION} asks for it,
@@ -25,7 +25,7 @@ export interface FillOptions {
 
 const TICK_MS = 2000
 
-export function fillController(options: FillOptions): Repetition {
+export function fillController(options: FillOptions): PeriodicTask {
   const warn = (err: Error): void => options.logger.warn({ err }, 'new brokers could not be given their replicas')
   const tick = (): Promise<void> => fill(options)
   return periodicController(options.timers, () => TICK_MS, tick, warn)

@@ -1,12 +1,12 @@
 import { readAssignment } from './assignment.ts'
 import type { Clock } from '../../../common/clock.ts'
 import type { Logger } from '../../../common/logger.ts'
+import type { PeriodicTask } from '../../../common/periodic-task.ts'
 import type { Timers } from '../../../common/timers.ts'
 import type { LiveConfig } from '../../../config/live-config.ts'
 import type { ResourceStore } from '../../../store/resource-store.ts'
 import { LeaderHistory } from '../../planner/leader-balance.ts'
 import { periodicController } from '../periodic-controller.ts'
-import type { Repetition } from '../repetition.ts'
 
 /**
  * Gives leaderships back to their preferred brokers, gradually (`auto.leader.rebalance.enable`): looks now and then, by
@@ -21,7 +21,7 @@ export interface LeaderBalanceOptions {
   readonly config: LiveConfig
 }
 
-export function leaderBalanceController({ store, clock, timers, config, logger }: LeaderBalanceOptions): Repetition {
+export function leaderBalanceController({ store, clock, timers, config, logger }: LeaderBalanceOptions): PeriodicTask {
   let history = new LeaderHistory()
   const look = async (): Promise<void> => {
     if (!config.current.get('auto.leader.rebalance.enable')) return

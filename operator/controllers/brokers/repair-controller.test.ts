@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { silentLogger } from '../../../common/logger.ts'
+import type { PeriodicTask } from '../../../common/periodic-task.ts'
 import { ManualTime } from '../../../common/testing/manual-time.ts'
 import { REASSIGN_ANNOTATION } from '../../../crds/rules/topic-commands.ts'
 import { FILL_ANNOTATION } from '../../../crds/types/broker.ts'
 import { annotate } from '../../../store/annotations.ts'
 import { BrokerFacts } from '../broker-facts.ts'
-import type { Repetition } from '../repetition.ts'
 import { SliceView } from '../slice-view.ts'
 import { ref, World } from '../testing/world.ts'
 import { isPinned, PINNED_ANNOTATION } from '../topics/pinned-partitions.ts'
@@ -17,7 +17,7 @@ const DELAY_MS = 20_000
 describe('the repair controller', () => {
   let world: World
   let time: ManualTime
-  let controller: Repetition
+  let controller: PeriodicTask
   let delayMs: number | undefined
   let brokers: BrokerFacts
   let topics: TopicView

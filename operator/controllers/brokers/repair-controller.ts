@@ -7,6 +7,7 @@
  */
 import type { Clock } from '../../../common/clock.ts'
 import type { Logger } from '../../../common/logger.ts'
+import type { PeriodicTask } from '../../../common/periodic-task.ts'
 import type { Timers } from '../../../common/timers.ts'
 import { FILL_ANNOTATION } from '../../../crds/types/broker.ts'
 import { parsePartitionKey, type PartitionEntry } from '../../../crds/types/partition-slice.ts'
@@ -18,7 +19,6 @@ import { FailureDomains } from '../../planner/failure-domains.ts'
 import { topicOf, type KeyedEntry } from '../../planner/placement.ts'
 import type { BrokerFacts } from '../broker-facts.ts'
 import { periodicController } from '../periodic-controller.ts'
-import type { Repetition } from '../repetition.ts'
 import type { SliceView } from '../slice-view.ts'
 import { isPinned } from '../topics/pinned-partitions.ts'
 import { hasCommand } from '../topics/topic-entries.ts'
@@ -43,7 +43,7 @@ export interface RepairOptions {
 
 const TICK_MS = 2000
 
-export function repairController(options: RepairOptions): Repetition {
+export function repairController(options: RepairOptions): PeriodicTask {
   const { store, clock, timers, logger, topics, slices } = options
   let layout: string | undefined
   let sinceMs = 0

@@ -1,5 +1,6 @@
 /** Writes the deletion records in the ClusterState (`crds/types/deletions.ts`) and removes them when they are carried out. */
 import type { Logger } from '../../../common/logger.ts'
+import type { PeriodicTask } from '../../../common/periodic-task.ts'
 import type { Timers } from '../../../common/timers.ts'
 import { isFenced, type Broker } from '../../../crds/types/broker.ts'
 import { clusterStateRef, type ClusterState } from '../../../crds/types/cluster-state.ts'
@@ -7,7 +8,6 @@ import { deletionsOf, MAX_DELETION_RECORDS, tieredDeletionsOf } from '../../../c
 import { refOf } from '../../../crds/types/resource.ts'
 import type { StoreError, ResourceStore } from '../../../store/resource-store.ts'
 import { periodicController } from '../periodic-controller.ts'
-import type { Repetition } from '../repetition.ts'
 import { SliceView } from '../slice-view.ts'
 
 /** Topic names by topic id. */
@@ -89,7 +89,7 @@ export interface PrunerOptions {
 }
 
 /** Removes the records that are no longer needed, periodically. */
-export function deletionPruner({ store, timers, logger, watched }: PrunerOptions): Repetition {
+export function deletionPruner({ store, timers, logger, watched }: PrunerOptions): PeriodicTask {
   const tick = async (): Promise<void> => {
     const { state, brokers, slices } = watched()
     const records = deletionsOf(state)

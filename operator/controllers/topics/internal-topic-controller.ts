@@ -6,6 +6,7 @@
  * and it stays there until the cluster grows again. Topics that a user declared or assigned are left alone.
  */
 import type { Logger } from '../../../common/logger.ts'
+import type { PeriodicTask } from '../../../common/periodic-task.ts'
 import type { Timers } from '../../../common/timers.ts'
 import type { LiveConfig } from '../../../config/live-config.ts'
 import { configuredReplicationFactor } from '../../../crds/rules/internal-topic-replicas.ts'
@@ -24,7 +25,6 @@ import type { ResourceStore } from '../../../store/resource-store.ts'
 import { setReplicas } from '../../../store/topic-patches.ts'
 import type { BrokerFacts } from '../broker-facts.ts'
 import { periodicController } from '../periodic-controller.ts'
-import type { Repetition } from '../repetition.ts'
 import type { SliceView } from '../slice-view.ts'
 import type { TopicView } from './topic-view.ts'
 
@@ -44,7 +44,7 @@ export interface InternalTopicOptions {
 }
 
 /** One for each internal topic, so that a failure of one does not hold up another. */
-export function internalTopicControllers(options: InternalTopicOptions): Repetition[] {
+export function internalTopicControllers(options: InternalTopicOptions): PeriodicTask[] {
   const { store, timers, topics, logger, isActing } = options
   return [...INTERNAL_TOPICS].map((name) => {
     const tick = async (): Promise<void> => {

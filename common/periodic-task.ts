@@ -1,9 +1,9 @@
-import type { TimerHandle, Timers } from '../../common/timers.ts'
+import type { TimerHandle, Timers } from './timers.ts'
 
 /**
  * Does the same again and again, each time a while after the last one has ended; for the first time after that while.
  */
-export class Repetition {
+export class PeriodicTask {
   readonly #timers: Timers
   readonly #pauseMs: () => number
   readonly #run: () => Promise<void>
