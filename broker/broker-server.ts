@@ -7,6 +7,7 @@
  */
 import type { RequestListener } from 'node:http'
 import { PeerPool } from './peers/peer-pool.ts'
+import { PeriodicTask } from '../common/periodic-task.ts'
 import type { TimerHandle } from '../common/timers.ts'
 import type { Endpoint } from '../crds/types/broker.ts'
 import { REPLICATION_LISTENER, type SecuritySettings } from '../crds/types/security-settings.ts'
@@ -260,7 +261,8 @@ export class BrokerServer {
   serve(): void {
     this.#state = 'ready'
     this.#server.serve()
-    this.#rotateQuantiles()
+    const { timers } = this.#dependencies
+    this.#quantileTimer = new PeriodicTask(timers, QUANTILE_WINDOW_MS, () => this.#broker.requests.rotate()).start()
   }
 
   /** Stops in order; safe at any time after construction. */
@@ -342,12 +344,5 @@ export class BrokerServer {
     const { loading } = this.#broker.logs
     const progress = loading && `${loading.loaded} ${this.#dependencies.disk.readCount ?? 0}`
     return this.#stalls.isStalled(progress) ? 'loading the logs makes no progress' : undefined
-  }
-
-  #rotateQuantiles(): void {
-    this.#quantileTimer = this.#dependencies.timers.schedule(QUANTILE_WINDOW_MS, () => {
-      this.#broker.requests.rotate()
-      this.#rotateQuantiles()
-    })
   }
 }

@@ -1,34 +1,62 @@
 import type { TimerHandle, Timers } from './timers.ts'
 
-/**
- * Does the same again and again, each time a while after the last one has ended; for the first time after that while.
- */
-export class PeriodicTask {
-  readonly #timers: Timers
-  readonly #pauseMs: () => number
-  readonly #run: () => Promise<void>
-  #timer: TimerHandle | undefined
-  #running: Promise<void> = Promise.resolve()
-  #isClosed = false
+/** A run that resolves with a number is followed by that delay instead of the period. */
+type Run = (() => void) | (() => Promise<void>) | (() => Promise<number>)
 
-  constructor(timers: Timers, pauseMs: () => number, run: () => Promise<void>) {
+/**
+ * Runs a function repeatedly, each time one period after the last run ended, so runs never overlap.
+ * A run must handle its own errors: they are not caught here.
+ */
+export class PeriodicTask implements TimerHandle {
+  readonly #timers: Timers
+  readonly #periodMs: () => number
+  readonly #run: () => unknown
+  #timer: TimerHandle | undefined
+  #running: Promise<void> | undefined
+  #isCancelled = false
+
+  constructor(timers: Timers, periodMs: number | (() => number), run: Run) {
     this.#timers = timers
-    this.#pauseMs = pauseMs
+    this.#periodMs = typeof periodMs === 'number' ? () => periodMs : periodMs
     this.#run = run
   }
 
-  start(): void {
-    this.#timer = this.#timers.schedule(this.#pauseMs(), () => {
-      this.#running = this.#run().finally(() => {
-        if (!this.#isClosed) this.start()
-      })
-    })
+  /** Sets the time of the next run, by default one period from now. No effect during a run. */
+  start(delayMs?: number): this {
+    if (this.#isCancelled || this.#running !== undefined) return this
+    this.#timer?.cancel()
+    this.#timer = this.#timers.schedule(delayMs ?? this.#periodMs(), () => this.runNow())
+    return this
   }
 
-  /** Stops, and waits for what is under way. */
-  async close(): Promise<void> {
-    this.#isClosed = true
+  /** Like {@link start}, but the run begins before this returns. */
+  runNow(): void {
+    if (this.#isCancelled || this.#running !== undefined) return
     this.#timer?.cancel()
+    const result = this.#run()
+    if (result instanceof Promise) this.#running = this.#startAfter(result)
+    else this.start()
+  }
+
+  /** Stops for good. A run under way goes on. */
+  cancel(): void {
+    this.#isCancelled = true
+    this.#timer?.cancel()
+  }
+
+  /** Stops for good, and waits for a run under way. */
+  async close(): Promise<void> {
+    this.cancel()
     await this.#running
+  }
+
+  async #startAfter(run: Promise<unknown>): Promise<void> {
+    let delayMs: unknown
+    try {
+      delayMs = await run
+    } finally {
+      this.#running = undefined
+      this.start(typeof delayMs === 'number' ? delayMs : undefined)
+    }
   }
 }

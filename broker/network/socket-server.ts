@@ -4,6 +4,7 @@ import type { Clock } from '../../common/clock.ts'
 import { invariant } from '../../common/invariant.ts'
 import type { Logger } from '../../common/logger.ts'
 import { hasLibc } from '../../common/libc.ts'
+import { PeriodicTask } from '../../common/periodic-task.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { ListenerSecurity } from '../../crds/types/security-settings.ts'
 import { ANONYMOUS, ANONYMOUS_PEER } from '../security/identity.ts'
@@ -144,7 +145,7 @@ export class SocketServer {
     const ports = []
     for (const listener of this.#listeners) ports.push(await this.#listen(listener))
     this.#checkConnections()
-    this.#checkMemory()
+    this.#memoryTimer = new PeriodicTask(this.#timers, MEMORY_CHECK_INTERVAL_MS, () => this.#checkMemory()).start()
     return ports
   }
 
@@ -285,19 +286,15 @@ export class SocketServer {
     const { maxIdleMs } = this.#options
     if (maxIdleMs < 0) return
     const intervalMs = Math.min(CHECK_INTERVAL_MS, Math.max(100, maxIdleMs / 4))
-    this.#checkTimer = this.#timers.schedule(intervalMs, () => {
-      this.#closeIdle(this.#clock.monotonicMs() - maxIdleMs)
-      this.#checkConnections()
-    })
+    this.#checkTimer = new PeriodicTask(this.#timers, intervalMs, () =>
+      this.#closeIdle(this.#clock.monotonicMs() - maxIdleMs),
+    ).start()
   }
 
   #checkMemory(): void {
-    this.#memoryTimer = this.#timers.schedule(MEMORY_CHECK_INTERVAL_MS, () => {
-      const nowMs = this.#clock.monotonicMs()
-      this.#closeStalled(nowMs - MAX_STALL_MS, this.#memory.limitBytes)
-      this.#closeStalled(nowMs - MAX_READ_STALL_MS, this.#memory.limitBytes * READ_PART)
-      this.#checkMemory()
-    })
+    const nowMs = this.#clock.monotonicMs()
+    this.#closeStalled(nowMs - MAX_STALL_MS, this.#memory.limitBytes)
+    this.#closeStalled(nowMs - MAX_READ_STALL_MS, this.#memory.limitBytes * READ_PART)
   }
 
   /** A client that only waits for a response is idle too, as in Kafka: it may be gone without a word. */

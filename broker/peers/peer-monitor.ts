@@ -5,6 +5,7 @@
  * from quotas and back-pressure. Silence is counted in timer ticks, so a pause of this process accuses nobody.
  */
 import type { Logger } from '../../common/logger.ts'
+import { PeriodicTask } from '../../common/periodic-task.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import { authority } from '../../crds/rules/authority.ts'
 import type { HealthReport } from '../../crds/rules/health-report.ts'
@@ -52,11 +53,10 @@ export class PeerMonitor {
 
   start(): void {
     const { timers, sessionTimeoutMs } = this.#options
-    this.#timer = timers.schedule(sessionTimeoutMs / TICKS_PER_SESSION, () => {
+    this.#timer = new PeriodicTask(timers, sessionTimeoutMs / TICKS_PER_SESSION, () => {
       this.#updatePeers()
       for (const [peerId, peer] of this.#peers) this.#probe(peerId, peer)
-      this.start()
-    })
+    }).start()
   }
 
   reachability(): Reachability {

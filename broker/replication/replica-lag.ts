@@ -3,7 +3,8 @@
  * (`replica.lag.time.max.ms`). Time in which this broker did not run itself is nobody's lag.
  */
 import type { Clock } from '../../common/clock.ts'
-import type { TimerHandle, Timers } from '../../common/timers.ts'
+import { PeriodicTask } from '../../common/periodic-task.ts'
+import type { Timers } from '../../common/timers.ts'
 import type { BrokerConfig } from '../../config/resolve.ts'
 import type { Partition } from './partition.ts'
 
@@ -18,35 +19,24 @@ export function silenceMsOf(config: BrokerConfig): number {
   return SILENT_FETCH_WAITS * config.get('replica.fetch.wait.max.ms')
 }
 
-export class ReplicaLagCheck {
-  readonly #partitions: () => Iterable<Partition>
-  readonly #maxLagMs: () => number
-  readonly #clock: Clock
-  readonly #timers: Timers
-  #timer: TimerHandle | undefined
-
-  constructor(partitions: () => Iterable<Partition>, maxLagMs: () => number, clock: Clock, timers: Timers) {
-    this.#partitions = partitions
-    this.#maxLagMs = maxLagMs
-    this.#clock = clock
-    this.#timers = timers
+export function startLagCheck(
+  partitions: () => Iterable<Partition>,
+  maxLagMs: () => number,
+  clock: Clock,
+  timers: Timers,
+): PeriodicTask {
+  let dueMs = 0
+  const nextIntervalMs = (): number => {
+    const intervalMs = Math.max(1, maxLagMs() / 2)
+    dueMs = clock.monotonicMs() + intervalMs
+    return intervalMs
   }
-
-  start(): void {
-    const intervalMs = Math.max(1, this.#maxLagMs() / 2)
-    const dueMs = this.#clock.monotonicMs() + intervalMs
-    this.#timer = this.#timers.schedule(intervalMs, () => {
-      const isLate = this.#clock.monotonicMs() - dueMs > MAX_DELAY_MS
-      for (const partition of this.#partitions()) {
-        if (!partition.isLeader) continue
-        if (isLate) partition.forgiveLag()
-        else partition.checkLag(this.#maxLagMs())
-      }
-      this.start()
-    })
-  }
-
-  close(): void {
-    this.#timer?.cancel()
-  }
+  return new PeriodicTask(timers, nextIntervalMs, () => {
+    const isLate = clock.monotonicMs() - dueMs > MAX_DELAY_MS
+    for (const partition of partitions()) {
+      if (!partition.isLeader) continue
+      if (isLate) partition.forgiveLag()
+      else partition.checkLag(maxLagMs())
+    }
+  }).start()
 }

@@ -17,7 +17,7 @@ import { alivePeerEndpoint } from '../peers/peer-endpoint.ts'
 import type { PeerNetwork } from '../peers/peer-network.ts'
 import type { FetcherSettings } from './follower/replica-fetcher.ts'
 import { ReplicaFetchers } from './follower/replica-fetchers.ts'
-import { ReplicaLagCheck } from './replica-lag.ts'
+import { startLagCheck } from './replica-lag.ts'
 import type { ReplicaManager } from './replica-manager.ts'
 import { ReplicationThrottle } from './replication-throttle.ts'
 
@@ -103,8 +103,7 @@ export class Replication {
     })
     this.#fetchers = fetchers
     const maxLagMs = (): number => config().get('replica.lag.time.max.ms')
-    const lagCheck = new ReplicaLagCheck(() => replicas.partitions(), maxLagMs, clock, timers)
-    lagCheck.start()
+    const lagCheck = startLagCheck(() => replicas.partitions(), maxLagMs, clock, timers)
     const sessionTimeoutMs = config().get('broker.session.timeout.ms')
     const peerMonitor = new PeerMonitor({ ...this.#options, brokerEpoch, sessionTimeoutMs })
     peerMonitor.start()
@@ -112,7 +111,7 @@ export class Replication {
     this.#stop = [
       replicas.subscribe((partition) => fetchers.partitionChanged(partition)),
       () => fetchers.close(),
-      () => lagCheck.close(),
+      () => lagCheck.cancel(),
       () => peerMonitor.close(),
     ]
   }

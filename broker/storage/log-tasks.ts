@@ -5,6 +5,7 @@
 import type { Clock } from '../../common/clock.ts'
 import { isNoSpace } from '../../common/disk.ts'
 import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
+import { PeriodicTask } from '../../common/periodic-task.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { UnifiedLog } from './log/unified-log.ts'
 
@@ -43,13 +44,12 @@ export class LogTasks {
 
   /** Runs `task` again and again, `intervalMs` after its last end. */
   every(intervalMs: number, task: () => Promise<void>): void {
-    this.later(intervalMs, async () => {
-      try {
-        if (this.#host.isServing()) await task()
-      } finally {
-        this.every(intervalMs, task)
-      }
-    })
+    if (this.#isStopped) return
+    const run = async (): Promise<void> => {
+      if (this.#host.isServing()) await task()
+    }
+    const periodMs = Math.min(intervalMs, MAX_DELAY_MS)
+    this.#scheduled.add(new PeriodicTask(this.#timers, periodMs, () => run().catch(this.#onFailure)).start())
   }
 
   /** Runs `task` once, unless {@link stop} comes first. */
@@ -57,13 +57,15 @@ export class LogTasks {
     if (this.#isStopped) return
     const timer = this.#timers.schedule(Math.min(delayMs, MAX_DELAY_MS), () => {
       this.#scheduled.delete(timer)
-      task().catch((error: unknown) => {
-        // Checkpoints and the like only spare work at the next start; a disk that others have filled must not end the service.
-        if (isNoSpace(error)) this.#host.taskPostponed(error)
-        else this.#host.taskFailed(error)
-      })
+      task().catch(this.#onFailure)
     })
     this.#scheduled.add(timer)
+  }
+
+  readonly #onFailure = (error: unknown): void => {
+    // Checkpoints and the like only spare work at the next start; a disk that others have filled must not end the service.
+    if (isNoSpace(error)) this.#host.taskPostponed(error)
+    else this.#host.taskFailed(error)
   }
 
   /** Begins nothing any more. */

@@ -1,4 +1,5 @@
 import { readFile, stat } from 'node:fs/promises'
+import { PeriodicTask } from '../../common/periodic-task.ts'
 import type { Timers } from '../../common/timers.ts'
 
 const LOOK_INTERVAL_MS = 500
@@ -41,19 +42,9 @@ export function watchFile({ path, text, timers, onChange, onError }: WatchedFile
     if (!isFailing) onError(error instanceof Error ? error : new Error(String(error)))
     isFailing = true
   }
-  const lookLater = (): void => {
-    timer = timers.schedule(LOOK_INTERVAL_MS, () => {
-      void look()
-        .catch(failed)
-        .finally(() => {
-          if (!isClosed) lookLater()
-        })
-    })
-  }
-  let timer: ReturnType<Timers['schedule']> | undefined
-  lookLater()
+  const task = new PeriodicTask(timers, LOOK_INTERVAL_MS, () => look().catch(failed)).start()
   return () => {
     isClosed = true
-    timer?.cancel()
+    task.cancel()
   }
 }

@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/clock.ts'
 import type { Logger } from '../../common/logger.ts'
-import type { PeriodicTask } from '../../common/periodic-task.ts'
+import { PeriodicTask } from '../../common/periodic-task.ts'
 import type { Random } from '../../common/random.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { Broker, BrokerStatus } from '../../crds/types/broker.ts'
@@ -104,7 +104,7 @@ class ControllerManager implements StandbyControllers {
   readonly #settlementController: SettlementController
   readonly #livenessController: LivenessController
   /** The controllers that poll. */
-  readonly #repetitions: readonly PeriodicTask[]
+  readonly #periodicTasks: readonly PeriodicTask[]
   readonly #topicQueue: WorkQueue
   readonly #brokerQueue: WorkQueue
   /** Of its own: a failover does not wait for the acknowledgement of another broker, which may take long, or fail. */
@@ -119,7 +119,6 @@ class ControllerManager implements StandbyControllers {
   readonly #slices = new SliceView()
   readonly #config: LiveConfig
   readonly #timers: Timers
-  #recheckTimer: TimerHandle | undefined
   /** Keys of topics whose entries changed. */
   readonly #touchedTopics = new Set<string>()
   #topicTimer: TimerHandle | undefined
@@ -147,13 +146,17 @@ class ControllerManager implements StandbyControllers {
       brokers: () => this.#facts,
       isActing: () => this.#isActing(),
     }
-    this.#repetitions = [
+    this.#periodicTasks = [
       leaderBalanceController(shared),
       drainController({ ...shared, brokers }),
       fillController({ ...shared, brokers }),
       ...(repairDelayMs ? [repairController({ ...shared, ...views, repairDelayMs })] : []),
       ...internalTopicControllers({ ...shared, ...views }),
       deletionPruner({ ...shared, watched: () => ({ state: this.#state, brokers: brokers(), slices: this.#slices }) }),
+      // Watches only say where to look, and one may have died in silence.
+      new PeriodicTask(this.#timers, RECHECK_INTERVAL_MS, () => {
+        if (this.#isActing()) this.#entryQueue.add(ENTRIES)
+      }),
     ]
     const ofQueues = { timers, random, logger, observer }
     this.#topicQueue = new WorkQueue({
@@ -214,8 +217,7 @@ class ControllerManager implements StandbyControllers {
   lead(): void {
     this.#isLeading = true
     this.#livenessController.lead()
-    for (const repetition of this.#repetitions) repetition.start()
-    this.#scheduleRecheck()
+    for (const task of this.#periodicTasks) task.start()
     this.#lookAtAll()
   }
 
@@ -229,7 +231,6 @@ class ControllerManager implements StandbyControllers {
 
   async close(): Promise<void> {
     for (const watch of this.#watches) watch.close()
-    this.#recheckTimer?.cancel()
     this.#topicTimer?.cancel()
     this.#mirrorTimer?.cancel()
     await Promise.all([
@@ -239,7 +240,7 @@ class ControllerManager implements StandbyControllers {
       this.#recoveryQueue.close(),
       this.#mirrorQueue.close(),
       this.#livenessController.close(),
-      ...this.#repetitions.map((repetition) => repetition.close()),
+      ...this.#periodicTasks.map((task) => task.close()),
     ])
   }
 
@@ -313,14 +314,6 @@ class ControllerManager implements StandbyControllers {
   #lookAtEntries(slices: readonly PartitionSlice[]): void {
     if (!this.#isActing() || this.#settlementController.isSettled(slices, this.#facts)) return
     this.#entryQueue.add(ENTRIES)
-  }
-
-  /** Watches only say where to look, and one may have died in silence. */
-  #scheduleRecheck(): void {
-    this.#recheckTimer = this.#timers.schedule(RECHECK_INTERVAL_MS, () => {
-      if (this.#isActing()) this.#entryQueue.add(ENTRIES)
-      this.#scheduleRecheck()
-    })
   }
 
   #lookAtTopic(key: string): void {

@@ -5,7 +5,7 @@ import { StoreError } from '../../store/resource-store.ts'
 /** A run that fails with a StoreError is reported to `onStoreError`, and the next one follows as usual. */
 export function periodicController(
   timers: Timers,
-  periodMs: () => number,
+  periodMs: number | (() => number),
   run: () => Promise<void>,
   onStoreError: (error: StoreError) => void,
 ): PeriodicTask {

@@ -8,6 +8,7 @@
 import { asError } from '../../../common/as-error.ts'
 import { backoffMs } from '../../../common/backoff.ts'
 import type { Logger } from '../../../common/logger.ts'
+import { PeriodicTask } from '../../../common/periodic-task.ts'
 import type { TimerHandle, Timers } from '../../../common/timers.ts'
 import { ErrorCode, errorInfo } from '../../protocol/error-codes.ts'
 import { fetchApi, type FetchResponse } from '../../protocol/messages/01-fetch.ts'
@@ -106,12 +107,15 @@ export class ReplicaFetcher {
   #backoffTimer: TimerHandle | undefined
   /** For what is throttled. */
   #throttleTimer: TimerHandle | undefined
-  #logStartTimer: TimerHandle | undefined
+  readonly #logStartTimer: TimerHandle
   #isClosed = false
 
   constructor(options: FetcherOptions) {
     this.#options = options
-    this.#tellLogStartsLater()
+    this.#logStartTimer = new PeriodicTask(options.timers, LOG_START_INTERVAL_MS, () => {
+      // Of those that are as they were the next request says nothing.
+      for (const state of this.#followed) this.#changed(state)
+    }).start()
   }
 
   has(partition: Partition): boolean {
@@ -143,16 +147,8 @@ export class ReplicaFetcher {
     for (const state of this.#followed) this.#drop(state)
     this.#backoffTimer?.cancel()
     this.#throttleTimer?.cancel()
-    this.#logStartTimer?.cancel()
+    this.#logStartTimer.cancel()
     this.#options.connection.close()
-  }
-
-  #tellLogStartsLater(): void {
-    this.#logStartTimer = this.#options.timers.schedule(LOG_START_INTERVAL_MS, () => {
-      // Of those that are as they were the next request says nothing.
-      for (const state of this.#followed) this.#changed(state)
-      this.#tellLogStartsLater()
-    })
   }
 
   #follow(partition: Partition, leaderEpoch: number): FollowedPartition {

@@ -13,6 +13,7 @@
 import { backoffMs } from '../../../common/backoff.ts'
 import type { Clock } from '../../../common/clock.ts'
 import type { Logger } from '../../../common/logger.ts'
+import { PeriodicTask } from '../../../common/periodic-task.ts'
 import type { Random } from '../../../common/random.ts'
 import type { TimerHandle, Timers } from '../../../common/timers.ts'
 import type { FilePool } from '../segment/file-pool.ts'
@@ -112,10 +113,10 @@ export class LogCleaner {
 
   /** Begins to work in the background. */
   start(): void {
-    if (this.#isStopped || !this.#dependencies.config().isEnabled) return
-    this.#timer = this.#dependencies.timers.schedule(this.#dependencies.config().backoffMs, () => {
-      void this.run().finally(() => this.start())
-    })
+    const { timers, config } = this.#dependencies
+    if (this.#isStopped || !config().isEnabled) return
+    const backoffMs = (): number => config().backoffMs
+    this.#timer = new PeriodicTask(timers, backoffMs, () => this.run()).start()
   }
 
   /** Ends what is under way and begins nothing any more. */

@@ -3,6 +3,7 @@ import { join, resolve } from 'node:path'
 import { replicationListener, type ServerSecurity } from '../../../broker/broker-server.ts'
 import type { Clock } from '../../../common/clock.ts'
 import type { Logger } from '../../../common/logger.ts'
+import { PeriodicTask } from '../../../common/periodic-task.ts'
 import type { Timers } from '../../../common/timers.ts'
 import type { Endpoint } from '../../../crds/types/broker.ts'
 import { REPLICATION_NAME, type KeyPairFiles } from '../../../crds/types/security-settings.ts'
@@ -96,16 +97,7 @@ export async function startSecurity(
 
 /** Returns the function that stops it. */
 function keepRenewing(renew: () => Promise<void>, timers: Timers, logger: Logger): () => Promise<void> {
-  let running = Promise.resolve()
-  const check = (): void => {
-    timer = timers.schedule(RENEWAL_CHECK_MS, check)
-    running = running.then(renew).catch((error: unknown) => {
-      logger.error({ err: error }, 'could not renew the certificates; retrying in an hour')
-    })
-  }
-  let timer = timers.schedule(RENEWAL_CHECK_MS, check)
-  return () => {
-    timer.cancel()
-    return running
-  }
+  const onError = (err: unknown): void => logger.error({ err }, 'could not renew the certificates; retrying in an hour')
+  const task = new PeriodicTask(timers, RENEWAL_CHECK_MS, () => renew().catch(onError)).start()
+  return () => task.close()
 }

@@ -67,7 +67,7 @@ export function drainController(options: DrainOptions): PeriodicTask {
     if (mayWait && told.every((isTold) => isTold)) ticksToWait = IDLE_TICKS
   }
   const warn = (err: Error): void => logger.warn({ err }, 'the drain of brokers could not be looked at')
-  return periodicController(timers, () => TICK_MS, tick, warn)
+  return periodicController(timers, TICK_MS, tick, warn)
 }
 
 /** Writes the condition of a broker where it is another; false where it could not be. Errors: StoreError. */

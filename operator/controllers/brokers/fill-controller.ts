@@ -28,7 +28,7 @@ const TICK_MS = 2000
 export function fillController(options: FillOptions): PeriodicTask {
   const warn = (err: Error): void => options.logger.warn({ err }, 'new brokers could not be given their replicas')
   const tick = (): Promise<void> => fill(options)
-  return periodicController(options.timers, () => TICK_MS, tick, warn)
+  return periodicController(options.timers, TICK_MS, tick, warn)
 }
 
 async function fill({ store, logger, brokers: watched }: FillOptions): Promise<void> {

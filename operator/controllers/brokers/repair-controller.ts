@@ -70,7 +70,7 @@ export function repairController(options: RepairOptions): PeriodicTask {
     logger.info({ partitions: [...changes.keys()] }, 'moving replicas that share a node')
   }
   const warn = (err: Error): void => logger.warn({ err }, 'could not move replicas that share a node; retrying')
-  return periodicController(timers, () => TICK_MS, tick, warn)
+  return periodicController(timers, TICK_MS, tick, warn)
 }
 
 function plan(

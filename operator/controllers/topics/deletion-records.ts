@@ -99,7 +99,7 @@ export function deletionPruner({ store, timers, logger, watched }: PrunerOptions
     // Invalid: another writer of the ClusterState came first.
     if (err.reason !== 'Invalid') logger.warn({ err }, 'could not remove deletion records; retrying')
   }
-  return periodicController(timers, () => PRUNE_INTERVAL_MS, tick, warn)
+  return periodicController(timers, PRUNE_INTERVAL_MS, tick, warn)
 }
 
 async function prune(store: ResourceStore): Promise<void> {

@@ -52,7 +52,7 @@ export function internalTopicControllers(options: InternalTopicOptions): Periodi
       if (isActing() && topic !== undefined && isManaged(topic)) await reconcile(options, topic)
     }
     const warn = (err: Error): void => logger.warn({ err, topic: name }, 'could not resize an internal topic; retrying')
-    return periodicController(timers, () => TICK_MS, tick, warn)
+    return periodicController(timers, TICK_MS, tick, warn)
   })
 }
 

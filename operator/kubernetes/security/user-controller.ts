@@ -2,7 +2,7 @@
  * Reconciles the Users of all watched namespaces: their credentials, Secrets and status. Brokers read ACLs from the Users themselves.
  * Secrets are not watched, so every User is reconciled again each minute.
  */
-import type { TimerHandle } from '../../../common/timers.ts'
+import { PeriodicTask } from '../../../common/periodic-task.ts'
 import type { Cluster } from '../../../crds/types/cluster.ts'
 import { ALLOW_NEW_CREDENTIALS_ANNOTATION, allowsNewCredentials } from '../../../crds/types/cluster-security.ts'
 import { API_VERSION, refOf } from '../../../crds/types/resource.ts'
@@ -54,12 +54,13 @@ export class UserController {
   readonly #queue: WorkQueue
   readonly #collections: WorkQueue
   readonly #watches: { close(): void }[] = []
-  #timer: TimerHandle | undefined
+  readonly #resyncTask: PeriodicTask
 
   constructor(options: UserControllerOptions) {
     const { timers, random, logger, observer } = options
     const shared = { timers, random, logger, observer }
     this.#options = options
+    this.#resyncTask = new PeriodicTask(timers, RESYNC_MS, () => this.#resync())
     this.#queue = new WorkQueue({
       ...shared,
       name: 'users',
@@ -84,7 +85,7 @@ export class UserController {
       }
       this.#watches.push(watchObjects(api, USER, (event) => this.#onUsers(event), options))
     }
-    this.#resync()
+    this.#resyncTask.runNow()
   }
 
   /** The Cluster of a namespace, its grants or its {@link ClientAccess} changed. */
@@ -93,7 +94,7 @@ export class UserController {
   }
 
   async close(): Promise<void> {
-    this.#timer?.cancel()
+    this.#resyncTask.cancel()
     for (const watch of this.#watches) watch.close()
     await Promise.all([this.#queue.close(), this.#collections.close()])
   }
@@ -101,7 +102,6 @@ export class UserController {
   #resync(): void {
     for (const key of this.#users.keys()) this.#queue.add(key)
     for (const namespace of this.#collectors.keys()) this.#collections.add(namespace)
-    this.#timer = this.#options.timers.schedule(RESYNC_MS, () => this.#resync())
   }
 
   #onUsers(event: ObjectEvent<User>): void {
