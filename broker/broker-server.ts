@@ -249,12 +249,12 @@ export class BrokerServer {
     for (const [index, { name, advertised }] of this.#options.listeners.entries()) {
       if (advertised) endpoints[name] = { ...advertised, port: advertised.port || (this.#listenerPorts[index] ?? 0) }
     }
-    await this.#broker.join({
+    const status = await this.#broker.join({
       ...endpoints,
       [WEB_ENDPOINT]: { host, port: this.#httpPort },
       ...(this.#httpsPort !== undefined && { [SECURE_WEB_ENDPOINT]: { host, port: this.#httpsPort } }),
     })
-    await this.#security?.start()
+    await this.#security?.start(status)
   }
 
   /** Begins to answer clients. After {@link join}. */
@@ -292,7 +292,7 @@ export class BrokerServer {
     const { BrokerSecurity } = await import('./lifecycle/broker-security.ts')
     return await BrokerSecurity.load({
       ...this.#dependencies,
-      ...{ brokerId, settings, listeners, processor, metadata, features, logger },
+      ...{ settings, listeners, processor, metadata, features, logger },
       kubernetes: settings.kubernetes,
       volumeLevel: await readSecurityLevel(this.#dependencies.disk, folder, brokerId),
       maxSessionMs: config.get('connections.max.reauth.ms'),

@@ -43,8 +43,8 @@ import { controlledShutdown } from './lifecycle/controlled-shutdown.ts'
 import { FetchSessionCache } from './handlers/support/fetch-session.ts'
 import { withConsoleQueries, type AnswerConsoleQuery } from './handlers/support/console-query.ts'
 import { createHandlers } from './handlers/handlers.ts'
-import { OfflineReporter } from './lifecycle/offline-reporter.ts'
-import { StatusReporter, tieringField, type ReportedField } from './lifecycle/status-reporter.ts'
+import { offlineReport } from './lifecycle/offline-reporter.ts'
+import { StatusReporter, tieringField } from './lifecycle/status-reporter.ts'
 import { PartitionEnds } from './replication/partition-ends.ts'
 import { ClientQuotas } from './quota/client-quotas.ts'
 import { AclAdmin } from './admin/users/acl-admin.ts'
@@ -159,8 +159,7 @@ export class Broker {
   #mirroring: Mirroring | undefined
   #mirroringStart: Promise<void> | undefined
   #lease: LeaseKeeper | undefined
-  #offlineReporter: OfflineReporter | undefined
-  readonly #statusReporters: StatusReporter[] = []
+  #status: StatusReporter | undefined
   readonly #ensureInternalTopic: (name: string) => Promise<void>
   #incarnation: string | undefined
   #brokerEpoch = -1
@@ -352,8 +351,11 @@ export class Broker {
     this.processor = new RequestProcessor(this.handlers, this.requests, clock, clientLogger, this.quotas)
   }
 
-  /** Loads the data dir and becomes part of the cluster, reachable at `endpoints` (by listener). Errors: DataDirError, StoreError. */
-  async join(endpoints: Readonly<Record<string, Endpoint>>): Promise<void> {
+  /**
+   * Loads the data dir and becomes part of the cluster, reachable at `endpoints` (by listener). Returns the writer of its status.
+   * Errors: DataDirError, StoreError.
+   */
+  async join(endpoints: Readonly<Record<string, Endpoint>>): Promise<StatusReporter> {
     const { store, random, timers, logger } = this.#dependencies
     const { brokerId, config, version, pod } = this.#options
     const securityLevel = await readSecurityLevel(this.#dependencies.disk, this.#options.folder, brokerId)
@@ -400,12 +402,15 @@ export class Broker {
     await this.features.refresh()
     this.#incarnation = incarnation
     void this.#producerIds.prepare()
-    this.reclaimer.start(incarnation)
+    const status = new StatusReporter({ store, timers, logger, brokerId, incarnation })
+    this.#status = status
+    this.reclaimer.start(status)
     this.backup?.start()
-    this.#mirrorOnceFinalized(incarnation)
-    this.metadata.subscribe(() => this.#mirrorOnceFinalized(incarnation))
-    this.#offlineReporter = this.#reportOffline(incarnation)
-    if (this.#tiering !== undefined) this.#report(incarnation, tieringField(this.#tiering))
+    this.#mirrorOnceFinalized(status)
+    this.metadata.subscribe(() => this.#mirrorOnceFinalized(status))
+    this.#reportOffline(status)
+    if (this.#tiering !== undefined) status.reportField(tieringField(this.#tiering))
+    return status
   }
 
   /** Hands leaderships over while still serving; before {@link close}, which may come without. */
@@ -413,12 +418,13 @@ export class Broker {
     const { store, timers, logger } = this.#dependencies
     const { brokerId, config } = this.#options
     const incarnation = this.#incarnation
-    if (incarnation === undefined) return
+    const status = this.#status
+    if (incarnation === undefined || status === undefined) return
     // While it still coordinates its groups.
     if (this.backup !== undefined && this.#tiering?.problem === undefined) await this.backup.saveBeforeStop()
     if (!config.get('controlled.shutdown.enable')) return
     await controlledShutdown({
-      ...{ store, metadata: this.metadata, timers, logger, brokerId, incarnation },
+      ...{ store, status, metadata: this.metadata, timers, logger, brokerId, incarnation },
       timeoutMs: config.get('ottla.controlled.shutdown.timeout.ms'),
       isLeaderAnswering: (leaderId) => this.replication.isLeaderAnswering(leaderId),
       isSilent: (key, followerId) => this.replicas.partitionOf(key)?.isSilent(followerId) === true,
@@ -429,8 +435,7 @@ export class Broker {
   async close(): Promise<void> {
     await (this.#mirroringStart ??= Promise.resolve())
     this.#mirroring?.close()
-    await this.#offlineReporter?.close()
-    for (const reporter of this.#statusReporters) await reporter.close()
+    await this.#status?.close()
     await this.reclaimer.close()
     ;(await this.#loadingShares)?.close()
     this.transactions.close()
@@ -499,12 +504,12 @@ export class Broker {
     return this.#mirroring
   }
 
-  #mirrorOnceFinalized(incarnation: string): void {
+  #mirrorOnceFinalized(status: StatusReporter): void {
     if (isMirroringFinalized(this.metadata.cluster))
-      this.#mirroringStart ??= this.#startMirroring(incarnation).catch(throwUncaught)
+      this.#mirroringStart ??= this.#startMirroring(status).catch(throwUncaught)
   }
 
-  async #startMirroring(incarnation: string): Promise<void> {
+  async #startMirroring(status: StatusReporter): Promise<void> {
     const { sources } = this.#dependencies
     if (sources === undefined) return
     const { Mirroring } = await import('./mirror/mirroring.ts')
@@ -523,7 +528,7 @@ export class Broker {
       hasSpace: () => logs.volume.freeBytes >= 2 * floorBytes,
       logger: this.clientLogger,
     })
-    this.#report(incarnation, this.#mirroring.statusField)
+    status.reportField(this.#mirroring.statusField)
   }
 
   async #startTiering(): Promise<void> {
@@ -578,23 +583,14 @@ export class Broker {
     })
   }
 
-  #report(incarnation: string, field: ReportedField): void {
-    const { store, timers, logger } = this.#dependencies
-    const { brokerId } = this.#options
-    this.#statusReporters.push(new StatusReporter({ store, timers, logger, brokerId, incarnation }, field))
-  }
-
-  #reportOffline(incarnation: string): OfflineReporter {
-    const { store, timers, logger } = this.#dependencies
+  #reportOffline(status: StatusReporter): void {
     const offlineKeys = (): readonly string[] => this.replicas.offlineKeys()
     const logEnds = (maxCount: number): Record<string, ReplicaLogEnd> => this.replicas.logEnds(maxCount)
-    const own = { brokerId: this.#options.brokerId, brokerEpoch: this.#brokerEpoch, incarnation }
-    const reporter = new OfflineReporter({ ...own, store, timers, logger, offlineKeys, logEnds })
-    reporter.start()
+    const own = { brokerId: this.#options.brokerId, brokerEpoch: this.#brokerEpoch, logger: this.#dependencies.logger }
+    const check = status.report(offlineReport({ ...own, offlineKeys, logEnds }))
     this.replicas.subscribe(({ isOnline, logEnd }) => {
-      if (!isOnline || logEnd !== undefined) reporter.check()
+      if (!isOnline || logEnd !== undefined) check()
     })
-    return reporter
   }
 
   #takeDynamicConfigs(): void {

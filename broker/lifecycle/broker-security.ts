@@ -7,15 +7,14 @@
  */
 import { X509Certificate } from 'node:crypto'
 import { connect } from 'node:tls'
-import { isDeepStrictEqual } from 'node:util'
 import { asError } from '../../common/as-error.ts'
 import type { Clock } from '../../common/clock.ts'
 import type { Logger } from '../../common/logger.ts'
+import { PeriodicTask } from '../../common/periodic-task.ts'
 import type { Random } from '../../common/random.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import { SECURITY_VERSION } from '../../crds/rules/features.ts'
 import { parsePrincipalMapping, type PrincipalMapping } from '../../crds/rules/principal-mapping.ts'
-import { refOf } from '../../crds/types/resource.ts'
 import {
   BROKER_PRINCIPAL,
   REPLICATION_LISTENER,
@@ -40,13 +39,13 @@ import { SecuritySettingsError } from '../security/settings-error.ts'
 import { TlsFiles } from '../security/tls-files.ts'
 import type { FinalizedFeatures } from './finalized-features.ts'
 import { REPLICATION_EXCLUSIVE } from './secured-volume.ts'
+import type { StatusReporter } from './status-reporter.ts'
 
 const REFRESH_INTERVAL_MS = 1000
 /** The web console's name in status and metrics. */
 const WEB = 'HTTPS'
 
 export interface BrokerSecurityOptions {
-  readonly brokerId: number
   readonly settings: SecuritySettings
   readonly listeners: readonly Listener[]
   readonly volumeLevel: number
@@ -74,8 +73,6 @@ export class BrokerSecurity {
   readonly #tokens: TokenVerifier | undefined
   #volumeLevel: number
   #isExclusive: boolean
-  #reported: BrokerSecurityStatus | undefined
-  #isReporting = false
   #timer: TimerHandle | undefined
   #isClosed = false
 
@@ -131,13 +128,20 @@ export class BrokerSecurity {
   }
 
   /** Call once the broker has registered, before it serves. */
-  async start(): Promise<void> {
-    const { metadata, brokerId } = this.#options
+  async start(status: StatusReporter): Promise<void> {
+    const { metadata, timers } = this.#options
     this.#checkExclusive()
     metadata.subscribe(({ brokersChanged, clusterChanged }) => {
       if (brokersChanged || clusterChanged) this.#checkExclusive()
     })
-    await this.#refresh(metadata.brokerResource(brokerId)?.status?.incarnation)
+    const checkStatus = status.reportField({
+      name: 'security',
+      value: () => this.#status(),
+      pauseMs: REFRESH_INTERVAL_MS,
+    })
+    const refresh = (): Promise<void> => this.#refresh().then(checkStatus)
+    await refresh()
+    if (!this.#isClosed) this.#timer = new PeriodicTask(timers, REFRESH_INTERVAL_MS, refresh).start()
   }
 
   close(): void {
@@ -193,14 +197,11 @@ export class BrokerSecurity {
   }
 
   /** Never rejects, and does not wait for the store or a token issuer. */
-  async #refresh(incarnation: string | undefined): Promise<void> {
-    const { clock, timers, logger } = this.#options
+  async #refresh(): Promise<void> {
+    const { clock, logger } = this.#options
     await this.#markVolume()
     for (const files of this.certificates.values()) await files.reload(clock, logger)
-    if (this.#isClosed) return
-    void this.#tokens?.refreshKeys()
-    void this.#reportStatus(incarnation)
-    this.#timer = timers.schedule(REFRESH_INTERVAL_MS, () => void this.#refresh(incarnation))
+    if (!this.#isClosed) void this.#tokens?.refreshKeys()
   }
 
   async #markVolume(): Promise<void> {
@@ -213,27 +214,13 @@ export class BrokerSecurity {
     }
   }
 
-  async #reportStatus(incarnation: string | undefined): Promise<void> {
-    const { store, metadata, brokerId, logger } = this.#options
-    const broker = metadata.brokerResource(brokerId)
+  #status(): BrokerSecurityStatus {
     const all = [...this.certificates]
-    const value: BrokerSecurityStatus = {
+    return {
       certificates: Object.fromEntries(all.map(([name, { current }]) => [name, current.leaf.fingerprint256])),
       trustedCas: [...new Set(all.flatMap(([, { current }]) => current.cas.map((ca) => ca.fingerprint256)))],
       isReplicationExclusive: this.#volumeLevel >= REPLICATION_EXCLUSIVE,
     }
-    if (broker === undefined || this.#isReporting || isDeepStrictEqual(value, this.#reported)) return
-    this.#isReporting = true
-    try {
-      const isOwn = { op: 'test', path: '/status/incarnation', value: incarnation } as const
-      await store.patch('Broker', refOf(broker), [isOwn, { op: 'add', path: '/status/security', value }], {
-        subresource: 'status',
-      })
-      this.#reported = value
-    } catch (error) {
-      if (!this.#isClosed) logger.warn({ err: error }, 'could not report the TLS status; retrying')
-    }
-    this.#isReporting = false
   }
 }
 

@@ -9,10 +9,10 @@
  */
 import type { Logger } from '../../common/logger.ts'
 import { sleep, type Timers } from '../../common/timers.ts'
-import { brokerObjectName } from '../../crds/types/broker.ts'
 import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { throughOutages } from './broker-lifecycle.ts'
+import type { StatusReporter } from './status-reporter.ts'
 
 /** For so long a store that is away is asked again. The broker serves meanwhile, so nobody waits for it. */
 const MAX_OUTAGE_MS = 5000
@@ -28,6 +28,7 @@ const SILENCE_CHECK_MS = 250
 
 export interface ControlledShutdownOptions {
   readonly store: ResourceStore
+  readonly status: StatusReporter
   readonly metadata: MetadataCache
   readonly timers: Timers
   readonly logger: Logger
@@ -42,18 +43,12 @@ export interface ControlledShutdownOptions {
 
 /** Resolves once the broker may stop: at once where there is nobody to hand over to, after `timeoutMs` at the latest, and a little more where the store is away. */
 export async function controlledShutdown(options: ControlledShutdownOptions): Promise<void> {
-  const { store, metadata, timers, timeoutMs, logger, brokerId, incarnation } = options
+  const { store, status, metadata, timers, timeoutMs, logger, brokerId, incarnation } = options
   const isAlone = metadata.brokers().every((broker) => broker.isFenced || broker.brokerId === brokerId)
   if (isAlone) return
   const ledBefore = [...metadata.keys()].filter((key) => metadata.entry(key)?.leader === brokerId)
   try {
-    const ref = { namespace: store.namespace, name: brokerObjectName(brokerId) }
-    const operations = [
-      { op: 'test', path: '/status/incarnation', value: incarnation },
-      { op: 'add', path: '/status/shuttingDown', value: incarnation },
-    ] as const
-    const ask = (): Promise<unknown> => store.patch('Broker', ref, operations, { subresource: 'status' })
-    await throughOutages(store, timers, logger, ask, MAX_OUTAGE_MS)
+    await throughOutages(store, timers, logger, () => status.write({ shuttingDown: incarnation }), MAX_OUTAGE_MS)
   } catch (error) {
     if (!(error instanceof StoreError)) throw error
     logger.warn({ err: error }, "a controlled shutdown can't be asked for; others lead once this broker is fenced")

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { silentLogger } from '../../common/logger.ts'
 import { ManualTime } from '../../common/testing/manual-time.ts'
 import { DataReclaimer, type DataReclaimerOptions } from './data-reclaimer.ts'
+import type { StatusReporter } from './status-reporter.ts'
 
 /** Scans a volume with one log that has no partition entry. */
 async function countStrays(metadata: object): Promise<number> {
@@ -20,7 +21,7 @@ async function countStrays(metadata: object): Promise<number> {
     timers: new ManualTime(),
     logger: { ...silentLogger, warn: (fields: object) => assert.fail(JSON.stringify(fields)) },
   } as unknown as DataReclaimerOptions)
-  reclaimer.start('incarnation')
+  reclaimer.start({} as unknown as StatusReporter)
   await reclaimer.close()
   return reclaimer.totals.strayPartitions
 }

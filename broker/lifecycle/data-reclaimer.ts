@@ -11,7 +11,8 @@ import { isDeepStrictEqual } from 'node:util'
 import type { Disk } from '../../common/disk.ts'
 import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
 import type { Logger } from '../../common/logger.ts'
-import type { TimerHandle, Timers } from '../../common/timers.ts'
+import { PeriodicTask } from '../../common/periodic-task.ts'
+import type { Timers } from '../../common/timers.ts'
 import type { Broker } from '../../crds/types/broker.ts'
 import {
   DELETE_STRAY_ANNOTATION,
@@ -26,6 +27,7 @@ import type { ResourceStore } from '../../store/resource-store.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import type { LogManager } from '../storage/log-manager.ts'
 import { PartitionDirectories, type PartitionDirectory } from '../storage/partition-directories.ts'
+import type { StatusReporter } from './status-reporter.ts'
 
 export interface DataReclaimerOptions {
   readonly brokerId: number
@@ -55,8 +57,7 @@ const CONCURRENT_ERASURES = 64
 export class DataReclaimer {
   readonly #options: DataReclaimerOptions
   readonly #directories: PartitionDirectories
-  #timer: TimerHandle | undefined
-  #running: Promise<void> | undefined
+  #task: PeriodicTask | undefined
   #scannedOrders = ''
   #checksUntilScan = 0
   #lastFailure: string | undefined
@@ -70,20 +71,18 @@ export class DataReclaimer {
     this.#directories = new PartitionDirectories(options.disk, options.logs)
   }
 
-  start(incarnation: string): void {
+  start(status: StatusReporter): void {
     if (this.#isClosed) return
-    this.#running = this.#check(incarnation).finally(() => {
-      if (!this.#isClosed) this.#timer = this.#options.timers.schedule(CHECK_INTERVAL_MS, () => this.start(incarnation))
-    })
+    this.#task = new PeriodicTask(this.#options.timers, CHECK_INTERVAL_MS, () => this.#check(status))
+    this.#task.runNow()
   }
 
   async close(): Promise<void> {
     this.#isClosed = true
-    this.#timer?.cancel()
-    await this.#running
+    await this.#task?.close()
   }
 
-  async #check(incarnation: string): Promise<void> {
+  async #check(status: StatusReporter): Promise<void> {
     const { metadata, brokerId, logs, logger } = this.#options
     const broker = metadata.brokerResource(brokerId)
     const ordered = metadata.orderedDeletions()
@@ -94,7 +93,7 @@ export class DataReclaimer {
     this.#checksUntilScan = CHECKS_PER_SCAN
     try {
       const storage = await this.#reclaim(new Set(ordered), unmarked, broker)
-      if (broker !== undefined && !this.#isClosed) await this.#report(broker, incarnation, storage)
+      if (broker !== undefined && !this.#isClosed) await this.#report(broker, status, storage)
       if (!this.#isClosed) await this.#options.restoreInternalTopics()
       this.#lastFailure = undefined
     } catch (error) {
@@ -186,19 +185,11 @@ export class DataReclaimer {
     return groups.filter(({ data }) => !ids.has(data.id))
   }
 
-  async #report(broker: Broker, incarnation: string, storage: BrokerStorage): Promise<void> {
-    const { store, logger } = this.#options
+  async #report(broker: Broker, status: StatusReporter, storage: BrokerStorage): Promise<void> {
+    const { logger } = this.#options
     const before = broker.status?.storage
     if (isDeepStrictEqual(before, storage)) return
-    await store.patch(
-      'Broker',
-      refOf(broker),
-      [
-        { op: 'test', path: '/status/incarnation', value: incarnation },
-        { op: 'add', path: '/status/storage', value: storage },
-      ],
-      { subresource: 'status' },
-    )
+    await status.write({ storage })
     if (storage.strayCount > (before?.strayCount ?? 0)) {
       const { strayCount: topics, strayBytes: bytes, stray } = storage
       logger.warn({ topics, bytes, first: stray[0]?.topicName }, 'keeping stray data that no partition entry refers to')

@@ -7,14 +7,16 @@ import { brokerObjectName, type ReplicaLogEnd } from '../../crds/types/broker.ts
 import { openLocalStore, type LocalStore } from '../../store/local/local-store.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
-import { OfflineReporter } from './offline-reporter.ts'
+import { offlineReport } from './offline-reporter.ts'
+import { StatusReporter } from './status-reporter.ts'
 
 const ref = { namespace: LOCAL_NAMESPACE, name: brokerObjectName(1) }
 
-describe('OfflineReporter', () => {
+describe('the report of offline replicas', () => {
   let time: ManualTime
   let store: LocalStore
-  let reporter: OfflineReporter
+  let reporter: StatusReporter
+  let check: () => void
   let keys: string[]
   let ends: Record<string, ReplicaLogEnd>
   let patches: number
@@ -49,14 +51,9 @@ describe('OfflineReporter', () => {
       delete: (...args) => store.delete(...args),
       watch: (...args) => store.watch(...args),
     }
-    const own = { brokerId: 1, brokerEpoch: 7, incarnation: 'a', offlineKeys: () => keys, logEnds: () => ends }
-    reporter = new OfflineReporter({
-      store: counted,
-      timers: time,
-      logger: { ...silentLogger, warn: () => warnings++ },
-      ...own,
-    })
-    reporter.start()
+    const own = { brokerId: 1, logger: { ...silentLogger, warn: () => warnings++ } }
+    reporter = new StatusReporter({ ...own, store: counted, timers: time, incarnation: 'a' })
+    check = reporter.report(offlineReport({ ...own, brokerEpoch: 7, offlineKeys: () => keys, logEnds: () => ends }))
   })
   afterEach(async () => {
     await reporter.close()
@@ -76,10 +73,10 @@ describe('OfflineReporter', () => {
 
   it('reports a failure soon, several together, and their end', async () => {
     keys = ['a-0']
-    reporter.check()
+    check()
     await time.advance(50)
     keys = ['a-0', 'a-1']
-    reporter.check()
+    check()
     await time.advance(50)
     assert.deepEqual(await offline(), ['a-0', 'a-1'])
     keys = []
@@ -91,7 +88,7 @@ describe('OfflineReporter', () => {
   it('reports at most once a second, however often it is told', async () => {
     for (let round = 0; round < 100; round++) {
       keys = [...keys, `a-${round}`]
-      reporter.check()
+      check()
       await time.advance(50)
     }
     await time.advance(1000)

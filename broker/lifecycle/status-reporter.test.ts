@@ -16,16 +16,8 @@ describe('StatusReporter', () => {
     }
     const store = { namespace: 'n', patch } as unknown as ResourceStore
     const tiering = { hasWritten: true, problem: undefined as TieringProblem | undefined }
-    const reporter = new StatusReporter(
-      {
-        store,
-        timers,
-        logger: silentLogger,
-        brokerId: 0,
-        incarnation: 'i',
-      },
-      tieringField(tiering),
-    )
+    const reporter = new StatusReporter({ store, timers, logger: silentLogger, brokerId: 0, incarnation: 'i' })
+    reporter.reportField(tieringField(tiering))
     const pass = async (seconds: number): Promise<void> => {
       for (let i = 0; i < seconds; i++) await timers.advance(1000)
     }

@@ -1,6 +1,10 @@
-/** Keeps one field of `Broker.status` up to date: only changes, and with a pause after each write. */
+/**
+ * The one writer of `Broker.status` after registration. No write takes effect once another incarnation has registered.
+ * Reported fields are kept up to date: only changes are written, with a pause after each write.
+ */
 import type { Logger } from '../../common/logger.ts'
-import type { TimerHandle, Timers } from '../../common/timers.ts'
+import { PeriodicTask } from '../../common/periodic-task.ts'
+import type { Timers } from '../../common/timers.ts'
 import { brokerObjectName, type BrokerStatus, type TieringProblem } from '../../crds/types/broker.ts'
 import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 
@@ -19,7 +23,18 @@ export interface ReportedField {
   readonly pauseMs: number
 }
 
+/** Fields that are written together. */
+export interface StatusReport {
+  readonly fields: () => BrokerStatus
+  /** What the absent fields mean, and so need not be written first. */
+  readonly initial: BrokerStatus
+  readonly pauseMs: (sizeBytes: number) => number
+  readonly onWritten?: (fields: BrokerStatus) => void
+}
+
 const CHECK_INTERVAL_MS = 1000
+/** From the notice of a change to its write: changes come in groups. */
+const NOTICE_DELAY_MS = 100
 /** Every broker receives each write, so a large value gets a longer pause. */
 const MAX_BYTES_PER_MS = 20
 const MAX_MESSAGE_LENGTH = 1000
@@ -40,57 +55,75 @@ export function tieringField(tiering: {
 
 export class StatusReporter {
   readonly #options: StatusReporterOptions
-  readonly #field: ReportedField
-  /** As JSON. */
-  #reported: string | undefined = '{}'
-  #timer: TimerHandle | undefined
-  #reporting: Promise<void> | undefined
+  readonly #tasks: PeriodicTask[] = []
   #isClosed = false
 
-  constructor(options: StatusReporterOptions, field: ReportedField) {
+  constructor(options: StatusReporterOptions) {
     this.#options = options
-    this.#field = field
-    this.#schedule(CHECK_INTERVAL_MS)
   }
 
-  async close(): Promise<void> {
-    this.#isClosed = true
-    this.#timer?.cancel()
-    await this.#reporting
+  /** Writes once. Errors: StoreError. */
+  async write(fields: BrokerStatus): Promise<void> {
+    const { store, brokerId, incarnation } = this.#options
+    await store.patch(
+      'Broker',
+      { namespace: store.namespace, name: brokerObjectName(brokerId) },
+      [
+        { op: 'test', path: '/status/incarnation', value: incarnation },
+        ...Object.entries<unknown>({ ...fields }).map(
+          ([name, value]) => ({ op: 'add', path: `/status/${name}`, value }) as const,
+        ),
+      ],
+      { subresource: 'status' },
+    )
   }
 
-  #schedule(delayMs: number): void {
-    if (this.#isClosed) return
-    this.#timer = this.#options.timers.schedule(delayMs, () => {
-      this.#reporting = this.#report().then((pauseMs) => this.#schedule(pauseMs))
+  /** {@link report} for one field. */
+  reportField({ name, value, pauseMs }: ReportedField): () => void {
+    return this.report({
+      fields: () => ({ [name]: value() }),
+      initial: { [name]: {} },
+      pauseMs: (sizeBytes) => Math.max(pauseMs, sizeBytes / MAX_BYTES_PER_MS),
     })
   }
 
-  /** Returns the pause before the next check. */
-  async #report(): Promise<number> {
-    const { store, logger, brokerId, incarnation } = this.#options
-    const { name, pauseMs } = this.#field
-    const value = this.#field.value()
-    const json = JSON.stringify(value)
-    if (json === this.#reported) return CHECK_INTERVAL_MS
-    try {
-      await store.patch(
-        'Broker',
-        { namespace: store.namespace, name: brokerObjectName(brokerId) },
-        [
-          { op: 'test', path: '/status/incarnation', value: incarnation },
-          { op: 'add', path: `/status/${name}`, value },
-        ],
-        { subresource: 'status' },
-      )
-      this.#reported = json
-    } catch (error) {
-      if (!(error instanceof StoreError)) throw error
-      if (this.#reported !== undefined)
-        logger.warn({ err: error, field: name }, "could not update the Broker's status; retrying")
-      // The write may have taken effect.
-      this.#reported = undefined
+  /** Checks for changes every second. Returns a cheap function that brings the next check forward, but shortens no pause. */
+  report({ fields, initial, pauseMs, onWritten }: StatusReport): () => void {
+    const { timers, logger } = this.#options
+    /** As JSON. Undefined after a failed write, which may have taken effect. */
+    let written: string | undefined = JSON.stringify(initial)
+    let isIdle = true
+    const task = new PeriodicTask(timers, CHECK_INTERVAL_MS, async () => {
+      const current = fields()
+      const json = JSON.stringify(current)
+      isIdle = json === written
+      if (isIdle) return CHECK_INTERVAL_MS
+      try {
+        await this.write(current)
+        written = json
+        onWritten?.(current)
+      } catch (error) {
+        if (!(error instanceof StoreError)) throw error
+        if (written !== undefined)
+          logger.warn(
+            { err: error, field: Object.keys(current).join() },
+            "could not update the Broker's status; retrying",
+          )
+        written = undefined
+      }
+      return pauseMs(json.length)
+    })
+    if (this.#isClosed) task.cancel()
+    this.#tasks.push(task.start())
+    return () => {
+      if (isIdle) task.start(NOTICE_DELAY_MS)
+      isIdle = false
     }
-    return Math.max(pauseMs, json.length / MAX_BYTES_PER_MS)
+  }
+
+  /** Ends the reports, and waits for their writes under way. */
+  async close(): Promise<void> {
+    this.#isClosed = true
+    await Promise.all(this.#tasks.map((task) => task.close()))
   }
 }
