@@ -356,7 +356,7 @@ export class Broker {
    * Errors: DataDirError, StoreError.
    */
   async join(endpoints: Readonly<Record<string, Endpoint>>): Promise<StatusReporter> {
-    const { store, random, timers, logger } = this.#dependencies
+    const { store, random, clock, timers, logger } = this.#dependencies
     const { brokerId, config, version, pod } = this.#options
     const securityLevel = await readSecurityLevel(this.#dependencies.disk, this.#options.folder, brokerId)
     if (this.access === undefined) refuseIfSecured(securityLevel)
@@ -402,7 +402,7 @@ export class Broker {
     await this.features.refresh()
     this.#incarnation = incarnation
     void this.#producerIds.prepare()
-    const status = new StatusReporter({ store, timers, logger, brokerId, incarnation })
+    const status = new StatusReporter({ store, clock, timers, logger, brokerId, incarnation })
     this.#status = status
     this.reclaimer.start(status)
     this.backup?.start()

@@ -52,7 +52,7 @@ describe('the report of offline replicas', () => {
       watch: (...args) => store.watch(...args),
     }
     const own = { brokerId: 1, logger: { ...silentLogger, warn: () => warnings++ } }
-    reporter = new StatusReporter({ ...own, store: counted, timers: time, incarnation: 'a' })
+    reporter = new StatusReporter({ ...own, store: counted, clock: time, timers: time, incarnation: 'a' })
     check = reporter.report(offlineReport({ ...own, brokerEpoch: 7, offlineKeys: () => keys, logEnds: () => ends }))
   })
   afterEach(async () => {
@@ -133,6 +133,19 @@ describe('the report of offline replicas', () => {
     keys = []
     await time.advance(1000)
     assert.deepEqual(await offline(), [])
+  })
+
+  it('clears a report that takes effect only after the one that followed it', async () => {
+    isAway = true
+    keys = ['a-0']
+    await time.advance(1000)
+    isAway = false
+    keys = []
+    await time.advance(1000)
+    await setStatus({ incarnation: 'a', offline: ['a-0'] })
+    await time.advance(120_000)
+    assert.deepEqual(await offline(), [])
+    assert.equal(patches, 3)
   })
 
   it('says nothing in the name of another incarnation', async () => {

@@ -16,7 +16,14 @@ describe('StatusReporter', () => {
     }
     const store = { namespace: 'n', patch } as unknown as ResourceStore
     const tiering = { hasWritten: true, problem: undefined as TieringProblem | undefined }
-    const reporter = new StatusReporter({ store, timers, logger: silentLogger, brokerId: 0, incarnation: 'i' })
+    const reporter = new StatusReporter({
+      store,
+      clock: timers,
+      timers,
+      logger: silentLogger,
+      brokerId: 0,
+      incarnation: 'i',
+    })
     reporter.reportField(tieringField(tiering))
     const pass = async (seconds: number): Promise<void> => {
       for (let i = 0; i < seconds; i++) await timers.advance(1000)
@@ -31,7 +38,7 @@ describe('StatusReporter', () => {
     ])
     isReplyLost = false
     tiering.problem = undefined
-    await pass(60)
+    await pass(30)
     assert.deepEqual(written, [{ hasWritten: true }])
     await reporter.close()
   })

@@ -2,6 +2,7 @@
  * The one writer of `Broker.status` after registration. No write takes effect once another incarnation has registered.
  * Reported fields are kept up to date: only changes are written, with a pause after each write.
  */
+import type { Clock } from '../../common/clock.ts'
 import type { Logger } from '../../common/logger.ts'
 import { PeriodicTask } from '../../common/periodic-task.ts'
 import type { Timers } from '../../common/timers.ts'
@@ -10,6 +11,7 @@ import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 
 export interface StatusReporterOptions {
   readonly store: ResourceStore
+  readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
   readonly brokerId: number
@@ -35,6 +37,8 @@ export interface StatusReport {
 const CHECK_INTERVAL_MS = 1000
 /** From the notice of a change to its write: changes come in groups. */
 const NOTICE_DELAY_MS = 100
+/** Until the API server gives up on it, a failed write may still take effect, and so undo a later one. */
+const LATE_WRITE_MS = 60_000
 /** Every broker receives each write, so a large value gets a longer pause. */
 const MAX_BYTES_PER_MS = 20
 const MAX_MESSAGE_LENGTH = 1000
@@ -89,15 +93,18 @@ export class StatusReporter {
 
   /** Checks for changes every second. Returns a cheap function that brings the next check forward, but shortens no pause. */
   report({ fields, initial, pauseMs, onWritten }: StatusReport): () => void {
-    const { timers, logger } = this.#options
+    const { clock, timers, logger } = this.#options
     /** As JSON. Undefined after a failed write, which may have taken effect. */
     let written: string | undefined = JSON.stringify(initial)
+    let rewriteAtMs = Infinity
     let isIdle = true
     const task = new PeriodicTask(timers, CHECK_INTERVAL_MS, async () => {
       const current = fields()
       const json = JSON.stringify(current)
-      isIdle = json === written
+      const isRewriteDue = clock.monotonicMs() >= rewriteAtMs
+      isIdle = json === written && !isRewriteDue
       if (isIdle) return CHECK_INTERVAL_MS
+      if (isRewriteDue) rewriteAtMs = Infinity
       try {
         await this.write(current)
         written = json
@@ -110,6 +117,7 @@ export class StatusReporter {
             "could not update the Broker's status; retrying",
           )
         written = undefined
+        rewriteAtMs = clock.monotonicMs() + LATE_WRITE_MS
       }
       return pauseMs(json.length)
     })
