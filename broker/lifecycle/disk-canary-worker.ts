@@ -2,6 +2,7 @@
 import { closeSync, constants, fsyncSync, openSync, writeSync } from 'node:fs'
 import { parentPort, workerData } from 'node:worker_threads'
 import { invariant } from '../../common/invariant.ts'
+import type { WithId } from '../../common/worker-host.ts'
 import type { CanaryAnswer, CanaryWorkerData } from './disk-canary.ts'
 
 const port = parentPort
@@ -9,14 +10,14 @@ invariant(port !== null, 'the canary runs as a thread')
 const { path } = workerData as CanaryWorkerData
 const bytes = Buffer.alloc(16)
 
-port.on('message', () => {
+port.on('message', ({ id }: WithId<object>) => {
   let problem: string | undefined
   try {
     writeCanary()
   } catch (error) {
     problem = error instanceof Error ? error.message : String(error)
   }
-  port.postMessage({ problem } satisfies CanaryAnswer)
+  port.postMessage({ id, problem } satisfies WithId<CanaryAnswer>)
 })
 
 /**

@@ -6,6 +6,7 @@ import { readlinkSync } from 'node:fs'
 import { getPriority, setPriority } from 'node:os'
 import { parentPort } from 'node:worker_threads'
 import { invariant } from '../../../common/invariant.ts'
+import type { WithId } from '../../../common/worker-host.ts'
 import { CleanerKernel } from './cleaner-kernel.ts'
 import type { CleanerAnswer, CleanerRequest, SentChunk } from './worker-messages.ts'
 
@@ -18,14 +19,14 @@ invariant(port !== null, 'the cleaner runs as a thread')
 const kernel = new CleanerKernel()
 lowerPriority()
 
-port.on('message', (request: CleanerRequest) => {
+port.on('message', (request: WithId<CleanerRequest>) => {
   let answer: CleanerAnswer
   try {
     answer = answerOf(request)
   } catch (error) {
     answer = { kind: 'failed', message: error instanceof Error ? error.message : String(error) }
   }
-  port.postMessage(answer, memoryOf(answer))
+  port.postMessage({ ...answer, id: request.id }, memoryOf(answer))
 })
 
 /** Linux has priorities of threads, and names the calling one in /proc. */

@@ -4,23 +4,19 @@
  *
  * If the thread dies, the request in flight fails, and the next `begin` starts a new one.
  */
-import { Worker } from 'node:worker_threads'
 import { siblingModule } from '../../../common/sibling-module.ts'
-import { asError } from '../../../common/as-error.ts'
 import { invariant } from '../../../common/invariant.ts'
+import { WorkerHost } from '../../../common/worker-host.ts'
 import type { BeginFilter, BeginPass, FilterChunk, FilteredChunk, IndexChunk, IndexedChunk } from './cleaner-kernel.ts'
 import type { KernelHost } from './kernel-host.ts'
 import type { CleanerAnswer, CleanerRequest, SentChunk } from './worker-messages.ts'
 
-interface Waiting {
-  readonly worker: Worker
-  resolve(answer: CleanerAnswer): void
-  reject(error: Error): void
-}
-
 export class WorkerKernel implements KernelHost {
-  #worker: Worker | undefined
-  #waiting: Waiting | undefined
+  readonly #thread = new WorkerHost<CleanerRequest, CleanerAnswer>(
+    'the thread of the log cleaner',
+    siblingModule('cleaner-worker', import.meta.url),
+    { name: 'log-cleaner' },
+  )
   /** Memory that came back, for the next chunk. */
   #spare: ArrayBuffer | undefined
 
@@ -32,7 +28,6 @@ export class WorkerKernel implements KernelHost {
   }
 
   async begin(pass: BeginPass): Promise<void> {
-    this.#worker ??= this.#start()
     await this.#ask({ kind: 'begin', pass })
   }
 
@@ -56,46 +51,20 @@ export class WorkerKernel implements KernelHost {
 
   async end(): Promise<void> {
     this.#spare = undefined
-    if (this.#worker !== undefined) await this.#ask({ kind: 'end' })
+    if (this.#thread.isRunning) await this.#ask({ kind: 'end' })
   }
 
   async close(): Promise<void> {
     this.#spare = undefined
-    const worker = this.#worker
-    this.#worker = undefined
-    await worker?.terminate()
+    await this.#thread.stop()
   }
 
-  #start(): Worker {
-    const worker = new Worker(siblingModule('cleaner-worker', import.meta.url), { name: 'log-cleaner' })
-    worker.unref()
-    worker.on('message', (answer: CleanerAnswer) => {
-      const waiting = this.#waiting
-      this.#waiting = undefined
-      if (answer.kind === 'failed') waiting?.reject(new Error(answer.message))
-      else waiting?.resolve(answer)
-    })
-    worker.on('error', (error) => this.#died(worker, asError(error)))
-    worker.on('exit', (code) => this.#died(worker, new Error(`the thread of the log cleaner ended with code ${code}`)))
-    return worker
-  }
-
-  #died(worker: Worker, error: Error): void {
-    if (this.#worker === worker) this.#worker = undefined
-    const waiting = this.#waiting
-    if (waiting?.worker !== worker) return
-    this.#waiting = undefined
-    waiting.reject(error)
-  }
-
-  #ask(request: CleanerRequest): Promise<CleanerAnswer> {
-    const worker = this.#worker
-    if (worker === undefined) return Promise.reject(new Error('the thread of the log cleaner is gone'))
-    invariant(this.#waiting === undefined, 'the kernel is asked one thing at a time')
-    return new Promise((resolve, reject) => {
-      this.#waiting = { worker, resolve, reject }
-      worker.postMessage(request, 'sent' in request ? [request.sent.memory] : [])
-    })
+  async #ask(request: CleanerRequest): Promise<CleanerAnswer> {
+    // A new thread would know nothing of the pass.
+    if (request.kind !== 'begin' && !this.#thread.isRunning) throw new Error('the thread of the log cleaner is gone')
+    const answer = await this.#thread.call(request, 'sent' in request ? [request.sent.memory] : [])
+    if (answer.kind === 'failed') throw new Error(answer.message)
+    return answer
   }
 }
 

@@ -1,5 +1,6 @@
 /** The thread of the S3 store: the only place that loads the SDK. */
 import { parentPort, workerData } from 'node:worker_threads'
+import type { Cancellation, WithId } from '../../../../common/worker-host.ts'
 import { S3ClientSource } from './s3-client.ts'
 import { describeFailure } from './s3-failure.ts'
 import { S3Requests } from './s3-requests.ts'
@@ -10,8 +11,8 @@ const settings = workerData as S3Settings
 const clients = new S3ClientSource(settings)
 const running = new Map<number, AbortController>()
 
-parentPort?.on('message', (message: ToWorker) => {
-  if (message.name === 'cancel') running.get(message.id)?.abort()
+parentPort?.on('message', (message: WithId<ToWorker> | Cancellation) => {
+  if ('isCancelled' in message) running.get(message.id)?.abort()
   else void run(message.id, message.name, message.request)
 })
 
@@ -21,11 +22,11 @@ async function run(id: number, name: CallName, request: RequestOf<CallName>): Pr
   try {
     const requests = new S3Requests(await clients.current(), settings.bucket, controller.signal)
     const result = await requests[name](request as never)
-    parentPort?.postMessage({ id, result } satisfies FromWorker, transferListOf(result))
+    parentPort?.postMessage({ id, result } satisfies WithId<FromWorker>, transferListOf(result))
   } catch (error) {
     // Closes the connection if a body is still under way.
     controller.abort()
-    parentPort?.postMessage({ id, ...describeFailure(name, error) } satisfies FromWorker)
+    parentPort?.postMessage({ id, ...describeFailure(name, error) } satisfies WithId<FromWorker>)
   } finally {
     running.delete(id)
   }

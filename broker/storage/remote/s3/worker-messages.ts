@@ -22,13 +22,14 @@ export type CallName = keyof S3Calls
 export type RequestOf<Name extends CallName> = Parameters<S3Calls[Name]>[0]
 export type ResultOf<Name extends CallName> = ReturnType<S3Calls[Name]>
 
-export type ToWorker =
-  | { readonly id: number; readonly name: CallName; readonly request: RequestOf<CallName> }
-  | { readonly id: number; readonly name: 'cancel' }
+export interface ToWorker {
+  readonly name: CallName
+  readonly request: RequestOf<CallName>
+}
 
 export type FromWorker =
-  | { readonly id: number; readonly result: object }
-  | { readonly id: number; readonly reason: ObjectStoreErrorReason; readonly detail: string }
+  | { readonly result: object }
+  | { readonly reason: ObjectStoreErrorReason; readonly detail: string }
 
 export function transferListOf(message: object): ArrayBuffer[] {
   return 'body' in message ? [(message.body as Body).buffer] : []
