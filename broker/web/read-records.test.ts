@@ -215,6 +215,22 @@ describe('reading records to look at', () => {
     assert.match(notes.join(), /can't be read at offset 0: the disk is gone/)
   })
 
+  it('holds one read at a time while it keeps the first records', async () => {
+    const log = new BatchLog(one(5))
+    const read = log.read.bind(log)
+    let mostHeld = 0
+    log.read = (offset, options, done) => {
+      read(offset, { ...options, upperBoundOffset: offset + 1 }, done)
+      mostHeld = Math.max(mostHeld, log.held)
+    }
+    const { records } = await readRecordsFrom(log, 3, 0, limitsOf())
+    assert.deepEqual(
+      records.map(({ key }) => key?.shown),
+      ['k0', 'k1', 'k2', 'k3', 'k4'],
+    )
+    assert.deepEqual([mostHeld, log.held], [1, 0])
+  })
+
   it('reads from an offset on', async () => {
     const log = new BatchLog([batchOf(0, Array<string>(17).fill('x')), ...one(40).slice(17)])
     const from = async (offset: number): Promise<number[]> => offsets(await readRecordsFrom(log, 3, offset, limitsOf()))

@@ -251,7 +251,11 @@ async function scanRecords(
         end = 'too-much'
         break
       }
-      if (kept === 'first') await addBatches(batches)
+      if (kept === 'first') {
+        await addBatches(batches)
+        held.pop()
+        releaseAll(batches.blocks)
+      }
       bytesLeft -= result.sizeBytes
       offset = result.nextOffset
     }
