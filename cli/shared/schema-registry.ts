@@ -89,7 +89,7 @@ async function readCa(path: string): Promise<string> {
 
 async function readRequired(what: string, path: string, maxBytes: number): Promise<string> {
   const bytes = await readLimited(path, maxBytes).catch((error: unknown) => {
-    if (error instanceof FileTooLargeError) throw unusable(what, path, `is larger than ${maxBytes / 1024} KiB`)
+    if (error instanceof FileTooLargeError) throw unusable(what, path, `cannot be read: ${error.message}`)
     const { code = 'no error code' } = error as NodeJS.ErrnoException
     const problem = code === 'ENOENT' ? 'does not exist (on Kubernetes, check the Secret)' : `cannot be read (${code})`
     throw unusable(what, path, problem)

@@ -7,6 +7,7 @@ import { BROKER_CONTAINER, claimRef } from '../resources/names.ts'
 import { quantityValue } from '../resources/quantity.ts'
 import { isPodReady, NODE, VOLUME_CLAIM, type Node, type Pod, type VolumeClaim } from './api.ts'
 import type { ClusterView } from './cluster-view.ts'
+import { excerpt } from './excerpt.ts'
 
 export interface Incident {
   readonly brokerId: number
@@ -23,8 +24,6 @@ export interface Incident {
 type Finding = Pick<Incident, 'reason' | 'message' | 'kind'>
 
 const SEVERITY: readonly Incident['kind'][] = ['broker', 'volume', 'pending']
-/** Of a storage driver's message. */
-const MAX_QUOTE_LENGTH = 200
 
 /** The most severe first. Errors: StoreError. */
 export async function findIncidents(api: ApiClient, view: ClusterView): Promise<Incident[]> {
@@ -82,7 +81,7 @@ function volumeFinding({ metadata, spec, status }: VolumeClaim): Finding | undef
   const state = status?.allocatedResourceStatuses?.['storage'] ?? ''
   const error = conditions.find(({ type }) => type.endsWith('ResizeError'))
   if (error !== undefined || /(?:Infeasible|Failed)$/.test(state)) {
-    const cause = (error?.message ?? error?.type ?? state).slice(0, MAX_QUOTE_LENGTH)
+    const cause = excerpt(error?.message ?? error?.type ?? state)
     return { kind: 'volume', reason: 'VolumeResizeFailed', message: `${expansion} failed: ${cause}` }
   }
   const hint = conditions.some(({ type }) => type === 'FileSystemResizePending')

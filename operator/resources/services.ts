@@ -1,7 +1,14 @@
 import type { V1Service, V1ServiceSpec } from '@kubernetes/client-node'
 import type { Cluster } from '../../crds/types/cluster.ts'
 import type { Json, KubernetesObject } from './kubernetes-object.ts'
-import { annotationsOf, externalListenersOf, isRouted, overrideOf, type PlacedListener } from './listeners.ts'
+import {
+  annotationsOf,
+  externalListenersOf,
+  isRouted,
+  overrideOf,
+  serviceOrdinals,
+  type PlacedListener,
+} from './listeners.ts'
 import {
   BOOTSTRAP_LABEL,
   brokersServiceName,
@@ -15,33 +22,32 @@ import { brokerPorts } from './ports.ts'
 
 /** No Service goes by readiness, since an unready broker may lead partitions. Bootstrap Services go by {@link BOOTSTRAP_LABEL}. */
 export function services(cluster: Cluster, brokers: number): KubernetesObject<V1Service>[] {
-  const ordinals = Array.from({ length: brokers }, (_, ordinal) => ordinal)
+  const ordinals = serviceOrdinals(brokers)
   // By name, so that during a roll a new port is routed only to the pods that have it.
   const ports = brokerPorts(cluster)
     .filter(({ isExternal }) => isExternal !== true)
     .map(({ name, port }) => ({ name, port, targetPort: name, protocol: 'TCP' }))
   return [
     service(cluster, brokersServiceName(cluster), { clusterIP: 'None', ports }),
-    service(cluster, cluster.metadata.name, { type: 'ClusterIP', ports }, { selector: BOOTSTRAP_SELECTOR }),
     // Clients keep the address of a name for half a minute: that of a pod would be a dead one after each restart.
     ...ordinals.map((ordinal) => {
       const spec = { type: 'ClusterIP', ports }
-      return service(cluster, podName(cluster, ordinal), spec, { selector: podSelector(cluster, ordinal) })
+      return service(cluster, serviceName(cluster, ordinal), spec, { selector: selectorOf(cluster, ordinal) })
     }),
-    ...externalListenersOf(cluster).flatMap((listener) => [
-      external(cluster, listener, undefined),
-      ...ordinals.map((ordinal) => external(cluster, listener, ordinal)),
-    ]),
+    ...externalListenersOf(cluster).flatMap((listener) =>
+      ordinals.map((ordinal) => external(cluster, listener, ordinal)),
+    ),
   ]
 }
 
 /** The Service of an external listener: of one broker, or of all, for clients' first connection. */
 export function externalServiceName(cluster: Cluster, listener: string, ordinal: number | undefined): string {
-  const prefix = ordinal === undefined ? cluster.metadata.name : podName(cluster, ordinal)
-  return `${prefix}-${listenerSlug(listener)}`
+  return `${serviceName(cluster, ordinal)}-${listenerSlug(listener)}`
 }
 
-const BOOTSTRAP_SELECTOR = { [BOOTSTRAP_LABEL]: 'true' }
+function serviceName(cluster: Cluster, ordinal: number | undefined): string {
+  return ordinal === undefined ? cluster.metadata.name : podName(cluster, ordinal)
+}
 
 function external(
   cluster: Cluster,
@@ -59,11 +65,12 @@ function external(
   }
   return service(cluster, externalServiceName(cluster, name, ordinal), spec, {
     annotations: isRouted(listener) ? {} : annotationsOf(listener, ordinal),
-    selector: ordinal === undefined ? BOOTSTRAP_SELECTOR : podSelector(cluster, ordinal),
+    selector: selectorOf(cluster, ordinal),
   })
 }
 
-function podSelector(cluster: Cluster, ordinal: number): Readonly<Record<string, string>> {
+function selectorOf(cluster: Cluster, ordinal: number | undefined): Readonly<Record<string, string>> {
+  if (ordinal === undefined) return { [BOOTSTRAP_LABEL]: 'true' }
   return { 'statefulset.kubernetes.io/pod-name': podName(cluster, ordinal) }
 }
 

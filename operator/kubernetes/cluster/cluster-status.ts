@@ -13,6 +13,7 @@ import { isPodReady, podCondition, type Pod } from '../api.ts'
 import { lastValidConfig } from './cluster-config.ts'
 import { namesOf } from './cluster-roll.ts'
 import type { ClusterView } from '../cluster-view.ts'
+import { excerpt } from '../excerpt.ts'
 import { brokerFinding, type Incident } from '../incidents.ts'
 import { listenersReady } from './listener-problems.ts'
 import type { RouteFindings } from './listener-routes.ts'
@@ -23,9 +24,6 @@ import { TIERED_STORAGE_READY } from './tiered-storage.ts'
 import { VOLUMES_EXPANDABLE, type VolumeGrowth } from './volume-expander.ts'
 import { rotationCondition } from '../security/authority-secret.ts'
 import type { BrokerSecrets } from '../security/broker-secrets.ts'
-
-/** Of what kubelets say: an image's name is within. */
-const MAX_QUOTE_LENGTH = 200
 
 type Told = Omit<Condition, 'lastTransitionTime' | 'observedGeneration' | 'type'>
 
@@ -230,7 +228,7 @@ function stateOf(pod: Pod, broker: Broker | undefined): string {
   const container = pod.status?.containerStatuses?.find(({ name }) => name === BROKER_CONTAINER)
   const waiting = container?.state?.waiting
   if (waiting?.reason !== undefined && waiting.reason !== 'ContainerCreating' && waiting.reason !== 'PodInitializing') {
-    return `waits with ${waiting.reason}${waiting.message === undefined ? '' : `: ${waiting.message.slice(0, MAX_QUOTE_LENGTH)}`}`
+    return `waits with ${waiting.reason}${waiting.message === undefined ? '' : `: ${excerpt(waiting.message)}`}`
   }
   const ended = container?.state?.terminated
   if (ended !== undefined) return `has ended (${ended.reason ?? 'Error'}, exit code ${ended.exitCode}) and starts again`

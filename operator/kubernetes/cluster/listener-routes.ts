@@ -18,11 +18,9 @@ import { labelsOf, selectorText } from '../../resources/names.ts'
 import { route, ROUTE_KINDS, type RouteState } from '../../resources/routes.ts'
 import { externalServiceName } from '../../resources/services.ts'
 import type { LiveObject } from '../api.ts'
+import { excerpt } from '../excerpt.ts'
 import { APPLIED_ANNOTATION, applyObject, RefusedObjectError } from '../object-applier.ts'
 import { listed, ROUTE_UNCONFIRMED } from './listener-problems.ts'
-
-/** Of what a controller or webhook says. */
-const MAX_QUOTE_LENGTH = 400
 
 type LiveRoute = LiveObject & RouteState
 
@@ -148,7 +146,7 @@ export class ListenerRoutes {
       const verdict = isChanged || live === undefined ? 'pending' : definition.verdict(live)
       if (verdict === 'accepted' || definition.isStatusOptional === true) this.#usable.add(name)
       if (typeof verdict === 'string') return verdict
-      const why = [verdict.reason, verdict.message].filter(Boolean).join(': ').slice(0, MAX_QUOTE_LENGTH)
+      const why = excerpt([verdict.reason, verdict.message].filter(Boolean).join(': '))
       return { reason: 'RouteRejected', message: `${subject(name)} is rejected: ${why}` }
     }
     // A broker that is being drained may have no host left in the spec. Its route then stays as it is.
@@ -178,7 +176,7 @@ function failure(what: string, error: unknown): ClusterProblem {
     }
   }
   const cause = error instanceof RefusedObjectError ? (error.cause ?? error) : error
-  const message = `${what}: ${(cause as Error).message.slice(0, MAX_QUOTE_LENGTH)}`
+  const message = `${what}: ${excerpt((cause as Error).message)}`
   // Quotas and admission policies also answer with 403.
   return cause instanceof ApiError && cause.status === 403 && /cannot \w+ resource/.test(cause.message)
     ? { reason: 'RouteForbidden', message: `${message}. The chart grants access with operator.manageRoutes=true` }

@@ -18,6 +18,7 @@ import { quantityText, quantityValue } from '../../resources/quantity.ts'
 import { VOLUME_CLAIM, type VolumeClaim } from '../api.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import type { Events } from '../events.ts'
+import { excerpt } from '../excerpt.ts'
 import type { Incident } from '../incidents.ts'
 import { readClaims } from './new-claims.ts'
 import { requestOf } from './unused-claims.ts'
@@ -52,8 +53,6 @@ interface Volume {
 const GIB = 2 ** 30
 const HOUR_MS = 3_600_000
 const MAX_LISTED = 3
-/** Of the API server's refusal. */
-const MAX_QUOTE_LENGTH = 400
 
 export class VolumeExpander {
   readonly #options: VolumeExpanderOptions
@@ -140,7 +139,7 @@ export class VolumeExpander {
         this.#options.events.tell(view.cluster, { type: 'Normal', reason: 'VolumeExpanding', message })
         return undefined
       }
-      const message = `${subject} cannot be expanded to ${size}: ${outcome.message.slice(0, MAX_QUOTE_LENGTH)}. Check allowVolumeExpansion of its StorageClass, the namespace's ResourceQuotas and LimitRanges, and admission webhooks.`
+      const message = `${subject} cannot be expanded to ${size}: ${excerpt(outcome.message)}. Check allowVolumeExpansion of its StorageClass, the namespace's ResourceQuotas and LimitRanges, and admission webhooks.`
       problem = { reason: 'VolumeExpansionRefused', message }
     }
     return problem
