@@ -3,7 +3,7 @@
  * seals partitions, which needs no Mirror.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { TimerHandle } from '../../common/timers.ts'
+import { PeriodicTask } from '../../common/periodic-task.ts'
 import type { Mirror } from '../../crds/types/mirror.ts'
 import type { Watch, WatchEvent } from '../../store/resource-store.ts'
 import type { ReportedField } from '../lifecycle/status-reporter.ts'
@@ -24,14 +24,15 @@ export class Mirroring {
   readonly #budget = new FetchBudget()
   readonly #watch: Watch
   readonly #unsubscribe: () => void
-  #timer: TimerHandle | undefined
+  readonly #ticks: PeriodicTask
 
   constructor(context: MirrorContext) {
     this.#context = context
     this.#watch = context.store.watch('Mirror', (event) => this.#onMirror(event))
     this.#unsubscribe = context.replicas.subscribe((partition) => this.#onPartition(partition))
     for (const partition of context.replicas.partitions()) this.#onPartition(partition)
-    this.#tick()
+    this.#ticks = new PeriodicTask(context.timers, TICK_MS, () => this.#tick())
+    this.#ticks.runNow()
   }
 
   get mirrors(): Iterable<RunningMirror> {
@@ -45,7 +46,7 @@ export class Mirroring {
   close(): void {
     this.#watch.close()
     this.#unsubscribe()
-    this.#timer?.cancel()
+    this.#ticks.cancel()
     for (const name of this.#running.keys()) this.#stop(name)
     this.#context.peers.close()
   }
@@ -84,7 +85,6 @@ export class Mirroring {
   }
 
   #tick(): void {
-    this.#timer = this.#context.timers.schedule(TICK_MS, () => this.#tick())
     for (const partition of this.#sealing) seal(partition, this.#context)
     for (const { copier } of this.#running.values()) copier.tick()
   }

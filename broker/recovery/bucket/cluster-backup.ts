@@ -4,7 +4,7 @@
  * The tasks run side by side, so that a slow one delays no other.
  */
 import { forEachConcurrently } from '../../../common/for-each-concurrently.ts'
-import type { TimerHandle } from '../../../common/timers.ts'
+import { PeriodicTask } from '../../../common/periodic-task.ts'
 import { within } from '../../../common/within.ts'
 import { isReadOnly } from '../../../crds/types/mirror.ts'
 import { GROUP_METADATA_TOPIC } from '../../../crds/types/topic.ts'
@@ -57,11 +57,12 @@ export class ClusterBackup {
   #partitionsToRestore = ''
   #deletions = ''
   #hasChanged = true
-  #timer: TimerHandle | undefined
+  readonly #ticks: PeriodicTask
   #isClosed = false
 
   constructor(options: ClusterBackupOptions) {
     this.#options = options
+    this.#ticks = new PeriodicTask(options.timers, TICK_MS, () => this.#tick())
     this.#peers = new PeerPool(options, 1)
     this.deletedTopics = new DeletedTopics(options)
     this.initialOffsets =
@@ -78,7 +79,7 @@ export class ClusterBackup {
   /** Once the broker has joined. */
   start(): void {
     this.#options.metadata.subscribe(() => (this.#hasChanged = true))
-    this.#tick()
+    this.#ticks.runNow()
   }
 
   /** Saves once more, but waits only briefly for the bucket. */
@@ -92,13 +93,12 @@ export class ClusterBackup {
 
   close(): void {
     this.#isClosed = true
-    this.#timer?.cancel()
+    this.#ticks.cancel()
     this.#peers.close()
   }
 
   #tick(): void {
-    const { clock, timers, configs } = this.#options
-    if (this.#isClosed) return
+    const { clock, configs } = this.#options
     if (this.#hasChanged) this.#noteChanges()
     const nowMs = clock.monotonicMs()
     const intervalMs = configs.current.get('ottla.remote.backup.interval.ms')
@@ -107,7 +107,6 @@ export class ClusterBackup {
       each.dueAtMs = Math.min(each.dueAtMs, nowMs + intervalMs)
       if (each.dueAtMs <= nowMs) void this.#run(each)
     }
-    this.#timer = timers.schedule(TICK_MS, () => this.#tick())
   }
 
   #noteChanges(): void {
