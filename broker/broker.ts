@@ -460,7 +460,7 @@ export class Broker {
 
   /** With its data dir offline a broker serves nothing, though the volume may be well again: others are to lead it all. */
   async #checkHealth(): Promise<void> {
-    if (this.logs.isOffline) throw new Error('the data dir is offline')
+    if (this.logs.isOffline) throw new Error('the data directory is offline')
     await (this.#dependencies.probe ?? mainLoopProbe).check()
   }
 

@@ -63,7 +63,7 @@ export const BROKER_CONFIGS = {
     defaultValue: 'true',
     importance: 'high',
     update: 'read-only',
-    documentation: 'Whether leaderships go back to their preferred brokers, gradually, once these are in sync again.',
+    documentation: 'Whether leadership returns, gradually, to each preferred leader once it is in sync again.',
   },
   'broker.heartbeat.interval.ms': {
     type: 'int',

@@ -97,7 +97,7 @@ export class LiveConfig {
 
 function refusalOf(name: BrokerConfigName, isForAll: boolean): string | undefined {
   const { update, isOfWholeCluster = false } = brokerConfigDef(name)
-  if (update === 'read-only') return 'it can only be set at the start'
+  if (update === 'read-only') return 'it can only be set at startup'
   return !isForAll && isOfWholeCluster ? 'it can only be set for all brokers' : undefined
 }
 

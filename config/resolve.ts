@@ -255,7 +255,7 @@ export class TopicConfig {
 
   /** The canonical text in force; for code that decodes configs by itself. Throws for a name that is no topic config. */
   text(name: string): string {
-    if (!isTopicConfigName(name)) throw new TypeError(`${name} is no topic config`)
+    if (!isTopicConfigName(name)) throw new TypeError(`${name} is not a topic config`)
     return this.parsed(name).text
   }
 

@@ -30,7 +30,7 @@ const MAX_LISTED_PROBLEMS = 50
 const STATIC_ONLY: UnsupportedConfig = {
   isRefused: false,
   isReadOnly: false,
-  reason: 'it can only be set at the start',
+  reason: 'it can only be set at startup',
 }
 
 export function checkStaticConfig(given: Readonly<Record<string, string>> = {}): StaticConfig {

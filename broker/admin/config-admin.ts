@@ -156,7 +156,7 @@ export class ConfigAdmin {
     if (shared !== undefined) {
       throw new KafkaError(
         ErrorCode.INVALID_CONFIG,
-        `Broker-level ${shared} cannot be altered: it is one for the whole cluster. Set the default of all brokers.`,
+        `Broker-level ${shared} cannot be altered: it applies to the whole cluster. Set it with --entity-default.`,
       )
     }
     try {

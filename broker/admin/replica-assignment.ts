@@ -10,7 +10,7 @@ export function replicasProblem(
   const assignment = 'The manual partition assignment includes'
   if (replicas.length === 0) return `${assignment} an empty replica list.`
   if (replicas.length > MAX_REPLICAS)
-    return `${assignment} ${replicas.length} replicas, and ${MAX_REPLICAS} are the most.`
+    return `${assignment} ${replicas.length} replicas, but the limit is ${MAX_REPLICAS}.`
   const repeated = replicas.find((id, i) => replicas.indexOf(id) !== i)
   if (repeated !== undefined) return `${assignment} the broker ${repeated} more than once.`
   const unknown = replicas.find((id) => !knownBrokers.has(id))

@@ -25,5 +25,5 @@ export async function againOnRaces<R extends Kinds[Kind] | undefined, T>(
       refusal = { error, version }
     }
   }
-  throw new KafkaError(ErrorCode.REQUEST_TIMED_OUT, 'Others change the same all the time; try again later.')
+  throw new KafkaError(ErrorCode.REQUEST_TIMED_OUT, 'The resource keeps being modified concurrently. Retry later.')
 }

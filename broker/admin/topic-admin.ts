@@ -121,7 +121,11 @@ export class TopicAdmin {
           (topicId === undefined || isRetained || metadata.topicNameById(topicId) === undefined),
         { timers, timeoutMs },
       )
-      if (!isGone) throw new KafkaError(ErrorCode.REQUEST_TIMED_OUT, 'The deletion goes on, but was not done in time.')
+      if (!isGone)
+        throw new KafkaError(
+          ErrorCode.REQUEST_TIMED_OUT,
+          'The deletion did not finish within the timeout, and continues.',
+        )
     })
   }
 
@@ -137,7 +141,7 @@ export class TopicAdmin {
       let isCharged = isValidateOnly
       const decide = (topic: Topic): PatchOperation[] => {
         if ([...(metadata.topic(name)?.partitions.values() ?? [])].some(isReadOnly)) {
-          const message = `Topic '${name}' is a copy, and follows the partitions of its source until it is promoted.`
+          const message = `Topic '${name}' is mirrored. Add partitions on the source, or promote it first.`
           throw new KafkaError(ErrorCode.POLICY_VIOLATION, message)
         }
         const isAssigned = assignments !== undefined && count > topic.spec.partitions
@@ -156,7 +160,11 @@ export class TopicAdmin {
         timers,
         timeoutMs,
       })
-      if (!isThere) throw new KafkaError(ErrorCode.REQUEST_TIMED_OUT, 'The partitions were not placed in time.')
+      if (!isThere)
+        throw new KafkaError(
+          ErrorCode.REQUEST_TIMED_OUT,
+          'The operator did not assign replicas within the timeout. See the conditions of the Topic.',
+        )
       await this.#whenServedHere(name, count, timeoutMs)
     })
   }
@@ -232,9 +240,13 @@ export class TopicAdmin {
       const reason = conditions?.find(({ type, status }) => type === 'Ready' && status === 'False')?.message
       this.#dependencies.logger.warn(
         { topic: topic.name, uid: created.metadata.uid, reason },
-        'a topic was not placed in time',
+        'the operator did not assign replicas to a topic within the timeout',
       )
-      throw new KafkaError(ErrorCode.REQUEST_TIMED_OUT, reason ?? 'The topic was created, but not placed in time.')
+      throw new KafkaError(
+        ErrorCode.REQUEST_TIMED_OUT,
+        reason ??
+          'The topic was created, but got no replicas within the timeout. See the conditions of its Topic resource.',
+      )
     }
     await this.#whenServedHere(topic.name, spec.partitions, timeoutMs)
     return { ...SUCCESS, ...outcome, topicId }
@@ -245,7 +257,10 @@ export class TopicAdmin {
     const { replicas, timers } = this.#dependencies
     const keys = Array.from({ length: partitionCount }, (_, i) => partitionKey(topicName, i))
     if (await replicas.whenSettled(keys, { timers, timeoutMs })) return
-    throw new KafkaError(ErrorCode.REQUEST_TIMED_OUT, 'The partitions are placed, but were not opened in time.')
+    throw new KafkaError(
+      ErrorCode.REQUEST_TIMED_OUT,
+      'The replicas are assigned, but their logs did not open within the timeout.',
+    )
   }
 
   #checkName(name: string): void {

@@ -69,7 +69,11 @@ export class TopicCommander {
     }
     await this.#until(() => !isOfOtherType(metadata.topicResource(topicName)?.metadata.annotations), timers, timeoutMs)
     const commanded = await this.#annotate(topicName, ({ metadata: { annotations } }) => {
-      if (isOfOtherType(annotations)) throw new KafkaError(ErrorCode.REQUEST_TIMED_OUT, 'Another election came first.')
+      if (isOfOtherType(annotations))
+        throw new KafkaError(
+          ErrorCode.REQUEST_TIMED_OUT,
+          'An election of another type is pending for this topic. Retry later.',
+        )
       const before = electCommandOf(annotations)?.partitions ?? []
       const text = electText({ type, partitions: [...new Set([...before, ...partitions])] })
       return { name: ELECT_ANNOTATION, text }
@@ -94,7 +98,11 @@ export class TopicCommander {
     // Clients may say any number.
     const deadline = { timers, timeoutMs: Math.max(0, timeoutMs) }
     const isSo = await this.#dependencies.metadata.waitFor(condition, deadline)
-    if (!isSo) throw new KafkaError(ErrorCode.REQUEST_TIMED_OUT, 'The operator did not carry it out in time.')
+    if (!isSo)
+      throw new KafkaError(
+        ErrorCode.REQUEST_TIMED_OUT,
+        'The operator did not apply the change within the timeout. Check that it is running.',
+      )
   }
 
   /** Puts a command into a topic's annotations, tested against the topic as it was read. */

@@ -155,7 +155,8 @@ function refusalOf(request: ProduceRequest, broker: BrokerContext): Refusal | un
     // Retriable: clients wait until there is room again.
     return {
       errorCode: ErrorCode.NOT_ENOUGH_REPLICAS,
-      message: 'The free disk space of the broker is below its floor; no records are taken',
+      message:
+        'The free disk space of the broker is below ottla.disk.free.bytes.min. Expand the volume or reduce retention',
     }
   }
   return undefined

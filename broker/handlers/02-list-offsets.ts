@@ -111,7 +111,7 @@ async function findOrFail(
   } catch (error) {
     if (error instanceof InvariantError) throw error
     const partition = partitionKey(topicName, wanted.partitionIndex)
-    broker.logger.error({ partition, timestamp: wanted.timestamp, err: error }, 'an offset could not be looked for')
+    broker.logger.error({ partition, timestamp: wanted.timestamp, err: error }, 'an offset lookup failed')
     return { ...NOTHING, errorCode: ErrorCode.KAFKA_STORAGE_ERROR }
   }
 }

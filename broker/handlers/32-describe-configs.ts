@@ -55,7 +55,7 @@ export function describeConfigsHandler(broker: BrokerContext): ApiHandler {
     // As for a subscription that was never set: clients send no metrics to this broker.
     if (resourceType === ConfigResourceType.ClientMetrics && resourceName !== '') return []
     if (resourceType === ConfigResourceType.BrokerLogger) {
-      const errorMessage = 'The level of the log is set at the start, with --log-level; it is no config.'
+      const errorMessage = 'Broker loggers are not supported. Set the log level at startup, with --log-level.'
       return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage }
     }
     return { errorCode: ErrorCode.INVALID_REQUEST, errorMessage: `Unsupported resource type: ${resourceType}` }

@@ -48,7 +48,7 @@ export async function registerBroker(
       // The operator wrote to it meanwhile; it is read again.
     }
   })
-  logger.info({ brokerId, incarnation }, 'registered; waiting for the acknowledgement')
+  logger.info({ brokerId, incarnation }, 'registered; waiting for the operator to accept the registration')
   const acknowledgedEpoch = (): number | undefined => {
     const acknowledged = metadata.brokerResource(brokerId)?.status?.acknowledged
     return acknowledged?.incarnation === incarnation ? acknowledged.brokerEpoch : undefined
@@ -125,7 +125,7 @@ export async function throughOutages<T>(
     } catch (error) {
       const isOutage = error instanceof StoreError && ['Unavailable', 'UnknownOutcome'].includes(error.reason)
       if (!isOutage || store.failure !== undefined || tries * OUTAGE_RETRY_MS > timeoutMs) throw error
-      if (tries === 1) logger.warn({ err: error }, 'the metadata store is away; trying on')
+      if (tries === 1) logger.warn({ err: error }, 'the metadata store is unavailable; retrying')
     }
     await sleep(timers, OUTAGE_RETRY_MS)
   }

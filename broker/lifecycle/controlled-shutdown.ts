@@ -51,7 +51,10 @@ export async function controlledShutdown(options: ControlledShutdownOptions): Pr
     await throughOutages(store, timers, logger, () => status.write({ shuttingDown: incarnation }), MAX_OUTAGE_MS)
   } catch (error) {
     if (!(error instanceof StoreError)) throw error
-    logger.warn({ err: error }, "a controlled shutdown can't be asked for; others lead once this broker is fenced")
+    logger.warn(
+      { err: error },
+      'could not request a controlled shutdown; new leaders are elected once this broker is fenced',
+    )
     return
   }
   for (let leftMs = timeoutMs; leftMs > 0; leftMs -= SILENCE_CHECK_MS) {
@@ -62,7 +65,7 @@ export async function controlledShutdown(options: ControlledShutdownOptions): Pr
     if (isHandedOver) await sleep(timers, REDIRECT_MS)
     return
   }
-  logger.warn({ brokerId, timeoutMs }, 'the broker still leads partitions that others could lead; it stops')
+  logger.warn({ brokerId, timeoutMs }, 'controlled shutdown did not move all leaders; stopping anyway')
 }
 
 /** Brokers that can be elected. */

@@ -42,7 +42,7 @@ export function offlineReport({
     onWritten: ({ offline = [] }) => {
       const text = offline.join('\n')
       if (text !== logged)
-        logger.warn({ brokerId, count: offline.length, first: offline[0] }, 'partitions that this broker can not serve')
+        logger.warn({ brokerId, count: offline.length, first: offline[0] }, 'replicas on this broker are offline')
       logged = text
     },
   }

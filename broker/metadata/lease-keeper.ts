@@ -106,7 +106,7 @@ export class LeaseKeeper {
       ])
     } catch (error) {
       if (!(error instanceof StoreError)) throw error
-      logger.warn({ err: error }, "the lease couldn't be given up; it will lapse")
+      logger.warn({ err: error }, 'could not release the Lease; it will expire')
     }
   }
 
@@ -157,9 +157,9 @@ export class LeaseKeeper {
         this.#end(error)
         return
       }
-      if (!this.#isFailing) logger.warn({ err: error }, "the broker's lease is not renewed")
+      if (!this.#isFailing) logger.warn({ err: error }, "could not renew the broker's Lease; check the Kubernetes API")
     }
-    if (isRenewed && this.#isFailing) logger.info({}, "the broker's lease is renewed again")
+    if (isRenewed && this.#isFailing) logger.info({}, "the broker's Lease is renewed again")
     this.#isFailing = !isRenewed
     const elapsedMs = clock.monotonicMs() - startMs
     const intervalMs = isRenewed ? heartbeatIntervalMs : heartbeatIntervalMs / RETRY_FRACTION
@@ -258,7 +258,7 @@ export class LeaseKeeper {
   #lost(holder: string): LeaseLostError {
     const { brokerId, incarnation } = this.#options
     return new LeaseLostError(
-      `broker ${brokerId} is run by another process now (${holder || 'none'} holds the lease, not ${incarnation}); this one has to end`,
+      `broker ${brokerId} was taken over by another process (${holder || 'none'} holds the Lease, not ${incarnation}); this process must exit`,
     )
   }
 

@@ -403,7 +403,7 @@ export class MetadataCache {
     const known = this.#entries.get(key)
     if (known !== undefined) {
       if (known.slice !== slice) {
-        this.#logger.error({ key, obeyed: known.slice, ignored: slice }, 'a partition is in two slices')
+        this.#logger.error({ key, obeyed: known.slice, ignored: slice }, 'a partition is listed in two PartitionSlices')
         this.#ignored.set(key, { slice, entry })
         return
       }

@@ -96,7 +96,10 @@ export class ProducerIdAllocator {
         if (error.reason === 'Unavailable') break
       }
     }
-    this.#logger.warn({}, 'no block of producer ids could be taken from the metadata store')
-    throw new KafkaError(ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, 'No producer id can be given at the moment')
+    this.#logger.warn({}, 'could not allocate a block of producer ids from the metadata store')
+    throw new KafkaError(
+      ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+      'No producer id is available, because the metadata store cannot be written. Retry later',
+    )
   }
 }

@@ -211,7 +211,7 @@ export class ClientRequest implements RequestContext, PendingResponse<unknown> {
       // What can't even be said as an error response ends the connection, so that the client does not wait for ever.
       if (encodingError instanceof InvariantError) throw encodingError
       if (!(encodingError instanceof EncodeError)) this.#logUnforeseen(encodingError)
-      this.#connection.fail(`no response to ${handler.name} could be made: ${String(encodingError)}`)
+      this.#connection.fail(`could not encode the response to ${handler.name}: ${String(encodingError)}`)
     }
     this.#deliver(buffers)
   }

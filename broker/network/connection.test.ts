@@ -581,7 +581,7 @@ describe('Connection', () => {
     await settle()
     assert.equal(world.socket.destroyed, true)
     assert.equal(world.warnings.length, 1)
-    assert.match(world.warnings[0] ?? '', /no response could be made/)
+    assert.match(world.warnings[0] ?? '', /could not encode the response/)
     assert.equal(world.memory.usedBytes, 0)
   })
 

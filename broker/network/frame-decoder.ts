@@ -164,7 +164,7 @@ export class FrameDecoder {
     if (buffer[position] === 0x16 && buffer[position + 1] === 0x03) {
       throw new FrameError('a TLS handshake on a plaintext Kafka port')
     }
-    throw new FrameError(`a frame of ${frameBytes} bytes, where 0 to ${this.#maxFrameBytes} are allowed`)
+    throw new FrameError(`a frame of ${frameBytes} bytes, but the allowed size is 0 to ${this.#maxFrameBytes}`)
   }
 }
 

@@ -128,7 +128,7 @@ export class SocketPeerConnection implements PeerConnection {
       const correlationId = frame.length < 4 ? -1 : responseCorrelationId(frame)
       const pending = this.#pending.get(correlationId)
       if (pending === undefined) {
-        this.#break(new FrameError(`the peer answered what was not asked (correlation id ${correlationId})`))
+        this.#break(new FrameError(`the peer sent a response with the unexpected correlation id ${correlationId}`))
         return
       }
       this.#pending.delete(correlationId)

@@ -48,7 +48,7 @@ export class ReceiveBudget {
       const averageBytes = this.#usedBytes / this.#held.size
       for (const [holder, bytes] of this.#held) {
         if (bytes < averageBytes) continue
-        holder.evict('the memory for unfinished requests is exhausted, and this one waits the longest')
+        holder.evict('the memory for incomplete requests is exhausted, and this connection has the oldest one')
         // Its bytes are let go even if the holder does not say so, or this would never end.
         this.set(holder, 0, false)
         break

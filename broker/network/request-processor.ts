@@ -85,7 +85,7 @@ export class RequestProcessor {
     } catch (error) {
       if (error instanceof ProtocolError) return `malformed request: ${error.message}`
       // A name that is no UTF-8 becomes longer when it is said again.
-      if (error instanceof EncodeError) return `no response could be made: ${error.message}`
+      if (error instanceof EncodeError) return `could not encode the response: ${error.message}`
       throw error
     }
     const api = (this.#served[header.apiKey] ??= this.#serve(handler))

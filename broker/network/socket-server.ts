@@ -307,7 +307,7 @@ export class SocketServer {
     for (const connection of this.#connections) {
       if (this.#memory.usedBytes < limitBytes) return
       if ((connection.stalledSinceMs() ?? Infinity) < oldestMs) {
-        connection.fail('it does not take its responses, and memory is short')
+        connection.fail('the client does not read its responses, and response memory is exhausted')
       }
     }
   }

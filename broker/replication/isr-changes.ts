@@ -145,7 +145,7 @@ export class IsrChanges {
       // The entry is not there any more, or is another topic's: nothing that tests the old one can ever be made.
       for (const change of sent) if (isGone(current?.spec.entries[change.key], change)) this.#refuse(queue, change)
       if (unchanged.length < sent.length) return false
-      logger.error({ slice, keys: sent.map(({ key }) => key), err: cause }, 'the store refuses a change of ISRs')
+      logger.error({ slice, keys: sent.map(({ key }) => key), err: cause }, 'the metadata store rejected an ISR change')
       for (const change of unchanged) if (!change.isUnsettled) this.#refuse(queue, change)
       return true
     } catch (error) {

@@ -289,7 +289,7 @@ export class ReplicaManager {
     const { logger, timers } = this.#dependencies
     const reason = String(error)
     if (this.#failures.get(key) !== reason) {
-      logger.error({ partition: key, err: error }, 'a replica could not be opened, or deleted; it is tried again')
+      logger.error({ partition: key, err: error }, 'could not open or delete a replica; retrying')
     }
     this.#failures.set(key, reason)
     if (this.#isClosed) return
@@ -406,7 +406,7 @@ export class ReplicaManager {
     if (partition.isRegressed && !(isRegressed && entry.leaderEpoch === leaderEpoch)) {
       this.#dependencies.logger.error(
         { partition: partition.key, leaderEpoch: entry.leaderEpoch, lastEpoch: partition.log.lastEpoch },
-        'metadata regressed: this replica is to lead an epoch that is older than its records',
+        'metadata regressed: the leader epoch assigned to this replica is older than its records',
       )
     }
     for (const listener of this.#listeners) listener(partition)

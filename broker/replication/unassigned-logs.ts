@@ -66,7 +66,10 @@ export class UnassignedLogs {
     if (before?.topicId === log.topicId) await this.#deleteMoved(key, log)
     else if (metadata.isDeletionOrdered(log.topicId)) await logs.deleteLog(topicName, partition)
     else if (before !== undefined) {
-      logger.warn({ partition: key, topicId: log.topicId }, 'setting a log aside: its partition entry names another')
+      logger.warn(
+        { partition: key, topicId: log.topicId },
+        'keeping a log as stray data: the metadata has another topic id for its partition',
+      )
       await logs.setAside(topicName, partition)
     }
   }
@@ -122,7 +125,7 @@ export class UnassignedLogs {
     }
     if (heldTo !== undefined && heldTo < log.highWatermark) {
       throw new Error(
-        `the metadata names other brokers, whose leader lacks records: it went back to before this replica had them, or an unclean election gave them up; reassign the partition to broker ${brokerId} to have them again, and cancel that to have them deleted`,
+        `this replica is no longer assigned here, but has records that the leader lacks, after a metadata rollback or an unclean election. To recover them, reassign the partition to broker ${brokerId}; to delete them, then cancel that reassignment`,
       )
     }
     // The answers took their time.

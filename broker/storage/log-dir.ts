@@ -144,7 +144,7 @@ async function lockFolder(disk: Disk, folder: string): Promise<DiskLock> {
   }
   if (lock === undefined) {
     throw new DataDirError(
-      `the data dir ${folder} is in use by another process; stop that one, or choose another data dir`,
+      `the data directory ${folder} is in use by another process; stop that one, or choose another data directory`,
     )
   }
   return lock
@@ -240,7 +240,7 @@ function featuresOf(path: string, properties: ReadonlyMap<string, string>): Feat
 function expectSame(path: string, key: string, found: string | undefined, expected: string): void {
   if (found === expected) return
   throw new DataDirError(
-    `the data dir belongs to ${key} ${found ?? '(none)'} as ${path} says, but this broker has ${key} ${expected}`,
+    `the data directory belongs to ${key} ${found ?? '(none)'} as ${path} says, but this broker has ${key} ${expected}`,
   )
 }
 
@@ -274,18 +274,18 @@ async function takeCleanMark(disk: Disk, folder: string): Promise<number | undef
 function asDataDirError(error: unknown, folder: string): unknown {
   const code = error instanceof Error && 'code' in error ? error.code : undefined
   const reasons: Record<string, string> = {
-    EACCES: 'may not be written by this user',
-    EPERM: 'may not be written by this user',
+    EACCES: 'is not writable by this user',
+    EPERM: 'is not writable by this user',
     EROFS: 'is on a read-only file system',
-    ENOTDIR: 'is no folder',
-    EEXIST: 'is no folder',
+    ENOTDIR: 'is not a directory',
+    EEXIST: 'is not a directory',
     ENOSPC: 'has no space left',
   }
   const reason = typeof code === 'string' ? reasons[code] : undefined
-  if (reason !== undefined) return new DataDirError(`the data dir ${folder} ${reason}`, { cause: error })
+  if (reason !== undefined) return new DataDirError(`the data directory ${folder} ${reason}`, { cause: error })
   // SQLite, which keeps the lock, has its own words for a file that it can't write.
   if (error instanceof Error && /unable to open database file|readonly database/.test(error.message)) {
-    return new DataDirError(`the data dir ${folder} may not be written by this user`, { cause: error })
+    return new DataDirError(`the data directory ${folder} is not writable by this user`, { cause: error })
   }
   return error
 }

@@ -293,7 +293,7 @@ export class LogManager {
     const isClean = dir.cleanShutdownEpoch !== undefined
     const elapsedMs = Math.round(clock.monotonicMs() - startMs)
     const failedLogs = this.#failedLogs.size
-    logger.info({ folder, logs: this.#logs.size, failedLogs, isClean, elapsedMs }, 'the data dir is open')
+    logger.info({ folder, logs: this.#logs.size, failedLogs, isClean, elapsedMs }, 'opened the data directory')
   }
 
   /**
@@ -309,7 +309,7 @@ export class LogManager {
       const existing = this.#logs.get(key)
       if (existing !== undefined) {
         if (existing.topicId === topicId) return existing
-        throw new Error(`${key} is there already, of the topic id ${existing.topicId} instead of ${topicId}`)
+        throw new Error(`${key} already exists with the topic id ${existing.topicId} instead of ${topicId}`)
       }
       if (this.#failure !== undefined) throw this.#failure
       const failed = this.#failedLogs.get(key)
@@ -469,7 +469,10 @@ export class LogManager {
     const present = new Set(names)
     for (const [name, recoveryPoint] of recoveryPoints) {
       if (recoveryPoint === 0 || present.has(name)) continue
-      this.#dependencies.logger.error({ log: name, recoveryPoint }, 'the folder of a log is gone, with all it held')
+      this.#dependencies.logger.error(
+        { log: name, recoveryPoint },
+        'the directory of a log is missing, with all its records',
+      )
       await this.#openLostLogs.add(name, true)
     }
   }
@@ -491,7 +494,7 @@ export class LogManager {
       const reason = error instanceof Error ? error.message : String(error)
       // What has a recovery point was a log: it must not be taken for an unfinished one, and replaced.
       if (error instanceof NoLogError && offsets.recoveryPoint === 0) {
-        logger.warn({ folder, reason }, 'a folder is left alone: it holds no log')
+        logger.warn({ folder, reason }, 'ignoring a directory that holds no log')
         this.#unreadable.add(name)
         return
       }
@@ -634,8 +637,12 @@ export class LogManager {
     if (isBelowFloor === this.#isBelowFloor) return
     this.#isBelowFloor = isBelowFloor
     const fields = { folder: this.#options.folder, freeBytes, floorBytes: this.#options.freeSpaceFloorBytes }
-    if (isBelowFloor) this.#dependencies.logger.warn(fields, 'the disk is nearly full: producers are refused')
-    else this.#dependencies.logger.info(fields, 'there is space on the disk again')
+    if (isBelowFloor)
+      this.#dependencies.logger.warn(
+        fields,
+        'the disk is nearly full (ottla.disk.free.bytes.min), so produce requests are rejected; expand the volume or reduce retention',
+      )
+    else this.#dependencies.logger.info(fields, 'the disk has enough free space again')
     this.#listener.onBelowFloor?.(isBelowFloor)
   }
 
@@ -646,7 +653,7 @@ export class LogManager {
 
   #taskPostponed(error: unknown): void {
     const { folder } = this.#options
-    this.#dependencies.logger.warn({ folder, err: error }, 'no room on the disk for a checkpoint; it is tried again')
+    this.#dependencies.logger.warn({ folder, err: error }, 'no disk space for a checkpoint; retrying')
   }
 
   #onLogFailure(log: UnifiedLog, error: Error): void {
@@ -658,11 +665,11 @@ export class LogManager {
   #goOffline(cause: unknown): void {
     if (this.#failure !== undefined) return
     const reason = cause instanceof Error ? cause.message : String(cause)
-    const failure = new Error(`the data dir ${this.#options.folder} is offline: ${reason}`, { cause })
+    const failure = new Error(`the data directory ${this.#options.folder} is offline: ${reason}`, { cause })
     this.#failure = failure
     this.#dependencies.logger.error(
       { folder: this.#options.folder, err: cause },
-      'the data dir is offline: a write or an fsync failed, and what the disk holds is uncertain; restart the broker once the disk is well',
+      'the data directory is offline because a write or fsync failed; repair the disk and restart the broker',
     )
     this.#journal.fail(failure)
     for (const log of this.#logs.values()) log.fail(failure)

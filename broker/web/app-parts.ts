@@ -31,7 +31,7 @@ export function createApp({ mayChange }: { readonly mayChange: boolean }): Expre
         .set('Allow', allowed.join(', '))
         .status(405)
         .type('text/plain')
-        .send(`Only ${allowed.join(' and ')} ${allowed.length === 1 ? 'is' : 'are'} answered here.\n`)
+        .send(`Only ${allowed.join(' and ')} ${allowed.length === 1 ? 'is' : 'are'} allowed here.\n`)
     }
   })
   return app
@@ -58,7 +58,7 @@ export function checkHost(names: () => readonly string[]) {
       .status(421)
       .type('text/plain')
       .send(
-        `This broker does not know itself as '${host}'. Open the page by an IP address or as localhost, or add the name to ottla.web.hosts.\n`,
+        `This broker does not accept the host name '${host}'. Open the page by an IP address or as localhost, or add the name to ottla.web.hosts.\n`,
       )
   }
 }
@@ -157,7 +157,7 @@ function failureHandler(logger: Logger) {
       next(error)
       return
     }
-    const message = isBadRequest ? 'The request can not be read.' : 'The broker failed to answer; its log says why.'
+    const message = isBadRequest ? 'The request is malformed.' : 'The broker failed to answer; its log says why.'
     if (request.path.startsWith('/api')) {
       response
         .status(isBadRequest ? status : 500)

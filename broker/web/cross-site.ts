@@ -13,7 +13,11 @@ export function requireSameSite(headers: IncomingHttpHeaders): void {
   const site = headers['sec-fetch-site']
   const isForeignSite = site !== undefined && site !== 'same-origin'
   if (isForeignSite || (headers.origin !== undefined && !isOwnOrigin(headers.origin, headers.host))) {
-    throw new ApiError(403, 'CROSS_SITE', 'Only the page of this very address, or a program, may ask for a change.')
+    throw new ApiError(
+      403,
+      'CROSS_SITE',
+      'Cross-site requests cannot make changes. Use the console at this address, or a client other than a browser.',
+    )
   }
   if (!/^application\/json *(;|$)/i.test(headers['content-type'] ?? '')) {
     throw new ApiError(

@@ -44,7 +44,7 @@ function apiRouter(sources: WebSources, startedMs: number): Router {
   router.use('/v1', (request, _response, next) => {
     const isOfBrokers = request.path.startsWith('/brokers/')
     if (sources.isStarting() && !isOfBrokers && !WHILE_STARTING.includes(request.path)) {
-      throw new ApiError(503, 'STARTING', 'The broker is starting: it loads its logs.')
+      throw new ApiError(503, 'STARTING', 'The broker is starting, and still loading its logs.')
     }
     next()
   })

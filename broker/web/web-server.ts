@@ -30,7 +30,7 @@ export class WebServer {
       this.#loaded().then(
         (app) => app(request, response),
         (error: unknown) => {
-          this.#logger.error({ err: error }, 'the web port can not answer')
+          this.#logger.error({ err: error }, 'could not handle a web request')
           response.writeHead(500).end()
         },
       )

@@ -138,7 +138,7 @@ export async function runBroker(
   }
   closers.push(followFile(configFile, text, timers, logger, apply))
   server.serve()
-  logger.info({ broker: brokerId, version: VERSION, advertisedHost, port: server.port }, 'the broker serves')
+  logger.info({ broker: brokerId, version: VERSION, advertisedHost, port: server.port }, 'the broker is ready')
   return server
 }
 
@@ -177,7 +177,7 @@ function followFile(
   apply: (file: BrokerFile) => void,
 ): Closer {
   const refused = (error: unknown): void => {
-    logger.error({ file: path, err: error }, 'the config file is not taken; the configs stay as they were')
+    logger.error({ file: path, err: error }, 'the config file is invalid; keeping the previous configs')
   }
   return watchFile({
     ...{ path, text, timers, onError: refused },

@@ -112,7 +112,7 @@ describe('ottla brokers', () => {
     answers = [[202, {}], listing(summary(1, 'stopped'))]
     await assert.rejects(run(brokersCommand, ['start', '1', '--http', http]), fails(1, /changed again/))
     answers = [[202, {}], listing()]
-    await assert.rejects(run(brokersCommand, ['start', '1', '--http', http]), fails(1, /not listed any more/))
+    await assert.rejects(run(brokersCommand, ['start', '1', '--http', http]), fails(1, /no longer listed/))
   })
 
   it('tell what is refused', async () => {
@@ -122,15 +122,15 @@ describe('ottla brokers', () => {
       [404, error('There is no broker 1 here: there are 0 to 0.'), 2, /^there is no broker 1 here: there are 0 to 0$/],
       [409, error('Broker 1 is stopped already.'), 1, /^broker 1 is stopped already$/],
       [405, 'Only GET and HEAD are answered here.', 2, /only brokers that share a process can/],
-      [404, '<html>', 1, /no web port of Ottla/],
-      [200, '{}', 1, /no web port of Ottla/],
+      [404, '<html>', 1, /not an Ottla web port/],
+      [200, '{}', 1, /not an Ottla web port/],
     ] as const) {
       answers = [[status, body]]
       await assert.rejects(run(brokersCommand, stop.with(3, http)), fails(exitCode, message))
     }
     for (const body of ['', 'null', '[]', '{"brokers":3}']) {
       answers = [[200, body]]
-      await assert.rejects(run(brokersCommand, ['--http', http]), fails(1, /no web port of Ottla/))
+      await assert.rejects(run(brokersCommand, ['--http', http]), fails(1, /not an Ottla web port/))
     }
     assert.equal(output, '')
   })

@@ -50,7 +50,7 @@ async function changeBroker(client: WebClient, change: 'stop' | 'start', id: str
   await requestChange(client, Number(id), change)
   const { state, problem } = await settled(client, Number(id))
   const wanted = change === 'stop' ? 'stopped' : 'running'
-  if (problem !== null) throw new CommandFailure(`broker ${id} is ${state}, but not in order: ${problem}`)
+  if (problem !== null) throw new CommandFailure(`broker ${id} is ${state}, but not cleanly: ${problem}`)
   if (state !== wanted && state !== 'fenced') throw new CommandFailure(`broker ${id} is ${state}: it was changed again`)
   process.stdout.write(`Broker ${id} is ${wanted}.\n`)
 }
@@ -60,10 +60,10 @@ async function settled(client: WebClient, brokerId: number): Promise<BrokerSumma
   for (;;) {
     const brokers = await listBrokers(client)
     const broker = brokers.find((each) => each.brokerId === brokerId)
-    if (broker === undefined) throw new CommandFailure(`broker ${brokerId} is not listed any more`)
+    if (broker === undefined) throw new CommandFailure(`broker ${brokerId} is no longer listed`)
     if (broker.state !== 'starting' && broker.state !== 'stopping') return broker
     if (performance.now() > endMs)
-      throw new CommandFailure(`broker ${brokerId} is still ${broker.state}; not waiting on`)
+      throw new CommandFailure(`broker ${brokerId} is still ${broker.state}; gave up waiting`)
     await sleep(POLL_INTERVAL_MS)
   }
 }

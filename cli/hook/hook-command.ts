@@ -82,7 +82,7 @@ async function runHook(
   const [namespace = '', name = ''] = target.split('/')
   if (event !== 'pre-delete' || name === '' || selector === '') throw new UsageError(HOOK_USAGE)
   await stopOperator(library, { namespace, name }, selector)
-  return `the operator has stopped and let go of ${await releaseTopics(client, namespaces?.split(','))} topics`
+  return `stopped the operator and removed its finalizer from ${await releaseTopics(client, namespaces?.split(','))} topics`
 }
 
 /** Applies the CRDs that lie in a folder, a file each; answers how many. Errors: StoreError. */
@@ -119,7 +119,7 @@ export async function stopOperator(
   const endMs = performance.now() + STOP_TIMEOUT_MS
   const isOver = ({ status }: V1Pod): boolean => status?.phase === 'Failed' || status?.phase === 'Succeeded'
   while (!(await core.listNamespacedPod({ namespace, labelSelector }).catch(fail)).items.every(isOver)) {
-    if (performance.now() > endMs) throw new CommandFailure(`pods of ${name} are still there`)
+    if (performance.now() > endMs) throw new CommandFailure(`pods of ${name} are still running`)
     await sleep(POLL_INTERVAL_MS)
   }
 }

@@ -80,7 +80,7 @@ export function parseOperatorOptions(
   const level = LOG_LEVELS.find((each) => each === logLevel)
   if (level === undefined) throw new UsageError(`--log-level takes ${LOG_LEVELS.join(', ')}, not '${logLevel}'`)
   const { OTTLA_IMAGE: image = '', OTTLA_WATCH_NAMESPACES = '', OTTLA_LEASE, POD_NAME, POD_NAMESPACE } = environment
-  if (image === '') throw new UsageError('OTTLA_IMAGE has to name the image that brokers run')
+  if (image === '') throw new UsageError('OTTLA_IMAGE must name the broker image')
   const { OTTLA_USER_IDS: userIds = 'fixed' } = environment
   if (userIds !== 'fixed' && userIds !== 'platform') {
     throw new UsageError(`OTTLA_USER_IDS takes fixed or platform, not '${userIds}'`)
@@ -222,7 +222,9 @@ function webApp({ metrics: { registry }, isReady }: Terms): RequestListener {
         response.writeHead(200, { 'content-type': 'text/plain' }).end('ok\n')
         return
       case '/readyz': {
-        const [status, text] = isReady() ? [200, 'ok'] : [503, 'has not followed the Clusters for long enough to lead']
+        const [status, text] = isReady()
+          ? [200, 'ok']
+          : [503, 'has not watched the Clusters for long enough to become the leader']
         response.writeHead(status, { 'content-type': 'text/plain' }).end(`${text}\n`)
         return
       }

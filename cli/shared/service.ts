@@ -48,7 +48,7 @@ export async function runService({ logger, run, explain }: Service): Promise<num
 /** What had begun is undone in order if that is quick. Else the next start recovers as after a kill, which costs less than to wait. */
 function endSoon(logger: Logger): void {
   setTimeout(() => {
-    logger.info({}, 'the start could not be undone in time')
+    logger.info({}, 'timed out cleaning up after an interrupted start')
     process.exit(0)
   }, UNDO_LIMIT_MS).unref()
 }
@@ -61,7 +61,7 @@ async function closeAll(closers: readonly Closer[], logger: Logger): Promise<boo
       await close()
     } catch (error) {
       isClean = false
-      logger.error({ err: error }, 'a part could not be stopped in order')
+      logger.error({ err: error }, 'a component did not stop cleanly')
     }
   }
   return isClean
@@ -74,7 +74,7 @@ function nextStopSignal(logger: Logger): Promise<string> {
     process.on(signal, () => {
       if (++count === 1) stop(signal)
       else {
-        logger.warn({ signal }, 'ending at once, without a clean stop')
+        logger.warn({ signal }, 'exiting immediately, without a clean shutdown')
         process.exit(1)
       }
     })
@@ -87,7 +87,7 @@ function nextStopSignal(logger: Logger): Promise<string> {
 /** A bug must not leave a process behind that half works: one log line, then the end. */
 function endOnFatalErrors(logger: Logger): void {
   const end = (error: unknown): void => {
-    logger.error({ err: error }, 'fatal error; the process ends')
+    logger.error({ err: error }, 'fatal error; exiting')
     process.exit(1)
   }
   process.on('uncaughtException', end)

@@ -6,7 +6,7 @@ import { exitCodeOf } from '../program.ts'
 import { asUsageError } from './start-errors.ts'
 
 const OPTIONS = { host: '127.0.0.1', dataDir: '/data' }
-const NO_ROOM = 'there is no room on the disk of the data folder /data: free some and start again'
+const NO_ROOM = 'there is no space left on the disk of the data directory /data: free some and start again'
 
 describe('a start that fails', () => {
   const noSpace = Object.assign(new Error('ENOSPC: no space left on device, write'), { code: 'ENOSPC' })
@@ -20,7 +20,7 @@ describe('a start that fails', () => {
     const found = [
       noSpace,
       new StoreError('UnknownOutcome', "the metadata journal can't be written", { cause: noSpace }),
-      new DataDirError('the data dir /data/broker-0 has no space left', { cause: noSpace }),
+      new DataDirError('the data directory /data/broker-0 has no space left', { cause: noSpace }),
     ]
     for (const error of found) {
       const told = asTold(error)

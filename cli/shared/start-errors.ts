@@ -9,9 +9,12 @@ import { UsageError } from './errors.ts'
 export function asUsageError(error: unknown, { host, dataDir }: { host: string; dataDir: string }): unknown {
   // First: also the stores and the data dirs wrap it.
   if (isNoSpace(error))
-    return new UsageError(`there is no room on the disk of the data folder ${dataDir}: free some and start again`, {
-      cause: error,
-    })
+    return new UsageError(
+      `there is no space left on the disk of the data directory ${dataDir}: free some and start again`,
+      {
+        cause: error,
+      },
+    )
   if (error instanceof DataDirError || error instanceof SecuritySettingsError || error instanceof JournalCorruptError)
     return new UsageError(error.message, { cause: error })
   const { code, port, path, message } = error as { code?: string; port?: number; path?: string; message?: string }
@@ -43,7 +46,7 @@ export function asUsageError(error: unknown, { host, dataDir }: { host: string; 
     case 'ENOTDIR':
     case 'EEXIST':
     case 'EROFS':
-      return new UsageError(`the data folder ${dataDir} can't be used: ${message ?? code}`, { cause: error })
+      return new UsageError(`the data directory ${dataDir} can't be used: ${message ?? code}`, { cause: error })
     default:
       return error
   }

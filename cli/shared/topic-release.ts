@@ -32,10 +32,11 @@ export async function releaseTopicsAtTheEnd(
   try {
     if (!(await isEnding(client, cluster))) return
     const { done: topics } = await releaseOnce(client, [cluster.namespace])
-    if (topics > 0) logger.info({ topics }, 'the cluster is deleted: its topics are let go, and their data stays')
+    if (topics > 0)
+      logger.info({ topics }, 'the Cluster is deleted; removing the finalizers of its Topics and keeping their data')
   } catch (error) {
     if (!(error instanceof StoreError)) throw error
-    logger.warn({ err: error }, "it can't be told whether the cluster is deleted; its topics stay as they are")
+    logger.warn({ err: error }, 'cannot check whether the Cluster is deleted; its Topics keep their finalizers')
   }
 }
 
@@ -58,7 +59,7 @@ export async function releaseTopics(
     if (held === 0) return released
     released += done
   }
-  throw new CommandFailure('topics get their finalizer back again and again: is another operator running?')
+  throw new CommandFailure('the finalizers of Topics keep being added back; check whether another operator is running')
 }
 
 /** Tries each Topic that has the finalizer once: how many there were, and how many were let go. Errors: StoreError. */

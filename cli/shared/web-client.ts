@@ -29,7 +29,7 @@ export class WebClient {
     const message = (body as { error?: { message?: unknown } } | undefined)?.error?.message
     if (typeof message !== 'string') {
       return new CommandFailure(
-        `what answers at ${this.url} is no web port of Ottla, or an older one (status ${status})`,
+        `${this.url} is not an Ottla web port, or belongs to an older release (status ${status})`,
       )
     }
     const sentence = `${message.charAt(0).toLowerCase()}${message.slice(1).replace(/\.$/, '')}`

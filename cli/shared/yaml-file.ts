@@ -33,7 +33,7 @@ export function scalarMap(path: string, value: unknown): Record<string, string> 
 export function scalar(path: string, key: string, value: unknown): string {
   if (typeof value === 'string' || typeof value === 'bigint') return String(value)
   if (typeof value === 'number' || typeof value === 'boolean') return String(value)
-  throw new UsageError(`'${key}' in ${path} must be a text, a number, true or false`)
+  throw new UsageError(`'${key}' in ${path} must be a string, a number, true or false`)
 }
 
 export function isMap(value: unknown): value is Record<string, unknown> {

@@ -76,7 +76,7 @@ describe('the settings of the schema registry', () => {
     ['https://a:hunter2@registry', /schemaRegistry must be an object/],
     ['{}', /url is missing/],
     ['{url: "http://registry:99999"}', /url: must be an http/],
-    ['{url: "https://registry", password: hunter2}', /password is no known field/],
+    ['{url: "https://registry", password: hunter2}', /password is not a known field/],
     ['{url: "http://registry", caFile: ca.crt}', /caFile needs an https/],
     ['{url: "https://registry", caFile: missing.crt}', /CA file missing.crt does not exist/],
     ['{url: "https://registry", caFile: .}', /cannot be read \(EISDIR\)/],

@@ -114,7 +114,7 @@ describe('parseStartOptions', () => {
   for (const [name, text, message] of [
     ['an unknown key', 'prot: 1', /unknown key 'prot'/],
     ['a list', '- 1', /must hold a map/],
-    ['a nested value', 'port: [1]', /'port' in .* must be a text/],
+    ['a nested value', 'port: [1]', /'port' in .* must be a string/],
     ['broken YAML', 'a: [', /can't be read/],
     ['a config that is no map', 'config: 3', /'config' in .* must be a map/],
   ] as const) {

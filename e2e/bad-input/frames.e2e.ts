@@ -132,7 +132,7 @@ describe('frames', () => {
       return lines.length === clients.filter(({ isEnded }) => isEnded).length ? lines : undefined
     })
     assert.ok(problems.length < clients.length, 'those that are within the limit stay')
-    for (const line of problems) assert.match(line, /memory for unfinished requests is exhausted/)
+    for (const line of problems) assert.match(line, /memory for incomplete requests is exhausted/)
     for (const client of clients) client.socket.end()
     await Promise.all(clients.map((client) => client.ended()))
   })

@@ -197,7 +197,7 @@ describe('requests', () => {
       await client.send(bytes)
       await client.ended()
     }
-    await world().expectProblems(/no response could be made/, /no response to Metadata could be made/)
+    await world().expectProblems(/could not encode the response:/, /could not encode the response to Metadata/)
   })
 
   it('keeps the order of thousands of pipelined requests of all kinds', async () => {

@@ -93,7 +93,7 @@ describe('the web port', () => {
       ['/api', 404, /The API has no/],
       ['/api/v1/topics?limit=x', 400, /limit must be an integer/],
       ['/api/v1/topics/http.test/records?partition=9', 400, /no partition 9/],
-      ['/api/v1/topics/%E0%A4%A', 400, /can not be read/],
+      ['/api/v1/topics/%E0%A4%A', 400, /is malformed/],
     ]
     for (const [path, status, message] of cases) {
       const answer = await ask(path)

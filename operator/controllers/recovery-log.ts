@@ -13,12 +13,12 @@ export function tellOfRecoveries(edits: SliceEdits, outcomes: ReadonlyMap<string
       if (to.leader !== NO_LEADER && to.unclean === to.leaderEpoch) {
         logger.warn(
           { ...fields, isr: from.isr, elr: from.elr },
-          'an unclean election: records that only the in-sync replicas had may be lost',
+          'unclean leader election: records that only the in-sync replicas had may be lost',
         )
       } else if (to.recovery !== undefined && from.recovery === undefined) {
         logger.error(
           { ...fields, refused: from.leader, isr: from.isr },
-          'metadata regressed: a replica knows more than its leader; the partition is stopped until its replicas have answered',
+          'metadata regressed: a replica has records that its leader lacks; the partition is offline until its replicas report their log ends',
         )
       } else if (to.recovery !== undefined && from.leader === NO_LEADER) {
         recovered.push(key)
@@ -26,6 +26,9 @@ export function tellOfRecoveries(edits: SliceEdits, outcomes: ReadonlyMap<string
     }
   }
   if (recovered.length > 0) {
-    logger.warn({ count: recovered.length, first: recovered[0] }, 'recovered partitions are led by their longest logs')
+    logger.warn(
+      { count: recovered.length, first: recovered[0] },
+      'elected the replicas with the longest logs as leaders of recovered partitions',
+    )
   }
 }

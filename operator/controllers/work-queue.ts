@@ -133,7 +133,7 @@ export class WorkQueue {
   #tellOfFailure(error: unknown, keys: number): void {
     const { logger, name } = this.#options
     if (this.#isClosed) return
-    logger[this.#isFailing ? 'debug' : 'warn']({ err: error, queue: name, keys }, 'failed; will try again')
+    logger[this.#isFailing ? 'debug' : 'warn']({ err: error, queue: name, keys }, 'reconcile failed; retrying')
     this.#isFailing = true
   }
 
@@ -171,7 +171,7 @@ export async function workOnEach(
     try {
       return [key, await work(key)]
     } catch (error) {
-      logger.warn({ err: error, key }, 'failed; will try again')
+      logger.warn({ err: error, key }, 'reconcile failed; retrying')
       return [key, 'retry']
     }
   })

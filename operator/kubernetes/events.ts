@@ -59,7 +59,7 @@ export class Events implements Notices {
     }
     api.create(EVENT, event).catch((error: unknown) => {
       if (!(error instanceof StoreError)) throw error
-      logger.warn({ err: error, reason }, 'an Event could not be written')
+      logger.warn({ err: error, reason }, 'could not write an Event')
     })
   }
 }

@@ -90,7 +90,7 @@ export class LeaderElection {
       if (lease?.spec.holderIdentity === this.#options.identity) await this.#write(lease, NO_HOLDER)
     } catch (error) {
       if (!(error instanceof StoreError)) throw error
-      this.#options.logger.info({ err: error }, 'the Lease of the operator could not be given up: it will lapse')
+      this.#options.logger.info({ err: error }, 'could not release the leader election Lease; it will expire')
     }
   }
 
@@ -101,12 +101,15 @@ export class LeaderElection {
       if (await this.#holds()) this.#gain()
       else this.#lose()
       this.#contactMs = clock.monotonicMs()
-      if (this.#isFailing) logger.info({ isLeader: this.#isLeader }, 'the Lease of the operator is looked at again')
+      if (this.#isFailing) logger.info({ isLeader: this.#isLeader }, 'the leader election Lease can be read again')
       this.#isFailing = false
     } catch (error) {
       if (!(error instanceof StoreError)) throw error
       if (!this.#isFailing) {
-        logger.warn({ err: error, isLeader: this.#isLeader }, 'the Lease of the operator could not be looked at')
+        logger.warn(
+          { err: error, isLeader: this.#isLeader },
+          'could not read or renew the leader election Lease; retrying',
+        )
       }
       this.#isFailing = true
       // What was written may have landed, and others may have tried in vain: all begins with the next read.
@@ -187,14 +190,14 @@ export class LeaderElection {
   #gain(): void {
     if (this.#isLeader || this.#isClosed) return
     this.#isLeader = true
-    this.#options.logger.info({ identity: this.#options.identity }, 'this operator leads')
+    this.#options.logger.info({ identity: this.#options.identity }, 'became the leader')
     this.#options.onGain()
   }
 
   #lose(): void {
     if (!this.#isLeader) return
     this.#isLeader = false
-    if (!this.#isClosed) this.#options.logger.warn({}, 'this operator leads no more')
+    if (!this.#isClosed) this.#options.logger.warn({}, 'lost the leadership')
     this.#options.onLoss()
   }
 }

@@ -32,7 +32,7 @@ export async function applyObject(api: ApiClient, cluster: Owner, wanted: Kubern
   const live = await api.get(kind, refOf(wanted))
   const { name } = wanted.metadata
   if (live !== undefined && !isMadeFor(cluster, live)) {
-    const message = `${wanted.kind} ${name} exists and was not made by the operator: remove it, or give the ${cluster.kind} another name`
+    const message = `${wanted.kind} ${name} exists and was not created by the operator: remove it, or give the ${cluster.kind} another name`
     throw new RefusedObjectError('NameConflict', message)
   }
   const hash = hashOf(wanted)
@@ -44,7 +44,7 @@ export async function applyObject(api: ApiClient, cluster: Owner, wanted: Kubern
   } catch (error) {
     const reason = refusalReason(error, wanted.metadata.namespace === cluster.metadata.namespace)
     if (reason === undefined) throw error
-    const message = `the ${wanted.kind} ${name} that the spec leads to is refused: ${(error as Error).message}`
+    const message = `the ${wanted.kind} ${name} built from the spec was rejected by the API server: ${(error as Error).message}`
     throw new RefusedObjectError(reason, message, { cause: error })
   }
   // The server leaves out what is empty, and webhooks change things: an object that they make the same again has not changed.

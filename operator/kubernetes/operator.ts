@@ -238,7 +238,7 @@ export class Operator {
     const message =
       owner === undefined
         ? `the namespace ${namespace} has the data of another Cluster: create this one in a namespace of its own, or delete the PartitionSlices, the Brokers and the ClusterState there to give that data up`
-        : `the namespace ${namespace} has the Cluster ${owner.metadata.name}: create this one in a namespace of its own`
+        : `the namespace ${namespace} already has the Cluster ${owner.metadata.name}: create this one in a namespace of its own`
     const status = refusedStatus(cluster, message, clock)
     if (status === cluster.status) return
     events.tell(cluster, { type: 'Warning', reason: 'NamespaceTaken', message })

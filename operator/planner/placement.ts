@@ -63,7 +63,11 @@ export function placePartitions(
   const usable = brokers.filter((broker) => broker.isUsable).sort((a, b) => a.brokerId - b.brokerId)
   if (explicit.size < request.missing.length) {
     if (!usable.some((broker) => broker.isLive)) {
-      return { isPlaced: false, reason: 'NoBrokers', message: 'no broker takes new replicas; waiting for one' }
+      return {
+        isPlaced: false,
+        reason: 'NoBrokers',
+        message: 'no broker accepts new replicas: all are down or draining',
+      }
     }
     if (request.replicas > usable.length) return tooFewBrokers(request.replicas, usable.length)
   }

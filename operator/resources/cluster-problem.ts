@@ -82,7 +82,7 @@ function listenerProblem(cluster: Cluster): ClusterProblem | undefined {
     const clash =
       taken !== undefined
         ? `port ${port} is taken by ${taken}: give it another port`
-        : same !== undefined && `its name is too much like ${same}: give it another name`
+        : same !== undefined && `its name collides with that of ${same}: give it another name`
     if (clash !== false) return { reason: 'ListenerConflict', message: `spec.listeners: ${name}: ${clash}` }
     ports.set(port, `listener ${name}`)
     names.set(listenerSlug(name), name)

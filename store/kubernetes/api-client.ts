@@ -251,12 +251,12 @@ class HttpApiClient implements ApiClient {
     await this.#exchange({ ...request, ...(query !== undefined && { query }) }, { timeoutMs }, (text) => {
       parts.push(text)
       size += text.length
-      if (size > MAX_ANSWER_CHARACTERS) throw new Error(`an answer of more than ${MAX_ANSWER_CHARACTERS} characters`)
+      if (size > MAX_ANSWER_CHARACTERS) throw new Error(`a response of more than ${MAX_ANSWER_CHARACTERS} characters`)
     })
     try {
       return parseApiJson(parts.join(''))
     } catch (error) {
-      throw noAnswer(request, new Error('the answer is no JSON', { cause: error }))
+      throw noAnswer(request, new Error('the response is not JSON', { cause: error }))
     }
   }
 
@@ -307,7 +307,7 @@ class HttpApiClient implements ApiClient {
     if (this.#isClosed) throw new ApiError('Unavailable', CLOSED)
     const waitMs = this.#budget.reserve(request, bounds.timeoutMs, performance.now())
     const pending = new AbortController()
-    const abort = (): void => pending.abort(new Error('it was given up'))
+    const abort = (): void => pending.abort(new Error('it was cancelled'))
     if (bounds.stream?.signal.aborted === true) abort()
     bounds.stream?.signal.addEventListener('abort', abort)
     this.#pending.add(pending)

@@ -198,7 +198,10 @@ class ApiStore implements KubernetesStore {
     } catch (error) {
       // Rights that are missing elsewhere must not hold up the cluster.
       if (namespace === this.namespace || !(error instanceof ApiError) || error.status !== 403) throw error
-      this.#options.logger.warn({ err: error, kind, namespace }, "objects of a namespace can't be read")
+      this.#options.logger.warn(
+        { err: error, kind, namespace },
+        'cannot read the objects of a namespace; check its RBAC',
+      )
       return []
     }
   }

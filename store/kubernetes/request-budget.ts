@@ -27,7 +27,7 @@ export class RequestBudget {
     const retryWaitMs = (this.#notBeforeMs.get(keyOf(request)) ?? nowMs) - nowMs
     const waitMs = request.isUrgent === true ? 0 : Math.max(0, rateWaitMs, retryWaitMs)
     if (waitMs > maxWaitMs) {
-      const reason = retryWaitMs > rateWaitMs ? 'the API server asked to retry later' : 'too many requests wait'
+      const reason = retryWaitMs > rateWaitMs ? 'the API server asked to retry later' : 'too many requests are queued'
       throw new ApiError('Unavailable', `${request.method} ${request.path}: not sent: ${reason}`)
     }
     this.#tokens.take(1)

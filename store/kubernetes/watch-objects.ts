@@ -229,7 +229,7 @@ class ObjectWatch<T extends ApiObject> implements Watch {
 
   #onOpen(): void {
     this.#openedMs = performance.now()
-    if (this.#isInterrupted) this.#options.logger.info({ kind: this.#kind.kind }, 'a watch goes on')
+    if (this.#isInterrupted) this.#options.logger.info({ kind: this.#kind.kind }, 'a watch has resumed')
     this.#isInterrupted = false
   }
 
@@ -261,7 +261,7 @@ class ObjectWatch<T extends ApiObject> implements Watch {
         stream.abort()
       } catch (error) {
         // The watch may well go on; the next comparison tells.
-        logger.debug({ err: error, kind: this.#kind.kind }, "a watch can't be compared with a list")
+        logger.debug({ err: error, kind: this.#kind.kind }, 'could not verify a watch against a list')
       }
     }
   }

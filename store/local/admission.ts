@@ -23,10 +23,10 @@ export function hasStatusSubresource(kind: Kind): boolean {
 /** Checks the name of an object that is to be created. */
 export function checkObjectName(resource: NewResource<Kind>): void {
   const { name, namespace } = resource.metadata
-  check(OBJECT_NAME.test(name) && name.length <= 253, `metadata.name '${name}' is no valid object name`)
+  check(OBJECT_NAME.test(name) && name.length <= 253, `metadata.name '${name}' is not a valid object name`)
   check(
     OBJECT_NAME.test(namespace) && namespace.length <= 63,
-    `metadata.namespace '${namespace}' is no valid namespace`,
+    `metadata.namespace '${namespace}' is not a valid namespace`,
   )
 }
 

@@ -15,7 +15,7 @@ describe('checks by schema', () => {
   it('refuse an entry that contradicts itself, and say where', () => {
     const wrong: readonly (readonly [Partial<PartitionEntry>, RegExp])[] = [
       [{ replicas: [] }, /a-0\.replicas must have at least 1 items/],
-      [{ replicas: [1, 1], brokerEpochs: [1, 1] }, /a-0\.replicas must not have the same twice/],
+      [{ replicas: [1, 1], brokerEpochs: [1, 1] }, /a-0\.replicas must not have duplicates/],
       [{ brokerEpochs: [1, 2] }, /a-0: brokerEpochs must have an epoch for each replica/],
       [{ leader: 2 }, /a-0: leader must be -1 or in isr/],
       [{ isr: [7], leader: -1 }, /a-0: isr and elr must be replicas/],
@@ -35,7 +35,7 @@ describe('checks by schema', () => {
     // It moves from as many as there may be to as many others.
     check({ 'a-0': { ...entry(), replicas: ids, brokerEpochs: ids, isr: ids } })
     assert.throws(() => check({ 'no partition': entry() }), /a key must be the name of a topic/)
-    assert.throws(() => check({ 'a-0': { ...entry(), other: 1 } }), /a-0\.other is no known field/)
+    assert.throws(() => check({ 'a-0': { ...entry(), other: 1 } }), /a-0\.other is not a known field/)
   })
 
   it('let the status of a topic tell of a partition that moves from as many replicas as there may be to as many others', () => {

@@ -38,7 +38,7 @@ const TYPE_WORDS: Readonly<Record<AnySchema['type'], string>> = {
   integer: 'a whole number',
   number: 'a number',
   boolean: 'true or false',
-  'integer or string': 'a whole number or a text',
+  'integer or string': 'an integer or a string',
 }
 
 function checkText(schema: AnySchema, value: string, at: string): void {
@@ -70,7 +70,7 @@ function checkList(schema: AnySchema, value: readonly JsonValue[], at: string): 
   }
   if (isSet === undefined && uniqueBy === undefined) return
   const keys = value.map((item) => (uniqueBy !== undefined && isJsonObject(item) ? item[uniqueBy] : item))
-  check(new Set(keys).size === keys.length, `${at} must not have the same twice`)
+  check(new Set(keys).size === keys.length, `${at} must not have duplicates`)
 }
 
 function checkObject(schema: AnySchema, value: JsonObject, before: JsonObject | undefined, at: string): void {
@@ -83,7 +83,7 @@ function checkObject(schema: AnySchema, value: JsonObject, before: JsonObject | 
       else check(isOptional, `${at}.${name} is missing`)
     }
     const unknown = Object.keys(value).find((name) => !Object.hasOwn(fields, name) && value[name] !== before?.[name])
-    check(unknown === undefined, `${at}.${unknown ?? ''} is no known field`)
+    check(unknown === undefined, `${at}.${unknown ?? ''} is not a known field`)
   }
   if (values === undefined) return
   const members = Object.entries(value)

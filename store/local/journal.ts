@@ -197,7 +197,7 @@ export class Journal {
     const bytes = (await this.#disk.readFile(path)) ?? Buffer.alloc(0)
     const first = decodeFrame(bytes, 0)
     const head = first === undefined ? undefined : snapshotHead(JSON.parse(first.json))
-    if (first === undefined || head === undefined) throw new JournalCorruptError(`${path} has no valid head`)
+    if (first === undefined || head === undefined) throw new JournalCorruptError(`${path} has no valid header`)
     if (head.version !== 1) {
       throw new JournalCorruptError(`${path} has format version ${head.version}; this program reads version 1`)
     }

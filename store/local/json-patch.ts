@@ -21,7 +21,7 @@ export function applyPatch(document: JsonObject, operations: readonly PatchOpera
     if (operation.op === 'test') test(result, operation.path, path, operation.value)
     else result = change(result, operation, path, 0)
   }
-  if (!isJsonObject(result)) throw new StoreError('Invalid', 'the patched document is no object')
+  if (!isJsonObject(result)) throw new StoreError('Invalid', 'the patched document is not an object')
   return result
 }
 

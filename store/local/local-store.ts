@@ -332,7 +332,7 @@ class JournalledStore implements LocalStore {
     checkObjectName(resource)
     const { kind, metadata } = resource
     if (this.#working.get(kind, keyOf(metadata)) !== undefined) {
-      throw new StoreError('AlreadyExists', `${describe(kind, metadata)} exists already`)
+      throw new StoreError('AlreadyExists', `${describe(kind, metadata)} already exists`)
     }
     const object = frozenCopy({
       apiVersion: API_VERSION,

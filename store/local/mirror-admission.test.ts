@@ -30,7 +30,7 @@ describe('the admission of a Mirror', () => {
       [{ promote: [{ topic: '*' }] }, /must match/],
       [{ promote: [{ topic: 'a', offsetGap: 5 }] }, /requires mode Forced/],
       [{ promote: [{ topic: 'a', mode: 'Forced', offsetGap: 2 ** 31 }] }, /offsetGap must be/],
-      [{ promote: [{ topic: 'a' }, { topic: 'a', mode: 'Forced' }] }, /same twice/],
+      [{ promote: [{ topic: 'a' }, { topic: 'a', mode: 'Forced' }] }, /duplicates/],
     ]
     for (const [spec, message] of cases) assert.throws(() => admit(spec), message)
   })

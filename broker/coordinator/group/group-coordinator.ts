@@ -479,7 +479,7 @@ export class GroupCoordinator implements GroupViews {
     })
     // A shard that moves or loads again looks at all topics itself.
     if (error !== undefined && error.code !== ErrorCode.NOT_COORDINATOR) {
-      this.#dependencies.logger.warn({ partition, err: error }, 'groups could not be told of changed topics')
+      this.#dependencies.logger.warn({ partition, err: error }, 'could not update groups after a topic change')
     }
   }
 }

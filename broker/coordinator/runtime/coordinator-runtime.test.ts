@@ -331,7 +331,7 @@ describe('coordinator runtime', () => {
       },
     }))
     assert.deepEqual(await Promise.all([failing, write('b', '1')]), ['a put', 'b put'])
-    assert.deepEqual(logged, [{ level: 'error', text: 'a coordinator failed to tell a client' }])
+    assert.deepEqual(logged, [{ level: 'error', text: 'a coordinator failed to send a response' }])
   })
 
   it('gives up waiting in time, while the records stay', async () => {

@@ -282,7 +282,7 @@ export class CoordinatorRuntime<S extends CoordinatorShard<R>, R> {
     const fields = { partition: slot.partition.key, delayMs, err: cause }
     // Most often the leadership has just ended, which the replica manager tells next.
     const level = cause instanceof KafkaError && cause.code === ErrorCode.NOT_COORDINATOR ? 'info' : 'error'
-    this.#options.logger[level](fields, 'a coordinator lost its state, or could not load it; it is loaded again')
+    this.#options.logger[level](fields, 'a coordinator lost its state or failed to load it; reloading')
     slot.retry = this.#options.timers.schedule(delayMs, () => this.#load(slot))
   }
 

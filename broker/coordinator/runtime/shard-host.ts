@@ -392,7 +392,10 @@ export class ShardHost<S extends CoordinatorShard<R>, R> {
       tell()
     } catch (error) {
       if (error instanceof InvariantError) throw error
-      this.#options.logger.error({ partition: this.partition.key, err: error }, 'a coordinator failed to tell a client')
+      this.#options.logger.error(
+        { partition: this.partition.key, err: error },
+        'a coordinator failed to send a response',
+      )
     }
   }
 

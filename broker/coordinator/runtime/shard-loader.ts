@@ -100,7 +100,7 @@ function takeBatch(log: UnifiedLog, buffer: Buffer, position: number, startOffse
       take.record(cursor, producerId)
     }
   } catch (error) {
-    throw new UnreadableRecordError(`the record at offset ${offset} of ${log.topicPartition} can't be understood`, {
+    throw new UnreadableRecordError(`the record at offset ${offset} of ${log.topicPartition} cannot be decoded`, {
       cause: error,
     })
   }

@@ -104,7 +104,7 @@ export function batchEnd(buffer: Buffer, position: number): number {
   if (remaining < LOG_OVERHEAD) return -1
   const length = int32At(buffer, position + BATCH_LENGTH)
   if (length < MIN_BATCH_LENGTH) {
-    throw new RecordsError('CORRUPT_MESSAGE', `batch length ${length} is less than the least possible one`)
+    throw new RecordsError('CORRUPT_MESSAGE', `batch length ${length} is below the minimum`)
   }
   if (remaining < HEADER_SIZE_UP_TO_MAGIC) return -1
   const found = buffer.readInt8(position + MAGIC)

@@ -108,7 +108,7 @@ export class Writer {
   /** A UUID of 22 characters of base64url. */
   uuid(value: string): void {
     const position = this.#reserve(UUID_BYTES)
-    if (!writeUuid(value, this.#slab, position)) throw new EncodeError(`'${value}' is no UUID in base64url`)
+    if (!writeUuid(value, this.#slab, position)) throw new EncodeError(`'${value}' is not a UUID in base64url`)
     this.#position = position + UUID_BYTES
   }
 
@@ -368,7 +368,7 @@ export class Writer {
   }
 
   #outOfRange(value: number, type: string): never {
-    throw new EncodeError(`${value} is no ${type}`)
+    throw new EncodeError(`${value} is not a valid ${type}`)
   }
 }
 

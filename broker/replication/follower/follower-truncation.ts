@@ -41,12 +41,12 @@ export function truncationFor(
   const ownEndOffset = own.endOffset < 0 ? log.nextOffset : own.endOffset
   const offset = Math.max(0, Math.min(diverging.endOffset, ownEndOffset, log.nextOffset))
   if (offset < log.highWatermark && !isUnclean) {
-    return regressed(log, `its log parts from this one at ${offset}`)
+    return regressed(log, `its log diverges from this one at ${offset}`)
   }
   // Below the leader's start nothing counts, and its first batch may begin there: no log that ends in its middle could go on with it.
   // What was deleted here alone was committed, though: a member of the ISR must not go back behind it.
   if (offset < log.localLogStartOffset || offset <= leaderLogStartOffset) {
-    return startAnew(log, leaderLogStartOffset, isUnclean, `parts from it at ${offset}`)
+    return startAnew(log, leaderLogStartOffset, isUnclean, `diverges from it at ${offset}`)
   }
   return { kind: 'cut', offset, isFull: false }
 }

@@ -305,7 +305,7 @@ export class ReplicaFetcher {
         this.#advance()
         return
       }
-      logger.warn({ leaderId, error: errorInfo(response.errorCode).name }, 'a leader refuses to be fetched from')
+      logger.warn({ leaderId, error: errorInfo(response.errorCode).name }, 'a leader rejected a replica fetch')
       this.#retryLater()
       return
     }
@@ -407,7 +407,10 @@ export class ReplicaFetcher {
     partition.updateFollowerHighWatermark(highWatermark)
     if (leaderLogStartOffset > log.logStartOffset && log.highWatermark > log.logStartOffset) {
       log.deleteRecordsBefore(leaderLogStartOffset).catch((error: unknown) => {
-        this.#options.logger.warn({ partition: partition.key, err: error }, 'the log start could not follow the leader')
+        this.#options.logger.warn(
+          { partition: partition.key, err: error },
+          'could not advance the log start offset to that of the leader',
+        )
       })
     }
   }
@@ -437,8 +440,10 @@ export class ReplicaFetcher {
     const { offset, isFull, history } = truncation
     const { nextOffset: from, highWatermark } = partition.log
     const fields = { partition: partition.key, leaderId, leaderEpoch: state.leaderEpoch, from, to: offset }
-    if (history !== undefined) logger.info({ ...fields, to: history.endOffset }, 'skipping what is in tiered storage')
-    else if (offset >= highWatermark || highWatermark === 0) logger.info(fields, 'truncating to what the leader has')
+    if (history !== undefined)
+      logger.info({ ...fields, to: history.endOffset }, 'skipping the records that are in tiered storage')
+    else if (offset >= highWatermark || highWatermark === 0)
+      logger.info(fields, 'truncating the log to match the leader')
     else {
       const lost = highWatermark - offset
       logger.warn({ ...fields, highWatermark, lost }, 'committed records are lost: the leader was elected uncleanly')
@@ -455,7 +460,7 @@ export class ReplicaFetcher {
   #delay(state: FollowedPartition, reason: string): void {
     const { logger, leaderId, timers } = this.#options
     if (state.attempts === MAX_QUICK_ATTEMPTS) {
-      logger.warn({ partition: state.partition.key, leaderId, reason }, 'a partition can not be fetched')
+      logger.warn({ partition: state.partition.key, leaderId, reason }, 'could not fetch a partition from its leader')
     }
     this.#setReady(state, false)
     state.timer = timers.schedule(this.#backoffMs(state.attempts++, MIN_PARTITION_BACKOFF_MS), () => {

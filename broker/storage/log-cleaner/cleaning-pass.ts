@@ -94,11 +94,14 @@ class CleaningPass {
   async run(): Promise<PassResult> {
     const { log, firstDirtyOffset, firstUncleanableOffset, segments } = this.#target
     const { kernel, nowMs } = this.#dependencies
-    if (log.lastStableOffset < firstUncleanableOffset) throw new CleaningAbortedError('the log was cut meanwhile')
+    if (log.lastStableOffset < firstUncleanableOffset)
+      throw new CleaningAbortedError('the log was truncated during compaction')
     const latestOffset = await this.#buildMap()
     const endOffset = latestOffset + 1
     if (endOffset <= firstDirtyOffset) {
-      throw new Error(`one batch at offset ${firstDirtyOffset} has more keys than log.cleaner.dedupe.buffer.size holds`)
+      throw new Error(
+        `one batch at offset ${firstDirtyOffset} has more keys than fit in log.cleaner.dedupe.buffer.size; raise that config`,
+      )
     }
     const { deleteRetentionMs, compression } = log.config
     const compressionLevels = compression.levels ?? {}
@@ -111,7 +114,7 @@ class CleaningPass {
     await log.persistRecoveryPoint()
     const covered = segments.filter((segment) => segment.baseOffset < endOffset)
     for (const group of groupSegments(covered, firstUncleanableOffset, log.config)) await this.#cleanGroup(group)
-    if (log.cutCount !== this.#cutCount) throw new CleaningAbortedError('the log was cut meanwhile')
+    if (log.cutCount !== this.#cutCount) throw new CleaningAbortedError('the log was truncated during compaction')
     return {
       endOffset,
       mapBytesRead: this.#mapBytesRead,
@@ -186,7 +189,7 @@ class CleaningPass {
       await cleaned.finish()
       this.#dependencies.checkAborted()
       const isReplaced = await log.replaceSegments(group, cleaned, this.#cutCount)
-      if (!isReplaced) throw new CleaningAbortedError('the log was changed meanwhile')
+      if (!isReplaced) throw new CleaningAbortedError('the log changed during compaction')
     } finally {
       await cleaned.discard()
     }
@@ -196,7 +199,9 @@ class CleaningPass {
     const { pool, reservedBytes } = this.#dependencies
     const { freeBytes } = await pool.disk.space(this.#target.log.folder)
     if (freeBytes - bytes >= reservedBytes) return
-    throw new Error(`the disk has ${freeBytes} bytes left, and ${reservedBytes} are not for compaction`)
+    throw new Error(
+      `the disk has ${freeBytes} bytes free, of which ${reservedBytes} are reserved, which leaves too little for compaction`,
+    )
   }
 
   /**

@@ -501,7 +501,7 @@ describe('log cleaner', () => {
     await world.manager.compact()
     assert.deepEqual(
       errors.map(({ message }) => message),
-      ['a log could not be compacted; it is tried again'],
+      ['could not compact a log; retrying'],
     )
     assert.equal(world.manager.cleanerStats.uncleanablePartitionsCount, 1)
     assert.equal(world.manager.cleanerStats.uncleanableBytes, world.log.sizeBytes)

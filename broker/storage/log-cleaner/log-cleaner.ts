@@ -160,7 +160,7 @@ export class LogCleaner {
       this.#runError = undefined
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error)
-      if (message !== this.#runError) logger.error({ err: error }, 'the log cleaner failed; it tries again')
+      if (message !== this.#runError) logger.error({ err: error }, 'the log cleaner failed; retrying')
       this.#runError = message
     }
   }
@@ -245,8 +245,9 @@ export class LogCleaner {
       reservedBytes,
       nowMs: clock.wallMs(),
       checkAborted: () => {
-        if (isAborted() || !this.#host.holds(log)) throw new CleaningAbortedError('the log is not to be compacted now')
-        if (!log.config.cleanupPolicy.compact) throw new CleaningAbortedError('the log is not compacted any more')
+        if (isAborted() || !this.#host.holds(log)) throw new CleaningAbortedError('compaction of the log is paused')
+        if (!log.config.cleanupPolicy.compact)
+          throw new CleaningAbortedError('the log is no longer subject to compaction')
       },
     })
   }
@@ -257,10 +258,10 @@ export class LogCleaner {
     log.noteCleaned(result.endOffset)
     await this.#host.persistCheckpoints()
     this.#lastPass = { result, elapsedMs }
-    if (this.#failures.delete(log)) logger.info({ topicPartition }, 'a log that could not be compacted was compacted')
+    if (this.#failures.delete(log)) logger.info({ topicPartition }, 'compacted a log that had failed before')
     const { endOffset, bytesRead, bytesWritten, recordsRead, recordsRetained } = result
     const fields = { bytesRead, bytesWritten, recordsRead, recordsRetained, elapsedMs: Math.round(elapsedMs) }
-    logger.debug({ topicPartition, firstDirtyOffset, endOffset, ...fields }, 'a log was compacted')
+    logger.debug({ topicPartition, firstDirtyOffset, endOffset, ...fields }, 'compacted a log')
   }
 
   #failed(log: UnifiedLog, error: unknown): void {
@@ -269,7 +270,7 @@ export class LogCleaner {
     const retryAfterMs = backoffMs(count - 1, FIRST_RETRY_MS, MAX_RETRY_MS)
     this.#failures.set(log, { count, retryAtMs: clock.monotonicMs() + retryAfterMs })
     const fields = { topicPartition: log.topicPartition, err: error, retryAfterMs }
-    if (count === 1) logger.error(fields, 'a log could not be compacted; it is tried again')
-    else logger.debug({ ...fields, failures: count }, 'a log could not be compacted again')
+    if (count === 1) logger.error(fields, 'could not compact a log; retrying')
+    else logger.debug({ ...fields, failures: count }, 'still cannot compact a log; retrying')
   }
 }

@@ -253,7 +253,7 @@ async function recover(
 ): Promise<RecoveredLog> {
   const { pool, logger } = dependencies
   const topicPartition = `${input.topicName}-${input.partitionIndex}`
-  if (input.isClean) logger.warn({ topicPartition }, 'the end of the log is not what a clean stop leaves')
+  if (input.isClean) logger.warn({ topicPartition }, 'the end of the log does not match its clean shutdown')
   epochs.truncateFromEnd(input.recoveryPoint)
   return await recoverLog({
     pool,
@@ -293,7 +293,7 @@ function reportLoss(
   const lost = `offsets ${startOffset} to ${endOffset - 1} of ${topicPartition} are gone`
   logger.error(
     { topicPartition, folder, startOffset, endOffset, recoveryPoint, logEndOffset, removedSegments },
-    `${lost}: they were on this disk durably, and the disk has lost them; the log goes on with what there is`,
+    `${lost}: the disk lost them after an fsync. Check the disk; the log continues with the remaining records`,
   )
 }
 
@@ -322,7 +322,7 @@ async function openEpochs(
     return await LeaderEpochFileCache.open(pool.disk, folder)
   } catch (error) {
     if (!(error instanceof CorruptEpochCheckpointError)) throw error
-    logger.warn({ folder, reason: error.message }, 'the leader epochs are read from the batches')
+    logger.warn({ folder, reason: error.message }, 'rebuilding the leader epoch checkpoint from the log')
     const epochs = new LeaderEpochFileCache(pool.disk, folder)
     for (const segment of segments) await noteEpochs(segment, epochs)
     return epochs

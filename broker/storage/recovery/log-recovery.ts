@@ -93,7 +93,7 @@ class Recovery {
       const segment = segments[i]
       if (segment === undefined) break
       if (i > first && this.#isStranded(segment)) {
-        this.#warn('what lay before this segment is gone', segment)
+        this.#warn('the records before this segment are missing', segment)
         await this.#removeFrom(segments, i)
         break
       }
@@ -180,7 +180,7 @@ class Recovery {
       // A full disk must not keep a broker from starting. The tail stays where it is; an fsync is the best there is.
       this.#input.logger.warn(
         { topicPartition: this.#input.topicPartition },
-        'no space to write the recovered tail anew; it is synced in place',
+        'no space to rewrite the recovered end of the log; syncing it in place',
       )
       this.#logEndOffset = startOffset
       // The attempt that failed has noted epochs of the very batches that are read again now.
@@ -261,12 +261,12 @@ class Recovery {
   /** The base offset and the leader epoch lie outside of the CRC: only the order shows that they are wrong. */
   #refusalOf(buffer: Buffer, position: number, nextBaseOffset: number, target: LogSegment): string | undefined {
     const isFirst = this.#kept.length === 0 && target.sizeBytes === 0
-    if (!mayFollow(buffer, position, this.#logEndOffset, isFirst)) return 'offsets go back'
+    if (!mayFollow(buffer, position, this.#logEndOffset, isFirst)) return 'offsets decrease'
     if (recordBatch.lastOffset(buffer, position) >= nextBaseOffset) return OVERLAP
-    if (!target.canHold(recordBatch.lastOffset(buffer, position))) return 'an offset out of the reach of its segment'
+    if (!target.canHold(recordBatch.lastOffset(buffer, position))) return 'an offset outside the range of its segment'
     const latestEpoch = this.#input.epochs.latestEpoch() ?? -1
     const leaderEpoch = recordBatch.partitionLeaderEpoch(buffer, position)
-    return leaderEpoch >= 0 && leaderEpoch < latestEpoch ? 'leader epochs go back' : undefined
+    return leaderEpoch >= 0 && leaderEpoch < latestEpoch ? 'leader epochs decrease' : undefined
   }
 
   /** Puts the recovered tail in the place of the old one. */
@@ -357,7 +357,7 @@ class Recovery {
     const { topicPartition, logger, recoveryPoint } = this.#input
     logger.warn(
       { topicPartition, segment: segment.baseOffset, recoveryPoint, logEndOffset: this.#logEndOffset, problem },
-      'the log was cut after its last good batch',
+      'truncated the log after its last valid batch',
     )
   }
 }

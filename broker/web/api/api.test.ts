@@ -239,7 +239,7 @@ describe('the API of the web port', () => {
       for (let i = 0; i < 9; i++) await produce('a', 0, ['x'.repeat(1_000_000)])
       await produce('a', 1, ['y'])
       assert.deepEqual((await records('a', 'timestamp=0')).notes, [
-        'Choose a partition to have more of it read.',
+        'Choose a partition to read more of it.',
         'Read only offsets 0 to 7 of partition 0.',
       ])
       assert.deepEqual((await records('a', 'timestamp=0&limit=8')).notes, [])
@@ -257,7 +257,7 @@ describe('the API of the web port', () => {
     it('can be switched off', async () => {
       await start({ 'ottla.web.records.enable': 'false' })
       await cluster.createTopic('a')
-      await assert.rejects(records('a'), isApiError(403, /switched off/))
+      await assert.rejects(records('a'), isApiError(403, /is disabled/))
       assert.equal(overview(sources(), 0).recordsEnabled, false)
     })
 

@@ -50,7 +50,7 @@ export async function readRecords(
     throw new ApiError(
       403,
       'RECORDS_DISABLED',
-      'Showing records is switched off on this broker (ottla.web.records.enable=false).',
+      'Record browsing is disabled on this broker (ottla.web.records.enable=false).',
     )
   }
   authorize(sources.access, 'Read', 'Topic', topicName)
@@ -110,7 +110,7 @@ export async function readRecords(
         notes.unshift(timeoutNote(replica, replica !== replicas.at(-1)))
         break
       }
-      if (found.notes.length > 0 && replicas.length > 1) notes.unshift('Choose a partition to have more of it read.')
+      if (found.notes.length > 0 && replicas.length > 1) notes.unshift('Choose a partition to read more of it.')
       notes.push(...found.notes)
       records = mergeRecords([{ records, notes: [] }, found], query).records
       await nextTurn()

@@ -112,7 +112,7 @@ describe('mirrors in the config file', () => {
       [file('authentication: TLS, certFile: a'), /both certFile and keyFile/],
       [file('tls: false, authentication: PLAIN'), /require tls/],
       [file('tls: false, caFile: a'), /need tls/],
-      [file('cafile: a'), /source.cafile is no known field/],
+      [file('cafile: a'), /source.cafile is not a known field/],
       ['mirrorHosts: [kafka]', /mirrorHosts\[0\] must be HOST:PORT/],
       [`${file()}mirrorHosts:`, /has no value/],
     ] as const)

@@ -46,7 +46,7 @@ describe('security in ottla start', () => {
     for (const [yaml, message] of [
       ['users: []', /require security/],
       ['security:', /has no value/],
-      ['security: { authorisation: Enforce }', /authorisation is no known field/],
+      ['security: { authorisation: Enforce }', /authorisation is not a known field/],
       ['security: { plaintext: Disabled }', /at least one/],
       [listener('authentication: [PLAIN]'), /tls is missing/],
       [listener('tls: {}, authentication: []'), /at least 1/],

@@ -52,7 +52,7 @@ const NOT_FENCED = {
   type: FENCED_CONDITION,
   status: 'False',
   reason: 'Acknowledged',
-  message: 'The incarnation of the broker was acknowledged.',
+  message: 'The operator accepted the registration of this broker process.',
 } as const
 
 export class BrokerController {
@@ -111,7 +111,7 @@ export class BrokerController {
     if (isDataLost) {
       logger.error(
         { brokerId, recorded: broker.spec.directoryId, found: broker.status?.directoryId },
-        'a broker came back with another directory: what it held is lost, and it leads nothing that it held before',
+        'a broker returned with a different data directory; its former replicas are lost, and are copied again from their leaders',
       )
     }
     const outcome = await this.#settleEntries(broker, incarnationFor, brokers)
@@ -161,7 +161,7 @@ export class BrokerController {
     } catch (error) {
       return outcomeOf(error)
     }
-    logger.info({ brokerId: broker.spec.brokerId, brokerEpoch, isUnclean }, 'broker acknowledged')
+    logger.info({ brokerId: broker.spec.brokerId, brokerEpoch, isUnclean }, 'accepted a broker registration')
     return 'done'
   }
 

@@ -36,8 +36,9 @@ const QUIET_LOOKS = 60
 
 const MESSAGES: Readonly<Record<DrainedReason, string>> = {
   Drained: 'The broker holds no replica.',
-  Draining: 'The replicas of the broker are being moved to others.',
-  NotEnoughBrokers: 'Some replicas stay: there are not enough other brokers that take replicas.',
+  Draining: 'Its replicas are being reassigned to other brokers.',
+  NotEnoughBrokers:
+    'Some replicas cannot move: too few other brokers accept replicas. Add a broker, or lower the replication factor.',
 }
 
 export function drainController(options: DrainOptions): PeriodicTask {
@@ -58,7 +59,10 @@ export function drainController(options: DrainOptions): PeriodicTask {
     const { changes, progress } = planDrain(entries, { ...facts, isDraining: (id) => brokers.isDraining(id) })
     if (changes.size > 0) {
       await apply(changes, { timers, maxSlices: HANDOVERS_PER_PASS })
-      logger.info({ partitions: changes.size, left: Object.fromEntries(progress) }, 'replicas leave drained brokers')
+      logger.info(
+        { partitions: changes.size, left: Object.fromEntries(progress) },
+        'reassigning replicas away from draining brokers',
+      )
     }
     const told = await Promise.all([...brokers.all()].filter(isConcerned).map((one) => tell(options, one, progress)))
     const isUnderWay = [...progress.values()].some(({ replicas, stuck }) => replicas > stuck)
@@ -66,7 +70,7 @@ export function drainController(options: DrainOptions): PeriodicTask {
     const mayWait = changes.size === 0 && (!isUnderWay || quietLooks >= QUIET_LOOKS)
     if (mayWait && told.every((isTold) => isTold)) ticksToWait = IDLE_TICKS
   }
-  const warn = (err: Error): void => logger.warn({ err }, 'the drain of brokers could not be looked at')
+  const warn = (err: Error): void => logger.warn({ err }, 'could not reconcile draining brokers; retrying')
   return periodicController(timers, TICK_MS, tick, warn)
 }
 
@@ -89,7 +93,7 @@ async function tell(
       : broker.status?.conditions?.filter(({ type }) => type !== DRAINED_CONDITION)
   if (!(await writeConditions(store, broker, conditions))) return false
   const fields = { brokerId, replicas, stuck }
-  if (drain !== true) logger.info(fields, 'a broker is not to be drained any more')
+  if (drain !== true) logger.info(fields, 'cancelled the drain of a broker')
   else if (reason === 'NotEnoughBrokers') logger.warn(fields, MESSAGES[reason])
   else logger.info(fields, MESSAGES[reason])
   return true

@@ -26,7 +26,8 @@ export interface FillOptions {
 const TICK_MS = 2000
 
 export function fillController(options: FillOptions): PeriodicTask {
-  const warn = (err: Error): void => options.logger.warn({ err }, 'new brokers could not be given their replicas')
+  const warn = (err: Error): void =>
+    options.logger.warn({ err }, 'could not reassign replicas to new brokers; retrying')
   const tick = (): Promise<void> => fill(options)
   return periodicController(options.timers, TICK_MS, tick, warn)
 }
@@ -38,7 +39,7 @@ async function fill({ store, logger, brokers: watched }: FillOptions): Promise<v
   const { brokers, entries, facts, apply } = await readAssignment(store)
   const { changes, done } = planFill(entries, { ...facts, isFilling: (brokerId) => isFilling(brokers, brokerId) })
   await apply(changes)
-  if (changes.size > 0) logger.info({ partitions: changes.size }, 'replicas move to new brokers')
+  if (changes.size > 0) logger.info({ partitions: changes.size }, 'reassigning replicas to new brokers')
   const path = annotationPointer(FILL_ANNOTATION)
   for (const broker of done.flatMap((brokerId) => brokers.get(brokerId) ?? [])) {
     await store.patch('Broker', refOf(broker), [

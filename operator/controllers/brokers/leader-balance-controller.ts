@@ -32,12 +32,12 @@ export function leaderBalanceController({ store, clock, timers, config, logger }
     const outcomes = await apply(elections, { timers, maxSlices: Infinity })
     const notApplied = [...outcomes.values()].filter((outcome) => outcome !== 'applied').length
     const told = { partitions: elections.size, slices: outcomes.size, slicesNotApplied: notApplied }
-    logger.info(told, 'leaderships go back to their preferred brokers')
+    logger.info(told, 'electing preferred leaders')
   }
   const pauseMs = (): number => config.current.get('leader.imbalance.check.interval.seconds') * 1000
   return periodicController(timers, pauseMs, look, (err) => {
     // Brokers hear late of changes that come right after an outage: all partitions stay where they are for a while.
     history = new LeaderHistory()
-    logger.warn({ err }, 'the balance of leaders could not be looked at')
+    logger.warn({ err }, 'could not check the leader balance; retrying')
   })
 }

@@ -115,12 +115,15 @@ export class LivenessController {
   async #look(): Promise<void> {
     try {
       await this.#judgeAll()
-      if (this.#isFailing) this.#options.logger.info({}, 'the leases of the brokers are read again')
+      if (this.#isFailing) this.#options.logger.info({}, 'broker Leases can be read again')
       this.#isFailing = false
     } catch (error) {
       if (!(error instanceof StoreError)) throw error
       if (!this.#isFailing && !this.#isClosed) {
-        this.#options.logger.warn({ err: error }, "the leases of the brokers can't be judged")
+        this.#options.logger.warn(
+          { err: error },
+          'cannot read broker Leases, so no broker is fenced; check the Kubernetes API',
+        )
       }
       this.#isFailing = true
     }
@@ -186,9 +189,9 @@ export class LivenessController {
     const { brokerId } = verdict
     const conditions = withCondition(broker.status?.conditions, fencedCondition(verdict), clock)
     if (!(await writeConditions(store, broker, conditions))) return false
-    if (verdict.isAlive) logger.info({ brokerId }, 'a broker renews its lease again: it is fenced no more')
-    else if (isShuttingDown(broker)) logger.info({ brokerId }, 'a broker has stopped in order: it is fenced')
-    else logger.warn({ brokerId, reason: verdict.reason }, 'a broker is dead: it is fenced')
+    if (verdict.isAlive) logger.info({ brokerId }, 'unfenced a broker that renews its Lease again')
+    else if (isShuttingDown(broker)) logger.info({ brokerId }, 'fenced a broker after its controlled shutdown')
+    else logger.warn({ brokerId, reason: verdict.reason }, 'fenced a failed broker')
     return true
   }
 }
@@ -210,9 +213,9 @@ function judged(broker: Broker, leases: ReadonlyMap<string, Lease>): JudgedBroke
 }
 
 const MESSAGES: Readonly<Record<Verdict['reason'], string>> = {
-  LeaseExpired: 'The lease of the broker was not renewed in time.',
-  LeaseTaken: 'The lease of the broker is held by another process, or was given up.',
-  LeaseRenewed: 'The broker renews its lease.',
+  LeaseExpired: 'The broker did not renew its Lease in time. Check its pod and its log.',
+  LeaseTaken: 'The Lease of the broker was released, or another process holds it.',
+  LeaseRenewed: 'The broker renews its Lease.',
   ProcessEnded: 'The process of the broker has ended.',
 }
 

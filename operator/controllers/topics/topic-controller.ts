@@ -249,7 +249,7 @@ export class TopicController {
   #tell({ topic, topicName }: Pick<TopicPlan, 'topic' | 'topicName'>, { reason, message }: Omit<Notice, 'type'>): void {
     const { notices, logger } = this.#options
     if (notices !== undefined) notices.tell(topic, { type: 'Warning', reason, message })
-    else logger.warn({ topic: topicName, reason, message }, 'a topic is not as it should be')
+    else logger.warn({ topic: topicName, reason, message }, 'topic is not ready')
   }
 
   async #writeStatus(plan: TopicPlan, status: TopicStatus): Promise<void> {

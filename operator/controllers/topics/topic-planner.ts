@@ -159,7 +159,7 @@ export class TopicPlanner {
     const topicId = hasEntries(topic, shared.view) ? topic.status?.topicId : located[0]?.entry.topicId
     const living = { ...idle, topicId, isDeletion: false, slices: topic.status?.slices }
     if (!isValidClaim(topic)) {
-      const message = `the Topic of ${topicName} has to have the name ${topicObjectName(topicName)}, not ${topic.metadata.name}: create it under that name, and delete this one`
+      const message = `the Topic of ${topicName} must have the name ${topicObjectName(topicName)}, not ${topic.metadata.name}: create it under that name, and delete this one`
       return { ...living, topicId: topic.status?.topicId, problem: { reason: 'NameConflict', message } }
     }
     const waiting = { ...living, topicId: undefined, slices: undefined }
@@ -171,7 +171,7 @@ export class TopicPlanner {
     if (owner !== undefined && owner.metadata.uid !== topic.metadata.uid) {
       if (replaces !== undefined && typeof minIsr !== 'number') return { ...waiting, problem: minIsr }
       if (isBeingReplaced(owner)) return { ...waiting, problem: undefined, outcome: 'waiting' }
-      const message = `${topicName} is the topic of the Topic ${topicKey(owner)}, which has its data: delete this one, or set deletionPolicy: Retain there and delete that one, and this one takes the data over`
+      const message = `${topicName} is already managed by the Topic ${topicKey(owner)}. Delete this Topic; or, to adopt the data here, set deletionPolicy: Retain on that one and delete it`
       return { ...waiting, problem: { reason: 'NameConflict', message } }
     }
     const stranger = located.find(({ entry }) => entry.topicId !== topicId)
@@ -181,7 +181,7 @@ export class TopicPlanner {
     }
     const { topicId: known = topicId } = topic.status ?? {}
     if (known !== topicId) {
-      const message = `the Topic had other records before, of the topic id ${known}: it takes up those that are here under its name`
+      const message = `the Topic had the topic id ${known}, and now adopts the existing topic of the same name, which has another id`
       this.#options.warn(living, { reason: 'OtherRecords', message })
     }
     if (typeof minIsr !== 'number') return { ...living, problem: minIsr }

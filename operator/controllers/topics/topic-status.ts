@@ -136,7 +136,7 @@ function placing(partitions: number, entries: readonly LocatedEntry[]): Omit<Tol
 function fullyReplicated(entries: readonly LocatedEntry[]): Omit<Told, 'type'> {
   const lagging = entries.filter(({ entry }) => isUnderReplicated(entry))
   return lagging.length > 0
-    ? { status: 'False', reason: 'ReplicasLag', message: some(lagging, entries, 'a replica that lags, or is gone') }
+    ? { status: 'False', reason: 'ReplicasLag', message: some(lagging, entries, 'a replica out of the ISR') }
     : { status: 'True', reason: 'InSync', message: 'all replicas are in sync' }
 }
 
@@ -157,15 +157,19 @@ function writable(entries: readonly LocatedEntry[]): Omit<Told, 'type'> {
     ({ entry }) => entry.leader === NO_LEADER || entry.isr.length < effectiveMinIsr(entry),
   )
   return refusing.length > 0
-    ? { status: 'False', reason: 'BelowMinimum', message: some(refusing, entries, 'fewer than min.insync.replicas') }
+    ? {
+        status: 'False',
+        reason: 'BelowMinimum',
+        message: some(refusing, entries, 'fewer in-sync replicas than min.insync.replicas'),
+      }
     : { status: 'True', reason: 'EnoughReplicas', message: 'every partition has min.insync.replicas' }
 }
 
 function reassigning(entries: readonly LocatedEntry[]): Omit<Told, 'type'> {
   const moving = entries.filter(({ entry }) => isReassigned(entry))
   return moving.length > 0
-    ? { status: 'True', reason: 'Moving', message: some(moving, entries, 'replicas on their way') }
-    : { status: 'False', reason: 'Settled', message: 'no replica is on its way' }
+    ? { status: 'True', reason: 'Moving', message: some(moving, entries, 'a reassignment in progress') }
+    : { status: 'False', reason: 'Settled', message: 'no reassignment is in progress' }
 }
 
 function some(which: readonly LocatedEntry[], all: readonly LocatedEntry[], what: string): string {

@@ -159,7 +159,7 @@ describe('the Cluster controller', () => {
     const fenced = [{ op: 'add', path: '/status/conditions', value: conditions }] as const
     await world.store.patch('Broker', ref('broker-1'), fenced, { subresource: 'status' })
     await world.controller.reconcile()
-    assert.match(await world.message('Ready'), /^ottla-1 runs, and does not renew its lease/)
+    assert.match(await world.message('Ready'), /^ottla-1 is running but does not renew its Lease/)
   })
 
   for (const kind of ['Service', 'StatefulSet']) {

@@ -110,8 +110,8 @@ function restartReason(view: ClusterView, pod: Pod, template: PodTemplateObject)
   const has = pod.metadata.annotations ?? {}
   const wants = template.metadata.annotations
   const requested = restartRequestOf(statefulSet)
-  if (requested !== undefined && !wasRestartedFor(pod, requested)) return `a restart was asked for at ${requested}`
-  if (isTokenVoid(view, pod)) return 'its ServiceAccount was made anew'
+  if (requested !== undefined && !wasRestartedFor(pod, requested)) return `a restart was requested at ${requested}`
+  if (isTokenVoid(view, pod)) return 'its ServiceAccount was recreated'
   if (has[POD_HASH_ANNOTATION] === wants[POD_HASH_ANNOTATION]) return undefined
   const imageOf = (containers: unknown): string | undefined =>
     (containers as Pod['spec']['containers']).find(({ name }) => name === BROKER_CONTAINER)?.image
@@ -119,7 +119,7 @@ function restartReason(view: ClusterView, pod: Pod, template: PodTemplateObject)
   if (before !== after) return `its image changes from ${before ?? '?'} to ${after ?? '?'}`
   return has[START_CONFIG_ANNOTATION] === wants[START_CONFIG_ANNOTATION]
     ? 'its pod template changed'
-    : 'configs that are read at the start only, or listeners, changed'
+    : 'static configs or listeners changed'
 }
 
 /** Some names, however many there are. */

@@ -231,7 +231,7 @@ export class ClusterRuntime {
       // Something was changed by others between the read and the write.
       const isChanged = error instanceof StoreError && CHANGED.has(error.reason)
       if (!isChanged) throw error
-      this.#options.logger.debug({ err: error }, 'a cluster changed meanwhile; it is looked at again')
+      this.#options.logger.debug({ err: error }, 'a Cluster changed during its reconcile; retrying')
       return 'again'
     }
   }
@@ -317,7 +317,10 @@ export class ClusterRuntime {
     if (!isFenced(broker) && !isShuttingDown(broker)) this.#beQuiet()
     this.#controllers.processEnded(brokerId, isOf).catch((error: unknown) => {
       if (!(error instanceof StoreError)) throw error
-      this.#options.logger.warn({ err: error, brokerId }, 'a dead broker could not be fenced; its lease will lapse')
+      this.#options.logger.warn(
+        { err: error, brokerId },
+        'could not fence a failed broker; it is fenced when its Lease expires',
+      )
     })
   }
 }

@@ -173,7 +173,7 @@ function progress(cluster: Cluster, { view, size, roll, problem, incidents = [] 
   }
   const isRestarting = roll?.type === 'wait' && roll.cause === 'Missing' && view?.brokers.has(roll.brokerId) === true
   if (size.brokers !== pods && !isRestarting) {
-    const message = `there are ${pods} pods of brokers, and ${size.brokers} are wanted`
+    const message = `scaling from ${pods} to ${size.brokers} broker pods`
     return { status: 'True', reason: size.brokers > pods ? 'ScalingOut' : 'ScalingIn', message }
   }
   // Who is to be restarted for that shows next.
@@ -190,7 +190,7 @@ function progress(cluster: Cluster, { view, size, roll, problem, incidents = [] 
   if (notReady !== undefined) return { status: 'True', reason: 'Starting', message: notReady }
   if (problem !== undefined) return blocked
   if (incident !== undefined) return { status: 'True', reason: incident.reason, message: incident.message }
-  return { status: 'False', reason: 'UpToDate', message: 'every broker is as the Cluster wants it' }
+  return { status: 'False', reason: 'UpToDate', message: 'every broker matches the spec' }
 }
 
 /** Why brokers from `drainFrom` on can't give all their replicas away. */
@@ -212,7 +212,7 @@ function waitText(cluster: Cluster, step: RollStep & { type: 'wait' }, view: Clu
     case 'CatchingUp':
       return `the next broker follows when ${name} has caught up with ${namesOf(step.partitions)}`
     case 'SeveralBudgets':
-      return `${name} can't be restarted: its pod has more than one PodDisruptionBudget; remove those that the operator has not made`
+      return `${name} can't be restarted: its pod has more than one PodDisruptionBudget; remove those that the operator did not create`
     case 'OthersCatchingUp':
       return step.partitions.length === 0
         ? `${name} restarts when its PodDisruptionBudget allows it`
@@ -236,8 +236,8 @@ function stateOf(pod: Pod, broker: Broker | undefined): string {
   const problem = brokerFinding(broker, pod)
   if (problem !== undefined) return `is not ready (${problem.reason})`
   return isPodReady(pod) && broker !== undefined && isFenced(broker)
-    ? 'runs, and does not renew its lease: it may not reach the Kubernetes API; its log says why'
-    : 'is starting, or catches up'
+    ? 'is running but does not renew its Lease: check its log and its access to the Kubernetes API'
+    : 'is starting or catching up'
 }
 
 /** A rollout replaces pods, so their age gives its direction. A version reported from a pod that is gone counts as oldest. */

@@ -61,7 +61,7 @@ async function setGate(api: ApiClient, pod: Pod, status: 'True' | 'False', clock
     type: IN_SYNC_GATE,
     status,
     reason: status === 'True' ? 'InSync' : 'CatchingUp',
-    message: status === 'True' ? '' : 'Partitions would lose their minimum of in-sync replicas with another broker.',
+    message: status === 'True' ? '' : 'Evicting another broker would leave partitions below min.insync.replicas.',
     lastTransitionTime: `${new Date(clock.wallMs()).toISOString().slice(0, 19)}Z`,
   }
   // With the uid, so that no successor is marked, nor a pod made that is gone.

@@ -109,7 +109,7 @@ export class BrokerConnections {
         return
       }
       if (wasOpen && refusal === 'ECONNREFUSED') {
-        this.#options.logger.info({ brokerId }, 'a broker has closed its connection, and takes no other')
+        this.#options.logger.info({ brokerId }, 'a broker closed its connection and refuses new ones')
         this.#options.onEnd(brokerId, held.incarnation)
       }
       held.timer = this.#options.timers.schedule(RECONNECT_MS, () => this.#connect(brokerId, held, false))

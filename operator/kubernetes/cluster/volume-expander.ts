@@ -199,5 +199,5 @@ function conditionOf(incidents: readonly Incident[], unreported: readonly string
     const message = `${pod} does not report its free space, so its volume is not expanded. Upgrade the brokers' image.`
     return { status: 'Unknown', reason: 'UsageNotReported', message }
   }
-  return { status: 'True', reason: 'NoObstacle', message: 'no volume that needs to grow is prevented from it' }
+  return { status: 'True', reason: 'NoObstacle', message: 'no volume expansion is blocked' }
 }

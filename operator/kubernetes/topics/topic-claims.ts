@@ -35,7 +35,7 @@ export function unclaimedReason(
   const grants = (cluster.spec.topicNamespaces ?? []).filter((grant) => grant.namespace === namespace)
   const name = cluster.metadata.name
   if (grants.length === 0) {
-    const message = `Cluster ${home}/${name} takes no Topics of the namespace ${namespace}: add it to its spec.topicNamespaces`
+    const message = `Cluster ${home}/${name} does not accept Topics from the namespace ${namespace}: add it to its spec.topicNamespaces`
     return { reason: 'NotGranted', message }
   }
   const topicName = topicNameOf(topic)

@@ -118,7 +118,7 @@ export class UnclaimedTopics {
       if (topic.metadata.deletionTimestamp !== undefined) {
         const value = finalizers.filter((finalizer) => finalizer !== TOPIC_FINALIZER)
         await api.patch(TOPIC, refOf(topic), [test, { op: 'add', path: '/metadata/finalizers', value }])
-        logger.info({ topic: topicKey(topic) }, 'a Topic without a Cluster is let go; its data stays')
+        logger.info({ topic: topicKey(topic) }, 'removed the finalizer of a Topic without a Cluster; its data is kept')
         return 'done'
       }
       const condition = { type: 'Ready', status: 'False', ...reason, observedGeneration: generation } as const

@@ -250,15 +250,15 @@ export class ClassicGroupManager {
     const isSame = hasSameProtocols(member, join.protocols)
     switch (group.state) {
       case 'PreparingRebalance':
-        return this.#updateMember(group, member, join, `member ${memberId} joins again`)
+        return this.#updateMember(group, member, join, `member ${memberId} rejoined`)
       case 'CompletingRebalance':
         // The answer of its join was lost.
         if (isSame) return this.#answerAgain(group, member, join)
-        return this.#updateMember(group, member, join, `member ${memberId} has other protocols`)
+        return this.#updateMember(group, member, join, `member ${memberId} changed its protocols or subscription`)
       case 'Stable':
-        if (group.isLeader(memberId)) return this.#updateMember(group, member, join, `leader ${memberId} joins again`)
+        if (group.isLeader(memberId)) return this.#updateMember(group, member, join, `leader ${memberId} rejoined`)
         if (isSame) return this.#answerAgain(group, member, join)
-        return this.#updateMember(group, member, join, `member ${memberId} has other protocols`)
+        return this.#updateMember(group, member, join, `member ${memberId} changed its protocols or subscription`)
       default:
         return refuse(ErrorCode.UNKNOWN_MEMBER_ID)
     }
@@ -289,7 +289,7 @@ export class ClassicGroupManager {
     if (group.state === 'PreparingRebalance' && group.previousState === 'Empty') group.hasNewMember = true
     group.add(member)
     this.#rebalancer.expire(group, memberId, NEW_MEMBER_JOIN_TIMEOUT_MS)
-    return this.#rebalancer.rebalance(group, `member ${memberId} joins`)
+    return this.#rebalancer.rebalance(group, `member ${memberId} joined`)
   }
 
   #updateMember(group: ClassicGroup, member: ClassicMember, join: Join, reason: string): Result<undefined> {
@@ -303,7 +303,7 @@ export class ClassicGroupManager {
     this.#rebalancer.endSession(group, old.memberId)
     const member = group.replaceStaticMember(old, memberId)
     this.#rebalancer.expectHeartbeat(group, member)
-    const reason = `static member ${join.request.groupInstanceId ?? ''} joins again`
+    const reason = `static member ${join.request.groupInstanceId ?? ''} rejoined`
     group.update(member, newFacts(join), join.respond)
     switch (group.state) {
       case 'Stable': {

@@ -70,7 +70,7 @@ export class ClassicMembers {
     }
     const subscription = parseSubscription(protocols[0]?.metadata ?? NO_ASSIGNMENT)
     if (subscription === undefined)
-      throw new KafkaError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, `Member ${memberId} tells no subscription.`)
+      throw new KafkaError(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, `Member ${memberId} sent no subscription.`)
 
     const change = new GroupChange(group, this.#context.topics)
     const { member: before, isNew } =

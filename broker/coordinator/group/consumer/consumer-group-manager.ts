@@ -217,7 +217,7 @@ export class ConsumerGroupManager {
     const group = this.#requireGroup(groupId)
     const member = group.requireMemberOf(memberId, instanceId)
     const reply = { errorCode: ErrorCode.NONE, memberId, memberEpoch }
-    this.#context.logger.info({ groupId, memberId, memberEpoch }, 'a member leaves a consumer group')
+    this.#context.logger.info({ groupId, memberId, memberEpoch }, 'a member left a consumer group')
     if (memberEpoch !== STATIC_LEAVE_EPOCH) return this.#updater.remove(group, [member], reply)
     // What it was to give up, it does not use any more; the rest stays its own until its session ends.
     this.#timers.stop('rebalance', groupId, memberId)
@@ -255,7 +255,7 @@ export class ConsumerGroupManager {
 
   /** The classic group's members are the consumer group's now: who waits joins again. */
   #release(classic: ClassicGroup, group: ConsumerGroup): void {
-    this.#context.logger.info({ groupId: group.groupId }, 'a classic group becomes a consumer group')
+    this.#context.logger.info({ groupId: group.groupId }, 'upgraded a classic group to the consumer protocol')
     this.#classic.release(classic, ErrorCode.REBALANCE_IN_PROGRESS)
     for (const member of group.allMembers) this.#startSession(group, member)
   }
@@ -326,7 +326,7 @@ export class ConsumerGroupManager {
     if (!(group instanceof ConsumerGroup) || member === undefined) return noRecords(undefined)
     if (kind === 'rebalance' && !isRevoking(member)) return noRecords(undefined)
     if ((kind === 'join' || kind === 'sync') && member.classic === null) return noRecords(undefined)
-    this.#context.logger.info({ groupId, memberId, timer: kind }, 'a member of a consumer group is fenced')
+    this.#context.logger.info({ groupId, memberId, timer: kind }, 'fenced a member of a consumer group')
     return this.#updater.remove(group, [member], undefined)
   }
 

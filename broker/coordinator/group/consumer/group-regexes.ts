@@ -187,10 +187,7 @@ export class GroupRegexes {
       return this.#regexes.compile(regex)
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
-      this.#context.logger.warn(
-        { err: error },
-        'a stored regular expression of topics is not valid and matches nothing',
-      )
+      this.#context.logger.warn({ err: error }, 'a stored subscription pattern is invalid and matches no topic')
       return MATCHES_NOTHING
     }
   }

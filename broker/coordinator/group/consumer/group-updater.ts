@@ -112,7 +112,7 @@ export class GroupUpdater {
     if (!isNeeded && !group.isMetadataStale) return
     if (!change.refreshMetadata(isNeeded)) return
     const { groupEpoch } = change
-    this.#context.logger.debug({ groupId: group.groupId, groupEpoch }, 'a new epoch of a consumer group begins')
+    this.#context.logger.debug({ groupId: group.groupId, groupEpoch }, 'bumped the epoch of a consumer group')
   }
 
   #assign(change: GroupChange): void {
@@ -130,7 +130,7 @@ export class GroupUpdater {
     const records = downgradeRecords(group, leaving, topics, clock.wallMs())
     if (records === undefined) return undefined
     const { groupId } = group
-    logger.info({ groupId }, 'a consumer group becomes a classic one')
+    logger.info({ groupId }, 'downgraded a consumer group to the classic protocol')
     // Once the group is there.
     timer.schedule(`consumer downgraded ${groupId}`, 0, () => {
       const classicGroup = groups.get(groupId)

@@ -108,7 +108,8 @@ function compile(pattern: string): TopicMatcher {
     if (!(error instanceof RE2JSException)) throw error
     throw invalid(pattern, error instanceof RE2JSSyntaxException ? error.getDescription() : error.message, error)
   }
-  if (compiled.programSize() > MAX_PROGRAM_SIZE) throw invalid(pattern, 'it is too complex; repeat less')
+  if (compiled.programSize() > MAX_PROGRAM_SIZE)
+    throw invalid(pattern, 'it is too complex; use fewer or smaller repetitions')
   return { matches: (topicName) => compiled.testExact(topicName) }
 }
 
