@@ -37,7 +37,7 @@ async function findRecordEnd(log: UnifiedLog): Promise<number | undefined> {
   let endOffset = log.highWatermark
   if (log.lastStableOffset < endOffset) return endOffset
   for (let count = 0, bytes = 0; count < MAX_BATCHES && bytes < MAX_BYTES && endOffset > log.logStartOffset; count++) {
-    const options = { maxBytes: 1, minOneMessage: true, upperBoundOffset: endOffset, mayMiss: true }
+    const options = { maxBytes: 1, minOneMessage: true, upperBoundOffset: endOffset, mayMiss: true, isOptional: true }
     const [result, aborted] = await new Promise<[ReadResult, readonly { producerId: number }[]]>((resolve) => {
       log.readCommitted(endOffset - 1, options, (read, txns = []) => resolve([read, txns]))
     })

@@ -135,15 +135,16 @@ describe('tiered storage', function () {
     assert.equal((await fetch(0, 0)).errorCode, ErrorCode.KAFKA_STORAGE_ERROR)
   })
 
-  it('reads ahead in large downloads, and fetches each byte once', async () => {
+  it('reads ahead, and downloads each byte once', async () => {
     await start({ 'segment.bytes': String(20 * 1024 * 1024) })
     const written = await produce(24, 1_000_000)
     await whenOffloaded()
-    for (let offset = 0; offset < 20; offset++)
+    const downloadedMb = (): number => Math.round((cluster.broker.tiering?.stats.fetchBytes ?? 0) / 1e6)
+    for (let offset = 0; offset < 20; offset++) {
       assert.equal((await fetch(offset, 30_000)).sizeBytes, written.length / 24)
-    const { fetchRequests = 0, fetchBytes = 0 } = cluster.broker.tiering?.stats ?? {}
-    assert.equal(fetchRequests, 5)
-    assert.equal(Math.round(fetchBytes / 1e6), 20)
+      if (offset === 0) await until(() => downloadedMb() === 2)
+    }
+    assert.equal(downloadedMb(), 20)
   })
 
   it('ends a search by time at its timeout, and answers for other partitions', async () => {

@@ -70,7 +70,7 @@ export class Tiering {
       ...options,
       bucket: this.bucket,
       problems: this.problems,
-      cache: new DownloadCache(options.cacheBytes, clock, timers),
+      cache: new DownloadCache(options.cacheBytes, clock),
       uploadSlots: pLimit(CONCURRENT_UPLOADS),
       sweepSlots: pLimit(CONCURRENT_SWEEPS),
       throttleUpload: (bytes, checkAborted) => uploads.spend(bytes, checkAborted),

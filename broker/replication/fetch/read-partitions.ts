@@ -24,7 +24,10 @@ export class ReadPass {
   sizeBytes = 0
   /** Of those, the ones that can hold a record that is new to the reader. */
   newBytes = 0
-  /** Whether something must be told at once: an error, a diverging epoch, a follower's new log start. */
+  /**
+   * Whether something must be told at once: an error, a diverging epoch, a follower's new log start, or records from the bucket,
+   * which a second pass might have to download again.
+   */
   isUrgent = false
   /** What the records lie in, and their share of the budget: to be released once they were sent. */
   readonly held: Releasable[]
@@ -35,6 +38,8 @@ export class ReadPass {
   readonly #grant: ReadGrant
   readonly #listener: PassListener
   #isAtDisk = false
+  /** Whether a partition has read from the bucket, or waits for it. The reader can then do without the others. */
+  #hasRemoteRead = false
 
   constructor(
     wanted: readonly FetchPartition[],
@@ -91,6 +96,8 @@ export class ReadPass {
     const onRead = (read: ReadResult, abortedTransactions?: FetchPartitionResult['abortedTransactions']): void => {
       if (read.ok) {
         if (params.follower === undefined) partition.stats.bytesOut += read.sizeBytes
+        if (read.remoteAborts !== undefined && read.sizeBytes > 0 && request.gapEndOffset < 0) this.isUrgent = true
+        this.#hasRemoteRead ||= request.fetchOffset < partition.log.localLogStartOffset
         for (const block of read.blocks) this.held.push(block)
         const records = read.region === undefined ? read.buffers : [read.region]
         this.#take(request, resultOf(partition, records, read.sizeBytes, abortedTransactions))
@@ -102,7 +109,14 @@ export class ReadPass {
       if (this.#isAtDisk) this.run()
     }
     const upperBoundOffset = upperBoundOf(partition, params)
-    const options = { maxBytes, minOneMessage, upperBoundOffset, acceptsRegion: params.acceptsRegions, mayMiss: true }
+    const options = {
+      maxBytes,
+      minOneMessage,
+      upperBoundOffset,
+      acceptsRegion: params.acceptsRegions,
+      mayMiss: true,
+      isOptional: this.#hasRemoteRead,
+    }
     const { log } = partition
     if (params.follower === undefined && isCopiedOffset(partition.entry.mirror, request.fetchOffset)) {
       void readCopy(log, request.fetchOffset, options, params).then(

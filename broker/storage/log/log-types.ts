@@ -46,6 +46,8 @@ export interface ReadOptions {
   readonly acceptsRegion?: boolean | undefined
   /** A read of tiered records starts their download and returns nothing, rather than wait for it. */
   readonly mayMiss?: boolean
+  /** With `mayMiss`: the reader can do without these records for now, so they are downloaded only if memory is to spare. */
+  readonly isOptional?: boolean
 }
 
 export type ReadResult =

@@ -10,7 +10,7 @@ describe('the download cache', () => {
 
   beforeEach(() => {
     time = new ManualTime()
-    cache = new DownloadCache(100, time, time)
+    cache = new DownloadCache(100, time)
     events = []
   })
 
@@ -24,35 +24,57 @@ describe('the download cache', () => {
     await turn()
   }
 
-  it('downloads once, and makes a download wait until an entry is finished with or idle', async () => {
-    for (const key of ['a', 'b', 'a', 'c', 'd']) await load(key, 50)
+  async function trimAfter(ms: number): Promise<void> {
+    time.advance(ms)
+    cache.trim()
+    await turn()
+  }
+
+  it('downloads once, and makes a download wait until an entry is finished with or abandoned', async () => {
+    for (const key of ['a', 'b', 'a', 'c', 'd']) await load(key, 40)
     assert.deepEqual(events, ['+a', '+b'])
-    cache.touch('b', true)
-    await turn()
+    cache.touch('b', 40, true)
+    await trimAfter(29_000)
     assert.deepEqual(events.slice(2), ['-b', '+c'])
-    time.advance(2000)
-    await turn()
+    await trimAfter(1000)
     assert.deepEqual(events.slice(4), ['-a', '+d'])
-    assert.equal(cache.sizeBytes, 100)
+    assert.equal(cache.sizeBytes, 80)
+  })
+
+  it('lets a trailer pass the records that wait', async () => {
+    for (const key of ['a', 'b', 'c']) await load(key, 40)
+    assert.equal(await cache.load('trailer', 10, () => Promise.resolve('index')), 'index')
+    assert.deepEqual(events, ['+a', '+b'])
   })
 
   it('keeps unread entries for a slow reader', async () => {
     for (const key of ['a', 'b']) await load(key, 10)
-    cache.touch('a', true)
-    time.advance(30_000)
-    cache.trim()
+    cache.touch('a', 10, true)
+    await trimAfter(299_000)
     assert.deepEqual(events.slice(2), ['-a'])
-    time.advance(60_000)
-    cache.trim()
+    await trimAfter(1000)
     assert.equal(cache.sizeBytes, 0)
+  })
+
+  it('has less to spare after it has evicted unread bytes, until others are read or an hour has passed', async () => {
+    await load('a', 80)
+    await trimAfter(30_000)
+    await trimAfter(300_000)
+    assert.equal(cache.spareBytes, 20)
+    await load('b', 40)
+    cache.touch('b', 40, true)
+    await trimAfter(0)
+    assert.equal(cache.spareBytes, 26)
+    await trimAfter(3_600_000)
+    assert.equal(cache.spareBytes, 50)
   })
 
   it('admits what is larger than its budget alone', async () => {
     await load('a', 10)
-    cache.touch('a', true)
+    cache.touch('a', 10, true)
     await load('b', 500)
     assert.deepEqual(events, ['+a', '-a', '+b'])
-    assert.equal(cache.hasRoom, false)
+    assert.ok(cache.spareBytes < 0)
   })
 
   it('keeps no failure, and bounds the waiting', async () => {
@@ -63,9 +85,6 @@ describe('the download cache', () => {
     await load('a', 100)
     assert.deepEqual(events, ['+a'])
     for (let i = 0; i < 1024; i++) void cache.load(`${i}`, 1, () => Promise.resolve())
-    await assert.rejects(
-      cache.load('b', 1, () => Promise.resolve()),
-      { reason: 'Throttled' },
-    )
+    assert.throws(() => cache.load('b', 1, () => Promise.resolve()), { reason: 'Throttled' })
   })
 })

@@ -72,13 +72,11 @@ export class RemoteFolder {
 
   async #page({ name }: Extent): Promise<readonly RemoteObject[]> {
     const key = this.prefix + name
-    const objects = await this.#cache.load(key, PAGE_BYTES, async () => {
+    return await this.#cache.load(key, PAGE_BYTES, async () => {
       const found = await this.store.get(key, MAX_DOCUMENT_BYTES)
       if (found === undefined) throw new ObjectStoreError('ObjectMissing', `${key} does not exist`)
       return decodeDocument(found.content, key) as RemoteObject[]
     })
-    this.#cache.touch(key, true)
-    return objects
   }
 
   async #read(): Promise<void> {

@@ -10,7 +10,7 @@ import type { UnifiedLog } from '../log/unified-log.ts'
 import type { AbortedTxn } from '../segment/transaction-index.ts'
 import { DownloadedBytes } from './downloaded-bytes.ts'
 import type { DownloadCache } from './download-cache.ts'
-import { RANGE_BYTES, type Extent, type Manifest, type Trailer } from './manifest.ts'
+import { RANGE_BYTES, type Extent, type Manifest, type RemoteObject, type Trailer } from './manifest.ts'
 import { isObjectStoreError, ObjectStoreError } from './object-store.ts'
 import type { RemoteFolder } from './remote-folder.ts'
 
@@ -25,20 +25,41 @@ export interface RemoteReaderDependencies {
   readonly onSettled: () => void
 }
 
-/** Checked batches of one object: one range of its trailer, or several that were read ahead together. */
-interface Range {
+/** What one download has of an object: one range of its trailer, or several that are read ahead together. They never overlap. */
+interface Span {
   readonly key: string
   readonly baseOffset: number
   readonly endOffset: number
-  readonly batches: DownloadedBytes
+  readonly sizeBytes: number
   readonly aborts: readonly AbortedTxn[]
-  /** Where the next downloads begin. */
-  readonly following: readonly number[]
+  readonly loaded: Promise<void>
+  /** Checked. Undefined until they are loaded. */
+  batches?: DownloadedBytes
+  /** How many ranges are read ahead of its reader. */
+  window: number
+}
+
+type LoadedSpan = Span & { readonly batches: DownloadedBytes }
+
+/** A download from some offset on, whose span is not known yet. */
+interface Load {
+  /** Whether a reader waits for it. If not, it happens only if the cache has room to spare. */
+  isNeeded: boolean
+  readonly ahead?: ReadAhead
+}
+
+/** Downloads of `rangeCount` ranges each, for a reader with this window. */
+interface ReadAhead {
+  readonly window: number
+  readonly rangeCount: number
+  readonly downloadCount: number
 }
 
 const DOWNLOADS_AHEAD = 3
+const WINDOW_GROWTH = 8
 /** Of one download that reads ahead. Large ones cost the store less, and in most clouds the user too. */
 const MAX_RANGES = 8
+const MAX_WINDOW = DOWNLOADS_AHEAD * MAX_RANGES
 const RETRY_MS = 1000
 /** A failure that no reader has run into again is forgotten after this. */
 const FAILURE_MS = 60_000
@@ -50,13 +71,20 @@ export class RemoteReader {
   readonly #dependencies: RemoteReaderDependencies
   /** The cache may still have the ranges of an earlier replica of the partition. */
   readonly #keyPrefix: string
-  /** Those in the cache, by key. */
-  readonly #ranges = new Map<string, Range>()
+  readonly #rangeBytes: number
+  /** Those that the cache has or is loading, by key. */
+  readonly #spans = new Map<string, Span>()
   /** Both by the offset that was asked for. */
-  readonly #loads = new Map<number, Promise<void>>()
+  readonly #loads = new Map<number, { readonly load: Load; readonly done: Promise<void> }>()
   readonly #failures = new Map<number, { readonly error: Error; readonly atMs: number }>()
 
-  constructor(log: UnifiedLog, folder: RemoteFolder, dependencies: RemoteReaderDependencies) {
+  constructor(
+    log: UnifiedLog,
+    folder: RemoteFolder,
+    dependencies: RemoteReaderDependencies,
+    rangeBytes: number = RANGE_BYTES,
+  ) {
+    this.#rangeBytes = rangeBytes
     this.#log = log
     this.#folder = folder
     this.#dependencies = dependencies
@@ -78,10 +106,10 @@ export class RemoteReader {
   }
 
   read(offset: number, options: ReadOptions, done: (result: ReadResult) => void): void {
-    const range = this.#cached(offset)
-    if (range !== undefined) done(this.#serve(range, offset, options))
+    const span = this.#cached(offset)
+    if (span !== undefined) done(this.#serve(span, offset, options))
     else if (options.mayMiss === true) {
-      this.#startLoad(offset, 1)
+      this.#startLoad(offset, { isNeeded: options.isOptional !== true })
       const failure = this.#failures.get(offset)
       done(failure === undefined ? nothingAt(offset) : failed(failure.error))
     } else {
@@ -132,32 +160,37 @@ export class RemoteReader {
   }
 
   async #findInRange(offset: number, startOffset: number, timestamp: Int64): Promise<TimestampAndOffset | undefined> {
-    let range = this.#cached(offset)
-    for (; range === undefined; range = this.#cached(offset)) await this.#load(offset)
-    const { bytes } = range.batches
+    let span = this.#cached(offset)
+    for (; span === undefined; span = this.#cached(offset)) await this.#load(offset)
+    const { bytes } = span.batches
     let found: TimestampAndOffset | undefined
     for (const position of recordBatch.batchPositions(bytes))
       found ??= findInBatch(bytes, position, startOffset, timestamp)
-    this.#dependencies.cache.touch(range.key, true)
+    this.#dependencies.cache.touch(span.key, 0, true)
     return found
   }
 
-  #cached(offset: number): Range | undefined {
-    for (const range of this.#ranges.values()) if (range.baseOffset <= offset && offset < range.endOffset) return range
+  #spanAt(offset: number): Span | undefined {
+    for (const span of this.#spans.values()) if (span.baseOffset <= offset && offset < span.endOffset) return span
     return undefined
   }
 
-  /** Goes on through the following ranges, as far as they are there. */
-  #serve(first: Range, startOffset: number, options: ReadOptions): ReadResult {
+  #cached(offset: number): LoadedSpan | undefined {
+    const span = this.#spanAt(offset)
+    return span?.batches === undefined ? undefined : (span as LoadedSpan)
+  }
+
+  /** Goes on through the following spans, as far as they are there. */
+  #serve(first: LoadedSpan, startOffset: number, options: ReadOptions): ReadResult {
     const buffers: Buffer[] = []
     const blocks: DownloadedBytes[] = []
     const aborts: AbortedTxn[] = []
     let sizeBytes = 0
     let nextOffset = startOffset
     let last = first
-    for (let range: Range | undefined = first; range !== undefined; range = this.#cached(nextOffset)) {
-      const batches = (last = range).batches.bytes
-      blocks.push(range.batches.retain())
+    for (let span: LoadedSpan | undefined = first; span !== undefined; span = this.#cached(nextOffset)) {
+      const batches = (last = span).batches.bytes
+      blocks.push(span.batches.retain())
       let start = 0
       let end = 0
       for (const position of recordBatch.batchPositions(batches)) {
@@ -173,45 +206,60 @@ export class RemoteReader {
         end = batchEnd
       }
       if (end > start) buffers.push(batches.subarray(start, end))
-      for (const txn of range.aborts) {
+      for (const txn of span.aborts) {
         if (txn.lastOffset >= startOffset && txn.firstOffset < nextOffset) aborts.push(txn)
       }
-      this.#dependencies.cache.touch(range.key, end === batches.length)
+      // Only consumers come back for more, and they go on with the local segments where those begin.
+      const isFinished =
+        end === batches.length || options.mayMiss !== true || nextOffset >= this.#log.localLogStartOffset
+      this.#dependencies.cache.touch(span.key, end - start, isFinished)
       if (end < batches.length) break
     }
     if (options.mayMiss === true) this.#readAhead(last)
     return { ok: true, buffers, blocks, sizeBytes, nextOffset, remoteAborts: withoutRepeats(aborts) }
   }
 
-  #readAhead({ following }: Range): void {
-    for (const offset of following) {
-      if (offset >= this.#log.localLogStartOffset) return
-      if (!this.#loads.has(offset) && !this.isLoaded(offset) && this.#dependencies.cache.hasRoom)
-        this.#startLoad(offset, this.#rangesAhead)
+  /** Keeps up to three downloads after `current`. A reader takes at most half of the room that others leave. */
+  #readAhead({ window, endOffset }: Span): void {
+    let offset = endOffset
+    let count = 0
+    let aheadBytes = 0
+    for (let next = this.#spanAt(offset); next !== undefined && count < DOWNLOADS_AHEAD; next = this.#spanAt(offset)) {
+      next.window = Math.max(next.window, window)
+      offset = next.endOffset
+      aheadBytes += next.sizeBytes
+      count++
     }
+    const { spareBytes, maxBytes } = this.#dependencies.cache
+    const ranges = Math.min(window, Math.ceil((spareBytes + aheadBytes) / 2 / this.#rangeBytes))
+    // One download takes at most a sixteenth of the cache.
+    const maxRangeCount = Math.floor(maxBytes / 16 / this.#rangeBytes)
+    const rangeCount = Math.max(1, Math.min(Math.floor(ranges / DOWNLOADS_AHEAD), maxRangeCount))
+    this.#loadAhead(offset, { window, rangeCount, downloadCount: Math.min(DOWNLOADS_AHEAD, ranges) - count })
   }
 
-  /** One download takes at most a sixteenth of the cache. */
-  get #rangesAhead(): number {
-    return Math.max(1, Math.min(MAX_RANGES, Math.floor(this.#dependencies.cache.maxBytes / 16 / RANGE_BYTES)))
+  #loadAhead(offset: number, ahead: ReadAhead): void {
+    if (ahead.downloadCount > 0 && this.#isMissing(offset)) this.#startLoad(offset, { isNeeded: false, ahead })
   }
 
-  #startLoad(offset: number, rangeCount: number): void {
+  #startLoad(offset: number, load: Load): void {
     const failedAtMs = this.#failures.get(offset)?.atMs ?? -Infinity
-    if (this.#loads.has(offset) || this.#dependencies.clock.monotonicMs() < failedAtMs + RETRY_MS) return
+    if (this.#dependencies.clock.monotonicMs() < failedAtMs + RETRY_MS) return
+    const hasRoom = this.#dependencies.cache.spareBytes >= (load.ahead?.rangeCount ?? 1) * this.#rangeBytes
     // The next read finds the outcome in the cache or among the failures.
-    void Promise.allSettled([this.#load(offset, rangeCount)])
+    if (load.isNeeded || hasRoom) void Promise.allSettled([this.#load(offset, load)])
   }
 
-  #load(offset: number, rangeCount = 1): Promise<void> {
-    let load = this.#loads.get(offset)
-    if (load === undefined) this.#loads.set(offset, (load = this.#loadAndNote(offset, rangeCount)))
-    return load
+  #load(offset: number, load: Load = { isNeeded: true }): Promise<void> {
+    let running = this.#loads.get(offset)
+    if (running === undefined) this.#loads.set(offset, (running = { load, done: this.#loadAndNote(offset, load) }))
+    running.load.isNeeded ||= load.isNeeded
+    return running.done
   }
 
-  async #loadAndNote(offset: number, rangeCount: number): Promise<void> {
+  async #loadAndNote(offset: number, load: Load): Promise<void> {
     try {
-      await this.#download(offset, rangeCount).catch(async (error: unknown) => {
+      await this.#download(offset, load).catch(async (error: unknown) => {
         // Retention may have deleted it: the log start then passes the offset.
         if (isObjectStoreError(error, 'ObjectMissing')) await this.#dependencies.refresh()
         throw error
@@ -228,53 +276,68 @@ export class RemoteReader {
     }
   }
 
-  /** Several ranges end at a multiple of `rangeCount`, so that all readers ask for the same ones. */
-  async #download(offset: number, rangeCount: number): Promise<void> {
-    const folder = this.#folder
-    const objects = folder.objects(await this.#manifestTo(offset + 1), offset)
-    const { value: object } = await objects.next()
-    if (object === undefined || object.baseOffset > offset) throw notListed(folder, offset)
-    const { ranges, aborts } = await folder.trailer(object)
+  async #download(offset: number, load: Load): Promise<void> {
+    const { cache } = this.#dependencies
+    const { window = 1, rangeCount = 1, downloadCount = 1 } = load.ahead ?? {}
+    const { object, trailer } = await cache.reserve(rangeCount * this.#rangeBytes, () => this.#locate(offset))
+    const known = this.#spanAt(offset)
+    if (known !== undefined) {
+      await known.loaded
+      return
+    }
+    const { ranges, aborts } = trailer
     const index = ranges.findIndex(([rangeEnd]) => rangeEnd > offset)
     const [baseOffset, position] = ranges[index - 1] ?? [object.baseOffset, 0]
-    const last = Math.min(ranges.length, (Math.floor(index / rangeCount) + 1) * rangeCount) - 1
-    const [endOffset, endPosition] = ranges[last] ?? [object.endOffset, object.sizeBytes]
-    const following = this.#boundaries(ranges, last).slice(0, DOWNLOADS_AHEAD)
-    for await (const next of objects) {
-      if (following.length === DOWNLOADS_AHEAD) break
-      following.push(next.endOffset)
-    }
-    const objectKey = folder.prefix + object.name
-    const key = `${this.#keyPrefix}${objectKey}@${position}-${endPosition}`
+    const wanted = ranges.slice(index, index + rangeCount)
+    const last = wanted.find(([rangeEnd]) => !this.#isMissing(rangeEnd)) ?? wanted.at(-1)
+    const [endOffset, endPosition] = last ?? [object.endOffset, object.sizeBytes]
+    const sizeBytes = endPosition - position
+    // A range with a large batch exceeds its reservation.
+    if (!load.isNeeded && sizeBytes > cache.spareBytes) return
+    const objectKey = this.#folder.prefix + object.name
+    const key = `${this.#keyPrefix}${objectKey}@${position}`
     const download = async (): Promise<void> => {
-      await this.#dependencies.throttle(endPosition - position)
-      const batches = await folder.store.read(objectKey, position, endPosition - position)
+      await this.#dependencies.throttle(sizeBytes)
+      const batches = await this.#folder.store.read(objectKey, position, sizeBytes)
       if (!holdsBatches(batches, baseOffset, endOffset)) {
         throw new ObjectStoreError(
           'ObjectDamaged',
           `${objectKey} is damaged between offsets ${baseOffset} and ${endOffset}`,
         )
       }
-      const overlapping = aborts.filter((txn) => txn.lastOffset >= baseOffset && txn.firstOffset < endOffset)
-      this.#ranges.set(key, {
-        key,
-        baseOffset,
-        endOffset,
-        batches: new DownloadedBytes(batches),
-        aborts: overlapping,
-        following,
-      })
+      span.batches = new DownloadedBytes(batches)
     }
-    await this.#dependencies.cache.load(key, endPosition - position, download, () => {
-      this.#ranges.get(key)?.batches.release()
-      this.#ranges.delete(key)
-    })
+    const forget = (): void => {
+      span.batches?.release()
+      this.#spans.delete(key)
+    }
+    const span: Span = {
+      key,
+      baseOffset,
+      endOffset,
+      sizeBytes,
+      aborts: aborts.filter((txn) => txn.lastOffset >= baseOffset && txn.firstOffset < endOffset),
+      loaded: cache.load(key, sizeBytes, download, forget),
+      window,
+    }
+    this.#spans.set(key, span)
+    this.#loadAhead(endOffset, { window, rangeCount, downloadCount: downloadCount - 1 })
+    await span.loaded
+    // Only a reader that has caught up with its downloads gains from more of them.
+    if (load.ahead !== undefined && load.isNeeded)
+      span.window = Math.max(span.window, Math.min(MAX_WINDOW, WINDOW_GROWTH * window))
   }
 
-  /** The end of the range `from`, and the ends of the downloads that would read ahead from there. */
-  #boundaries(ranges: Trailer['ranges'], from: number): number[] {
-    const isEnd = (i: number): boolean => i === from || i === ranges.length - 1 || (i + 1) % this.#rangesAhead === 0
-    return ranges.flatMap(([endOffset], i) => (i >= from && isEnd(i) ? [endOffset] : []))
+  async #locate(offset: number): Promise<{ object: RemoteObject; trailer: Trailer }> {
+    const folder = this.#folder
+    const { value: object } = await folder.objects(await this.#manifestTo(offset + 1), offset).next()
+    if (object === undefined || object.baseOffset > offset) throw notListed(folder, offset)
+    return { object, trailer: await folder.trailer(object) }
+  }
+
+  /** Whether a read from `offset` would need one more download. */
+  #isMissing(offset: number): boolean {
+    return offset < this.#log.localLogStartOffset && this.#spanAt(offset) === undefined
   }
 
   async #manifestTo(endOffset: number): Promise<Manifest> {
