@@ -189,7 +189,7 @@ describe('LeaseKeeper', () => {
     assert.equal(lost.length, 0)
     await time.advance(2000)
     assert.equal(lost.length, 1)
-    assert.match(String(lost.at(0)), /broker 3 was taken over by another process \(b holds the lease, not a\)/)
+    assert.match(String(lost.at(0)), /broker 3 was taken over by another process \(b holds the Lease, not a\)/)
     await time.advance(10_000)
     assert.equal(lost.length, 1, 'it says so once')
     const kept = await lease()
