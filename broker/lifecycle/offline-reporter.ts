@@ -42,7 +42,10 @@ export function offlineReport({
     onWritten: ({ offline = [] }) => {
       const text = offline.join('\n')
       if (text !== logged)
-        logger.warn({ brokerId, count: offline.length, first: offline[0] }, 'replicas on this broker are offline')
+        logger.warn(
+          { brokerId, count: offline.length, first: offline[0] },
+          'the offline replicas of this broker changed',
+        )
       logged = text
     },
   }
