@@ -393,7 +393,7 @@ export class Broker {
       logger,
     )
     await this.logs.lossesAreKnown()
-    await this.#startTiering()
+    await this.#startTiering(incarnation)
     this.groups.start(this.backup?.initialOffsets)
     this.transactions.start()
     this.replication.start(this.replicas, this.#brokerEpoch)
@@ -531,7 +531,7 @@ export class Broker {
     status.reportField(this.#mirroring.statusField)
   }
 
-  async #startTiering(): Promise<void> {
+  async #startTiering(incarnation: string): Promise<void> {
     const { objectStore } = this.#dependencies
     if (objectStore === undefined) {
       const log = [...this.logs.logs()].find((each) => each.logStartOffset < each.localLogStartOffset)
@@ -545,7 +545,8 @@ export class Broker {
     if (state === undefined) throw new Error('the ClusterState was deleted while the broker started')
     this.#tiering = new Tiering({
       ...this.#dependencies,
-      ...{ objectStore, metadata, replicas, configs, groups, state },
+      ...{ objectStore, metadata, replicas, configs, groups, state, incarnation },
+      folder: this.#options.folder,
       listenerName: this.#options.interBrokerListener,
       clusterId: this.#options.clusterId,
       brokerId: this.#options.brokerId,

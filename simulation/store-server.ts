@@ -72,18 +72,18 @@ export class StoreServer {
   }
 
   /** Keeps what it holds now for {@link restore}. */
-  backUp(): void {
+  backUp(): MemoryDisk {
     this.#trace.add('store', 'is backed up')
-    this.#backup = this.#disk.copy()
+    return (this.#backup = this.#disk.copy())
   }
 
   /** Ends it, and starts it with what the backup holds. */
-  async restore(): Promise<void> {
-    if (this.#backup === undefined) throw new Error('there is no backup')
+  async restore(backup = this.#backup): Promise<void> {
+    if (backup === undefined) throw new Error('there is no backup')
     this.crash(false)
     this.#trace.add('store', 'goes back to the backup')
     this.restoreCount++
-    this.#disk = this.#backup.copy({ defer: this.#defer() })
+    this.#disk = backup.copy({ defer: this.#defer() })
     await this.start()
   }
 

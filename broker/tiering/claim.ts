@@ -24,11 +24,11 @@ export async function claim(
   // A log that needs nothing from the trailer is served even if that is missing or damaged.
   const isComplete = matches(log, manifest) && openBelow(log, manifest).length === 0
   const trailer = isComplete ? undefined : await remote.lastTrailer(manifest)
+  const startsOver = !matches(log, manifest) && !(await hasOwnHistory(partition, remote, manifest))
   writer.checkElected()
-  // A log of a later epoch that does not match has left the bucket's history. It is kept, and the mismatch is reported.
-  if (!matches(log, manifest) && log.lastEpoch <= manifest.dataEpoch) {
+  if (startsOver) {
     const fields = { partition: partition.key, from: log.nextOffset, to: manifest.endOffset }
-    logger.warn(fields, 'the log goes on at the end of what is in tiered storage')
+    logger.warn(fields, 'the log is behind tiered storage, and continues at the last uploaded offset')
     try {
       const logStartOffset = Math.max(log.logStartOffset, manifest.logStartOffset)
       await partition.truncate(logStartOffset, true, trailer && historyOf(manifest, trailer))
@@ -37,14 +37,21 @@ export async function claim(
     }
   }
   await remote.followLogStart(manifest)
+  const endsTransactions = trailer !== undefined && (await remote.verify(manifest))
   writer.checkElected()
   // The markers are appended in the turn in which the replica becomes leader, ahead of any client's batch.
   partition.claimed()
   replicas.decideRole(partition)
   writer.checkElected()
   // The next offsets of a mirror are its source's, which has the markers.
-  if (trailer !== undefined && matches(log, manifest) && !partition.isReadOnly)
-    endTieredTransactions(partition, manifest, trailer, clock.wallMs())
+  if (endsTransactions && !partition.isReadOnly) endTieredTransactions(partition, manifest, trailer, clock.wallMs())
+}
+
+/** Such a log is kept, and the mismatch is reported. Only an unclean election gives up committed records (B8). */
+async function hasOwnHistory({ log, entry }: Partition, remote: RemoteLog, manifest: Manifest): Promise<boolean> {
+  if (log.lastEpoch > manifest.dataEpoch) return true
+  if (entry.unclean === entry.leaderEpoch) return false
+  return await remote.differsBefore(manifest, Math.min(log.highWatermark, manifest.endOffset))
 }
 
 /** A new manifest would restore the partition as empty, and make garbage of its objects. */

@@ -1,6 +1,6 @@
 /** What an elected replica does with the bucket in one leader epoch, one step at a time. */
 import type { Partition } from '../replication/partition.ts'
-import { matches, type Manifest } from '../storage/remote/manifest.ts'
+import type { Manifest } from '../storage/remote/manifest.ts'
 import type { RemoteLog } from '../storage/remote/remote-log.ts'
 import { claim } from './claim.ts'
 import { ManifestWriter } from './manifest-writer.ts'
@@ -59,7 +59,7 @@ export class LeaderTasks {
     this.#knowsManifest = true
     await this.writer.checkEpoch(manifest)
     this.writer.checkElected()
-    this.#checkMatch(manifest)
+    await this.#checkMatch(manifest)
     await remote.followLogStart(manifest)
     await this.#retention.expire(manifest)
     manifest = await this.#retention.dropDeleted(manifest)
@@ -69,16 +69,20 @@ export class LeaderTasks {
     return this.#uploader.isDue
   }
 
-  #checkMatch(manifest: Manifest): void {
+  async #checkMatch(manifest: Manifest): Promise<void> {
+    const isMatch = await this.#remote.verify(manifest)
     const { log, key } = this.#partition
     const { logStartOffset, localLogStartOffset, nextOffset } = log
     const hasGap = Math.max(logStartOffset, manifest.logStartOffset, manifest.endOffset) < localLogStartOffset
-    if (!hasGap && matches(log, manifest)) return
+    if (!hasGap && isMatch) return
+    // Another cluster's manifest is a consequence, not the fault.
+    await this.#context.checkWritable()
+    const endOffset = Math.max(manifest.logStartOffset, manifest.endOffset)
     throw new ObjectStoreError(
       'LogMismatch',
       hasGap
-        ? `offsets ${Math.max(logStartOffset, manifest.endOffset)} to ${localLogStartOffset - 1} of ${key} are neither on the volume nor in the manifest`
-        : `the bucket has ${key} up to offset ${manifest.endOffset} in epoch ${manifest.lastEpoch}, which the leader's log (ending at ${nextOffset}) lacks`,
+        ? `offsets ${Math.max(logStartOffset, manifest.endOffset)} to ${localLogStartOffset - 1} of ${key} are neither on the volume nor in the bucket; put the objects back, or run kafka-delete-records up to offset ${localLogStartOffset}`
+        : `the bucket has another history of ${key}, up to offset ${endOffset}, than the leader's log, which ends at ${nextOffset}; both are kept, and nothing is uploaded. See "Copies of a cluster" in docs/use/tiered-storage.md`,
     )
   }
 }

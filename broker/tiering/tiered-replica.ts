@@ -9,7 +9,8 @@ import { LeaderTasks } from './leader-tasks.ts'
 import type { Problems } from './problems.ts'
 import { RoleEndedError, type TieringContext } from './tiering-context.ts'
 
-export interface TieredReplicaDependencies extends TieringContext, Pick<RemoteLogDependencies, 'cache' | 'throttle'> {
+export interface TieredReplicaDependencies
+  extends TieringContext, Pick<RemoteLogDependencies, 'cache' | 'throttle' | 'lease'> {
   readonly bucket: ObjectStore
   readonly problems: Problems
   readonly timers: Timers
@@ -118,7 +119,7 @@ export class TieredReplica {
     const isUploading = log.config.tiering === 'uploading'
     // A follower needs the manifest only to drop a segment.
     if (followedLeader !== undefined && isUploading && remote.pendingOffset < log.activeBaseOffset)
-      await remote.refresh()
+      await remote.loadEndOffset()
     if (isUploading) await log.deleteOldSegments()
     return isDue
   }

@@ -3,6 +3,7 @@ import pLimit from 'p-limit'
 import { ByteBudget } from '../storage/log-cleaner/byte-budget.ts'
 import type { Clock } from '../../common/clock.ts'
 import type { Logger } from '../../common/logger.ts'
+import { PeriodicTask } from '../../common/periodic-task.ts'
 import type { Random } from '../../common/random.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { BrokerConfig } from '../../config/resolve.ts'
@@ -10,8 +11,8 @@ import type { TieringProblem } from '../../crds/types/broker.ts'
 import { clusterStateRef } from '../../crds/types/cluster-state.ts'
 import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
+import { BucketLease, type BucketLeaseOptions } from '../recovery/bucket/bucket-lease.ts'
 import { ClusterBackup, type ClusterBackupOptions } from '../recovery/bucket/cluster-backup.ts'
-import { checkOwner } from '../recovery/bucket/owner.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 import { DownloadCache } from '../storage/remote/download-cache.ts'
@@ -22,7 +23,10 @@ import { Problems } from './problems.ts'
 import { TieredReplica, type TieredReplicaDependencies } from './tiered-replica.ts'
 import { RoleEndedError } from './tiering-context.ts'
 
-export interface TieringOptions extends Omit<ClusterBackupOptions, 'bucket' | 'checkWritable' | 'report'> {
+export interface TieringOptions
+  extends
+    Omit<ClusterBackupOptions, 'bucket' | 'checkWritable' | 'report'>,
+    Pick<BucketLeaseOptions, 'incarnation' | 'folder' | 'disk'> {
   readonly clusterId: string
   readonly brokerId: number
   readonly objectStore: ObjectStore
@@ -43,12 +47,16 @@ export interface TieringOptions extends Omit<ClusterBackupOptions, 'bucket' | 'c
 const CONCURRENT_UPLOADS = 2
 const CONCURRENT_SWEEPS = 4
 const HOUSEKEEPING_MS = 5000
+const MIN_RENEWAL_INTERVAL_MS = 1000
+const MAX_RENEWAL_INTERVAL_MS = 5000
 
 export class Tiering {
   readonly bucket: Bucket
   readonly problems: Problems
   readonly backup: ClusterBackup
   readonly #options: TieringOptions
+  readonly #lease: BucketLease
+  readonly #renewals: PeriodicTask
   readonly #shared: TieredReplicaDependencies
   readonly #replicas = new Map<Partition, TieredReplica>()
   readonly #unsubscribe: () => void
@@ -64,12 +72,14 @@ export class Tiering {
     this.#options = options
     this.bucket = new Bucket(options.objectStore)
     this.problems = new Problems(options.logger)
+    this.#lease = new BucketLease({ ...options, bucket: this.bucket, intervalMs: () => this.#renewalIntervalMs })
     const uploads = new ByteBudget(clock, timers, () => config().get('remote.log.manager.copy.max.bytes.per.second'))
     const downloads = new ByteBudget(clock, timers, () => config().get('remote.log.manager.fetch.max.bytes.per.second'))
     this.#shared = {
       ...options,
       bucket: this.bucket,
       problems: this.problems,
+      lease: this.#lease,
       cache: new DownloadCache(options.cacheBytes, clock),
       uploadSlots: pLimit(CONCURRENT_UPLOADS),
       sweepSlots: pLimit(CONCURRENT_SWEEPS),
@@ -86,6 +96,12 @@ export class Tiering {
     })
     this.#unsubscribe = options.replicas.subscribe((partition) => this.#partitionChanged(partition))
     this.#runHousekeeping()
+    this.#renewals = new PeriodicTask(
+      timers,
+      () => this.#renewalIntervalMs,
+      () => this.#renewLease(),
+    )
+    this.#renewals.runNow()
   }
 
   get problem(): TieringProblem | undefined {
@@ -105,7 +121,7 @@ export class Tiering {
   async checkWritable(): Promise<void> {
     this.#checkOpen()
     await this.#probeOnce()
-    await checkOwner(this.bucket, this.#options.state)
+    await this.#lease.check()
   }
 
   /** What is under way fails, and is not reported. */
@@ -113,6 +129,8 @@ export class Tiering {
     this.#isClosed = true
     this.#unsubscribe()
     this.#timer?.cancel()
+    this.#renewals.cancel()
+    this.#lease.close()
     this.problems.close()
     this.backup.close()
     for (const replica of this.#replicas.values()) replica.close()
@@ -141,6 +159,16 @@ export class Tiering {
     void Promise.allSettled([this.#probeOnce()])
     this.#shared.cache.trim()
     this.#timer = this.#options.timers.schedule(HOUSEKEEPING_MS, () => this.#runHousekeeping())
+  }
+
+  get #renewalIntervalMs(): number {
+    const intervalMs = this.#options.config().get('remote.log.manager.task.interval.ms')
+    return Math.min(Math.max(intervalMs, MIN_RENEWAL_INTERVAL_MS), MAX_RENEWAL_INTERVAL_MS)
+  }
+
+  /** A failure is a reported problem. */
+  async #renewLease(): Promise<void> {
+    await Promise.allSettled([this.problems.watch('lease', () => this.#probeOnce().then(() => this.#lease.renew()))])
   }
 
   #probeOnce(): Promise<void> {

@@ -51,6 +51,7 @@ export class Uploader {
     const { uploadSlots, checkWritable, throttleUpload, clock, random } = this.#context
     const { checkElected } = this.#writer
     const log = this.#log
+    const { cutCount } = log
     const { store, prefix } = this.#remote.folder
     const baseOffset = Math.max(base.endOffset, base.logStartOffset)
     const name = extentName(baseOffset, base.revision, randomUuid(random), 'log')
@@ -72,13 +73,15 @@ export class Uploader {
     }
     const { endOffset, sizeBytes, trailerBytes, maxTimestamp } = builder
     const object = { name, baseOffset, endOffset, maxTimestamp, sizeBytes, trailerBytes, uploadedMs: clock.wallMs() }
-    await this.#writer.write(base, {
+    const written = await this.#writer.write(base, {
       ...(await this.#listWith(base, object)),
       endOffset,
       lastEpoch: builder.lastEpoch,
+      lastBatch: { endOffset, fingerprint: builder.fingerprint },
       sizeBytes: base.sizeBytes + sizeBytes,
       objectCount: base.objectCount + 1,
     })
+    this.#remote.noteUploaded(written, cutCount)
     // What is left arrived during the upload, unless the object was full.
     if (!builder.isFull || endOffset >= mark.offset) {
       this.#remote.pendingSinceMs = builder.isFull ? mark.atMs : undefined

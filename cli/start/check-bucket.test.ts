@@ -4,7 +4,10 @@ import { ManualTime } from '../../common/testing/manual-time.ts'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
 import { ObjectStoreError } from '../../broker/storage/remote/object-store.ts'
 import { MemoryObjectStore } from '../../broker/storage/remote/testing/memory-object-store.ts'
-import { checkBucket } from './check-bucket.ts'
+import { encodeObject } from '../../broker/recovery/bucket/backup-objects.ts'
+import { writeLeaseFile } from '../../broker/recovery/bucket/lease-file.ts'
+import type { ClusterState } from '../../crds/types/cluster-state.ts'
+import { checkBucket, refuseOlderCopy } from './check-bucket.ts'
 
 describe('the check of the bucket at a start', () => {
   let disk: MemoryDisk
@@ -33,6 +36,23 @@ describe('the check of the bucket at a start', () => {
   it('accepts a corrected bucket while a tiered log has its first segment', async () => {
     await disk.replaceFile('/broker/orders-0/00000000000000000000.log', '')
     await assert.doesNotReject(check())
+  })
+
+  it('refuses an older copy of the data directory, but not after a recovery or in an outage', async () => {
+    const start = (uid: string): Promise<void> => {
+      const state = { metadata: { uid }, spec: { clusterId: 'id', ownership: { id: 'uid' } } } as ClusterState
+      return refuseOlderCopy(bucket, state, ['/broker'], { disk, timers, logger })
+    }
+    const leaseTo = (term: string): unknown =>
+      bucket.objects.set('id/owner', encodeObject('', { id: 'uid', timelines: ['uid'], lease: { term, renewals: 1 } }))
+    await writeLeaseFile(disk, '/broker', { timeline: 'uid', terms: ['first'], renewals: 1 })
+    leaseTo('first')
+    await assert.doesNotReject(start('uid'))
+    leaseTo('second')
+    await assert.rejects(start('uid'), /^UsageError: another copy of this data directory/)
+    await assert.doesNotReject(start('recovered'))
+    bucket.before = () => Promise.reject(new ObjectStoreError('Unavailable', 'down'))
+    await assert.doesNotReject(start('uid'))
   })
 
   it('goes on if the bucket fails or does not answer', async () => {

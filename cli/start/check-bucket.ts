@@ -8,6 +8,11 @@ import type { Disk } from '../../common/disk.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { Timers } from '../../common/timers.ts'
 import { within } from '../../common/within.ts'
+import { timelineOf } from '../../crds/rules/recovery.ts'
+import type { ClusterState } from '../../crds/types/cluster-state.ts'
+import { getObject, ownerKey } from '../../broker/recovery/bucket/backup-objects.ts'
+import { isOutdated, readLeaseFile } from '../../broker/recovery/bucket/lease-file.ts'
+import { isOwner, type Owner } from '../../broker/recovery/bucket/owner.ts'
 import { META_PROPERTIES } from '../../broker/storage/log-dir.ts'
 import { TIERED_MARK } from '../../broker/storage/log/remote-tier.ts'
 import { ObjectStoreError, type ObjectStore } from '../../broker/storage/remote/object-store.ts'
@@ -39,6 +44,28 @@ export async function checkBucket(
   }
   throw new UsageError(
     `${partition} has moved records to tiered storage, but the configured location has nothing of cluster ${clusterId}: configure the previous directory, or bucket and prefix, or pass --allow-empty-tiered-storage if those records are lost`,
+  )
+}
+
+/** Refuses a copy that would reuse offsets which the bucket has (docs/design/tiered-storage.md, B9). Errors: UsageError. */
+export async function refuseOlderCopy(
+  bucket: ObjectStore,
+  state: ClusterState,
+  folders: readonly string[],
+  { disk, timers, logger }: { readonly disk: Disk; readonly timers: Timers; readonly logger: Logger },
+): Promise<void> {
+  const known = await Promise.all(folders.map((folder) => readLeaseFile(disk, folder, timelineOf(state))))
+  if (known.includes(undefined)) return
+  const stored = await within(timers, MAX_WAIT_MS, getObject<Owner>(bucket, ownerKey(state.spec.clusterId))).catch(
+    (error: unknown) => {
+      if (!(error instanceof ObjectStoreError)) throw error
+      logger.warn({ err: error }, 'could not check that this data directory is as recent as tiered storage')
+    },
+  )
+  const lease = stored?.value !== undefined && isOwner(stored.value, state) ? stored.value.lease : undefined
+  if (lease === undefined || !known.every((each) => isOutdated(each, lease))) return
+  throw new UsageError(
+    'another copy of this data directory has used tiered storage more recently. To continue from this copy, stop the other for good and delete metadata/ here. To only read it, pass --allow-empty-tiered-storage',
   )
 }
 

@@ -100,7 +100,10 @@ export async function runStandalone(
   const cluster = await ensureCluster(store, brokerCount, storedBrokers)
   if (objectStore !== undefined && options.allowsEmptyTieredStorage !== true) {
     const folders = Array.from({ length: brokerCount }, (_, brokerId) => folderOf(brokerId))
-    await (await import('./check-bucket.ts')).checkBucket(objectStore, cluster.clusterId, folders, dependencies)
+    const { checkBucket, refuseOlderCopy } = await import('./check-bucket.ts')
+    await checkBucket(objectStore, cluster.clusterId, folders, dependencies)
+    const state = await store.get('ClusterState', CLUSTER)
+    if (state !== undefined) await refuseOlderCopy(objectStore, state, folders, dependencies)
   }
   await objectStore?.close()
   if (restoreFrom !== undefined && restoreFrom !== cluster.clusterId) {

@@ -12,12 +12,14 @@ import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import type { MetadataSnapshot } from '../../crds/types/volume-contents.ts'
 import { CLUSTER_ID } from '../broker-node.ts'
 import type { SimBucket } from '../tiering/bucket.ts'
+import { COPY_DRILLS } from './copy-drills.ts'
 import { RecoveryDrill, STATE } from './recovery-drill.ts'
 
 const CONFIG = {
   'ottla.remote.backup.interval.ms': '3000',
   'ottla.remote.upload.interval.ms': '0',
   'remote.log.manager.task.interval.ms': '1000',
+  'log.retention.check.interval.ms': '2000',
   // The offsets of twenty groups need several batches.
   'message.max.bytes': '600',
 }
@@ -62,6 +64,8 @@ async function loseEverything(drill: RecoveryDrill): Promise<RecoveryDrill> {
 }
 
 const DRILLS = {
+  ...COPY_DRILLS,
+
   async lossOfEverything(old) {
     await fill(old)
     await old.createTopic('table', { partitions: 1, config: { 'cleanup.policy': 'compact' } })

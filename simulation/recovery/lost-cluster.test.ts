@@ -16,6 +16,15 @@ const CASES: Record<Exclude<BucketDrill, 'crashes'>, string> = {
   lostEntries: 'keeps a tiered topic whose entries were lost',
   staleBroker: 'takes no metadata from a broker that is cut off',
   deposedCoordinator: 'takes no offsets from a deposed coordinator',
+  olderCopy: 'fences a copy from before a restart, which keeps its records',
+  olderSnapshot: 'fences a snapshot of a cluster that ran on',
+  recoveredCopy: 'continues at the remote end after a recovery from an older copy',
+  forkedCopy: 'keeps the records of a copy that has reused offsets and an epoch of the bucket',
+  forkedCopyWithOldManifest: 'does so with a manifest of 0.3.0',
+  forkedCopyOfExpiredRecords: "does so although the manifest's log start is above them",
+  forkedCopyOfEarlierEpoch: 'does so through a claim',
+  clonedMachines: 'fences a clone beside the original, for good',
+  clonedNamespace: 'fences a recovery from snapshots beside the original, for good',
 }
 
 describe('restore from the bucket', function () {

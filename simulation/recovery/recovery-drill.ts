@@ -6,6 +6,7 @@ import { offsetFetchApi } from '../../broker/protocol/messages/09-offset-fetch.t
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import { silentLogger } from '../../common/logger.ts'
 import { SeededRandom, type Random } from '../../common/random.ts'
+import type { MemoryDisk } from '../../common/testing/memory-disk.ts'
 import { clusterStateRef, type ClusterState } from '../../crds/types/cluster-state.ts'
 import { NO_LEADER, type PartitionEntry } from '../../crds/types/partition-slice.ts'
 import { LOCAL_NAMESPACE, refOf } from '../../crds/types/resource.ts'
@@ -34,6 +35,16 @@ const PATIENCE_MS = 180_000
 export const STATE = clusterStateRef(LOCAL_NAMESPACE)
 export const BACKED_UP_KINDS = ['Broker', 'ClusterState', 'Lease', 'PartitionSlice', 'Topic'] as const
 
+/** By topic: the values that each of its partitions has acknowledged. */
+type Written = Map<string, { topicId: string; partitions: number; values: string[] }>
+
+/** The disks of the store and the brokers at one instant. */
+export interface ClusterCopy {
+  readonly store: MemoryDisk
+  readonly volumes: readonly MemoryDisk[]
+  readonly written: Written
+}
+
 export class RecoveryDrill {
   /** The static config of processes that start from now on. */
   readonly config: Record<string, string> = { 'offsets.topic.num.partitions': '2', 'min.insync.replicas': '2' }
@@ -44,8 +55,7 @@ export class RecoveryDrill {
   readonly client: SimClient
   readonly #scheduler: Scheduler
   readonly #reader: Workload
-  /** By topic: the values that each of its partitions has acknowledged. */
-  readonly #written: Map<string, { topicId: string; partitions: number; values: string[] }>
+  #written: Written
 
   /** Runs `script` on simulated time, against a cluster that has just started. With `bucketConfig`, it has tiered storage. */
   static async run(
@@ -135,6 +145,21 @@ export class RecoveryDrill {
     return next
   }
 
+  copy(): ClusterCopy {
+    const volumes = this.brokers.map(({ disk }) => disk.copy())
+    return { store: this.world.store.backUp(), volumes, written: structuredClone(this.#written) }
+  }
+
+  /** Starts a copy with its own network, on the same bucket. Without its metadata, it recovers from the volumes. */
+  async startCopy({ store, volumes, written }: ClusterCopy, hasMetadata = true): Promise<RecoveryDrill> {
+    const next = new RecoveryDrill(volumes.length, this.world.random, this.config, this)
+    next.#written = structuredClone(written)
+    await (hasMetadata ? next.world.store.restore(store) : next.world.store.start())
+    for (const [brokerId, volume] of volumes.entries()) next.broker(brokerId).restoreDisk(volume)
+    await next.install()
+    return next
+  }
+
   /** The values that {@link verify} expects in each partition. */
   values(name: string): string[] {
     return this.#written.get(name)?.values ?? assert.fail(`no topic ${name}`)
@@ -169,7 +194,7 @@ export class RecoveryDrill {
   async append(name: string): Promise<void> {
     const { client } = this
     const { partitions, values, topicId } = this.#written.get(name) ?? assert.fail(`no topic ${name}`)
-    const value = `${topicId}:${values.length}`
+    const value = `${topicId}:${values.length}@${Math.floor(this.#scheduler.nowMs)}`
     for (let index = 0; index < partitions; index++) {
       await this.until(`a write to ${name}-${index}`, async () => {
         const leader = (await client.topic(name))?.leaders.get(index)

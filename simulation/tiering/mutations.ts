@@ -74,7 +74,7 @@ const ROWS = [
   {
     name: 'B4: segments are dropped before their upload',
     file: 'broker/storage/log/log-retention.ts',
-    find: 'Math.min(remote.endOffset, checkpointer.recoveryPoint)',
+    find: 'Math.min(remote.safeEndOffset, checkpointer.recoveryPoint)',
     replace: 'checkpointer.recoveryPoint',
     tiering: 'outage',
   },

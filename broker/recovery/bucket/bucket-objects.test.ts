@@ -6,7 +6,7 @@ import { MemoryObjectStore } from '../../storage/remote/testing/memory-object-st
 import type { BackupContext } from './backup-context.ts'
 import { encodeObject, getObject } from './backup-objects.ts'
 import { DeletedTopics } from './deleted-topics.ts'
-import { checkOwner } from './owner.ts'
+import { succeed } from './owner.ts'
 import { readBackup } from './read-backup.ts'
 
 const HOUR_MS = 3600_000
@@ -46,22 +46,18 @@ describe('the objects of a backup', () => {
 })
 
 describe('the owner of a bucket', () => {
-  it('is one of two restores that race', async () => {
-    const bucket = new MemoryObjectStore()
-    await checkOwner(bucket, stateOf())
-    const restores = ['a', 'b'].map((id) => checkOwner(bucket, stateOf({ id, replaces: 'uid' })))
-    const outcomes = await Promise.allSettled(restores)
-    assert.deepEqual(outcomes.map(({ status }) => status).sort(), ['fulfilled', 'rejected'])
-    await assert.rejects(checkOwner(bucket, stateOf()), { reason: 'Fenced' })
+  const original = succeed(undefined, stateOf())
+
+  it('is one of two restores', () => {
+    const restored = succeed(original, stateOf({ id: 'a', replaces: 'uid' }))
+    for (const state of [stateOf(), stateOf({ id: 'b', replaces: 'uid' })])
+      assert.throws(() => succeed(restored, state), { reason: 'Fenced' })
   })
 
-  it('is the last of the clusters that were recovered from copies of the same volumes', async () => {
-    const bucket = new MemoryObjectStore()
+  it('is the last of the clusters that were recovered from copies of the same volumes', () => {
     const copyOf = (uid: string): ClusterState => stateOf({ id: 'uid' }, uid)
-    for (const state of [stateOf(), copyOf('first'), copyOf('second'), copyOf('second')])
-      await checkOwner(bucket, state)
-    for (const state of [stateOf(), copyOf('first')])
-      await assert.rejects(checkOwner(bucket, state), { reason: 'Fenced' })
+    const owner = [copyOf('first'), copyOf('second'), copyOf('second')].reduce(succeed, original)
+    for (const state of [stateOf(), copyOf('first')]) assert.throws(() => succeed(owner, state), { reason: 'Fenced' })
   })
 })
 

@@ -1,8 +1,8 @@
-/** Lets only one of the clusters with a cluster id write to the bucket (docs/design/recovery.md, V17). */
+/** Which of the clusters with a cluster id may write to the bucket (docs/design/recovery.md, V17). Pure. */
 import { timelineOf } from '../../../crds/rules/recovery.ts'
 import { ownershipOf, type ClusterState } from '../../../crds/types/cluster-state.ts'
-import { ObjectStoreError, type ObjectStore } from '../../storage/remote/object-store.ts'
-import { getObject, ownerKey, trySwap } from './backup-objects.ts'
+import { ObjectStoreError } from '../../storage/remote/object-store.ts'
+import { ownerKey } from './backup-objects.ts'
 
 export interface Owner {
   readonly id: string
@@ -10,27 +10,43 @@ export interface Owner {
   readonly nextProducerId: number
   /** Newest first. Copies of a cluster's volumes have its `id`, but each recovery from them has its own timeline. */
   readonly timelines: readonly string[]
+  /** Absent if 0.3.0 wrote the object. */
+  readonly lease?: OwnerLease
+}
+
+/** Tells a running cluster from its copies, which have the same id and may have the same timeline (B9). */
+export interface OwnerLease {
+  /** The incarnation of the broker that took the lease. */
+  readonly term: string
+  /** Of the broker that wrote it last. */
+  readonly brokerId: number
+  readonly incarnation: string
+  /** Of all terms. */
+  readonly renewals: number
+  readonly intervalMs: number
 }
 
 const MAX_TIMELINES = 100
 
-/** Resolves if this cluster is the owner, or has just become it. Errors: ObjectStoreError, with `Fenced` if another one is. */
-export async function checkOwner(bucket: ObjectStore, state: ClusterState): Promise<void> {
+export function isOwner(owner: Owner, state: ClusterState): boolean {
+  return owner.id === ownershipOf(state).id && owner.timelines[0] === timelineOf(state)
+}
+
+/** The object that names this cluster. Throws `Fenced` if this cluster can never succeed `owner`. */
+export function succeed(owner: Owner | undefined, state: ClusterState): Owner {
+  if (owner !== undefined && isOwner(owner, state)) return owner
   const { id, replaces } = ownershipOf(state)
   const timeline = timelineOf(state)
-  const key = ownerKey(state.spec.clusterId)
-  for (let attempt = 0; attempt < 3; attempt++) {
-    const { value: owner, version } = await getObject<Owner>(bucket, key)
-    const former = owner?.timelines ?? []
-    if (owner?.id === id && former[0] === timeline) return
-    const mayTakeOver = owner === undefined || ([id, replaces].includes(owner.id) && !former.includes(timeline))
-    if (!mayTakeOver) {
-      const message = `${key} names another cluster, such as one restored from this bucket or from copies of the volumes; this one no longer writes to it`
-      throw new ObjectStoreError('Fenced', message)
-    }
-    const nextProducerId = Math.max(state.spec.nextProducerId, owner?.nextProducerId ?? 0)
-    const timelines = [timeline, ...former].slice(0, MAX_TIMELINES)
-    if (await trySwap(bucket, key, { id, nextProducerId, timelines } satisfies Owner, version)) return
-  }
-  throw new ObjectStoreError('Conflict', `${key} keeps changing`)
+  const former = owner?.timelines ?? []
+  if (owner !== undefined && (![id, replaces].includes(owner.id) || former.includes(timeline)))
+    throw fenced(state, 'another cluster was restored or recovered from it')
+  const nextProducerId = Math.max(state.spec.nextProducerId, owner?.nextProducerId ?? 0)
+  return { id, nextProducerId, timelines: [timeline, ...former].slice(0, MAX_TIMELINES) }
+}
+
+export function fenced({ spec }: ClusterState, cause: string): ObjectStoreError {
+  return new ObjectStoreError(
+    'Fenced',
+    `this cluster does not own the bucket (${ownerKey(spec.clusterId)}), so it uploads and deletes nothing: ${cause}. Keep one cluster with this id; see "Copies of a cluster" in docs/use/tiered-storage.md`,
+  )
 }

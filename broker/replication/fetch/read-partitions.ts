@@ -179,7 +179,10 @@ function resultWithoutRecords(
   if (preferredReadReplica !== undefined) return { ...resultOf(partition), preferredReadReplica }
   if (params.follower !== undefined) {
     if (startsAtRemoteEnd(log, request)) {
-      return { ...resultOf(partition), errorCode: ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE }
+      // Unless this log is known to match the bucket, the follower might start on another history (B8).
+      const isMatch = request.fetchOffset < (log.remote?.endOffset ?? -1)
+      const errorCode = isMatch ? ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE : ErrorCode.KAFKA_STORAGE_ERROR
+      return { ...resultOf(partition), errorCode }
     }
     const { fetchOffset, followerLogStartOffset: logStartOffset } = request
     const { brokerId, order } = params.follower

@@ -83,7 +83,7 @@ function retentionOf({ config, remote, isMarkedTiered, checkpointer, logStartOff
     const hasRemotePart = logStartOffset < parts.segments.first.baseOffset
     return { ms: hasRemotePart ? -1 : config.retentionMs, bytes: config.retentionBytes, tieredEndOffset: undefined }
   }
-  const tieredEndOffset = isMarkedTiered ? Math.min(remote.endOffset, checkpointer.recoveryPoint) : -1
+  const tieredEndOffset = isMarkedTiered ? Math.min(remote.safeEndOffset, checkpointer.recoveryPoint) : -1
   return { ms: config.localRetentionMs, bytes: config.localRetentionBytes, tieredEndOffset }
 }
 

@@ -18,6 +18,8 @@ export interface RemoteHistory {
 export interface RemoteTier {
   /** The bucket has this log's records below here; -1 if it has none, or that is not known. */
   readonly endOffset: number
+  /** As `endOffset`, but -1 unless the bucket can be relied on to keep them. */
+  readonly safeEndOffset: number
   readonly sizeBytes: number
   readonly objectCount: number
   /** Committed bytes that wait for their upload; 0 on a follower. */

@@ -2,6 +2,7 @@
 import type { EpochEntry } from '../log/leader-epoch-cache.ts'
 import type { UnifiedLog } from '../log/unified-log.ts'
 import type { AbortedTxn } from '../segment/transaction-index.ts'
+import type { Fingerprint } from './fingerprint.ts'
 
 /** Something stored under `name` that covers the offsets from `baseOffset` up to `endOffset`. */
 export interface Extent {
@@ -33,6 +34,8 @@ export interface Manifest {
   readonly endOffset: number
   /** The leader epoch of the record before `endOffset`. */
   readonly lastEpoch: number
+  /** Counts only if it ends at the remote end: 0.3.0 does not write it, and passes an outdated one on. */
+  readonly lastBatch?: { readonly endOffset: number; readonly fingerprint: Fingerprint }
   readonly sizeBytes: number
   readonly objectCount: number
   /** Immutable lists of the older objects, ascending. */
@@ -81,9 +84,11 @@ export function revisionOf(name: string): number | undefined {
   return digits === undefined ? undefined : Number(digits)
 }
 
-/** Whether a log has come as far as the manifest, with the same records. */
-export function matches(log: UnifiedLog, { logStartOffset, endOffset, lastEpoch }: Manifest): boolean {
+/** Whether a log has come as far as the manifest, in the same epochs. A copy of the cluster may still have other records (B8). */
+export function matches(log: UnifiedLog, { logStartOffset, endOffset, lastEpoch, dataEpoch }: Manifest): boolean {
   if (log.nextOffset < Math.max(logStartOffset, endOffset)) return false
+  // Nobody deletes the records of a later leader.
+  if (logStartOffset > log.logStartOffset && (log.epochForOffset(logStartOffset - 1) ?? -1) > dataEpoch) return false
   // What is below the local start was deleted, or compared before it left the volume.
   return endOffset <= log.localLogStartOffset || (log.epochForOffset(endOffset - 1) ?? -1) === lastEpoch
 }

@@ -7,6 +7,7 @@ import { encodeSnapshot } from '../producer/producer-snapshot.ts'
 import type { ProducerStateManager } from '../producer/producer-state-manager.ts'
 import { NO_TXN, type ProducerStateEntry } from '../producer/producer-state.ts'
 import { encodeDocument } from './document.ts'
+import { fingerprintOf, type Fingerprint } from './fingerprint.ts'
 import { RANGE_BYTES, type Trailer } from './manifest.ts'
 import { MAX_DOCUMENT_BYTES } from './remote-folder.ts'
 
@@ -15,12 +16,13 @@ export const MAX_OBJECT_BYTES = 256 * 1024 * 1024
 const MAX_ABORTS = 10_000
 
 export class ObjectBuilder {
-  /** These five describe the object once all chunks are taken. */
+  /** These six describe the object once all chunks are taken. */
   endOffset: number
   sizeBytes = 0
   trailerBytes = 0
   maxTimestamp = -1
   lastEpoch = -1
+  fingerprint: Fingerprint = null
   /** Whether stable records were left for the next object. */
   isFull = false
   readonly #log: UnifiedLog
@@ -95,6 +97,7 @@ export class ObjectBuilder {
     range[2] = Math.max(range[2], timestamp)
     this.maxTimestamp = Math.max(this.maxTimestamp, timestamp)
     this.lastEpoch = recordBatch.partitionLeaderEpoch(buffer, position)
+    this.fingerprint = fingerprintOf(buffer, position)
   }
 
   async #trailer(): Promise<Trailer> {

@@ -3,6 +3,7 @@ import { lastIndexWhere } from '../../../common/binary-search.ts'
 import { Coalesced } from '../coalesced.ts'
 import { decodeDocument, encodeDocument } from './document.ts'
 import type { DownloadCache } from './download-cache.ts'
+import { fingerprintAt, type Fingerprint } from './fingerprint.ts'
 import { MANIFEST_NAME, NO_MANIFEST, type Extent, type Manifest, type RemoteObject, type Trailer } from './manifest.ts'
 import { ObjectStoreError, type ObjectStore } from './object-store.ts'
 
@@ -68,6 +69,21 @@ export class RemoteFolder {
     return await this.#cache.load(key, 2 * trailerBytes, async () => {
       return decodeDocument(await this.store.read(key, sizeBytes, trailerBytes), key) as Trailer
     })
+  }
+
+  /** Of the batch that holds `offset`; null if the bucket has none. */
+  async fingerprintAt(manifest: Manifest, offset: number): Promise<Fingerprint> {
+    if (manifest.lastBatch?.endOffset === offset + 1) return manifest.lastBatch.fingerprint
+    const { value: object } = await this.objects(manifest, offset).next()
+    if (object === undefined || object.baseOffset > offset) return null
+    const { ranges } = await this.trailer(object)
+    const index = ranges.findIndex(([endOffset]) => endOffset > offset)
+    const position = ranges[index - 1]?.[1] ?? 0
+    const length = (ranges[index]?.[1] ?? object.sizeBytes) - position
+    const key = this.prefix + object.name
+    return await this.#cache.load(`${key}#${offset}`, length, async () =>
+      fingerprintAt(await this.store.read(key, position, length), offset),
+    )
   }
 
   async #page({ name }: Extent): Promise<readonly RemoteObject[]> {

@@ -3,6 +3,7 @@ import type { Int64 } from '../../protocol/wire/int64.ts'
 import type { ReadOptions, ReadResult, TimestampAndOffset } from '../log/log-types.ts'
 import type { RemoteHistory, RemoteTier } from '../log/remote-tier.ts'
 import type { UnifiedLog } from '../log/unified-log.ts'
+import { differ, fingerprintAt, withBatchAt } from './fingerprint.ts'
 import { matches, type Manifest, type Trailer } from './manifest.ts'
 import type { RemoteFolder, StoredManifest } from './remote-folder.ts'
 import { RemoteReader, type RemoteReaderDependencies } from './remote-reader.ts'
@@ -11,6 +12,8 @@ import { ObjectStoreError } from './object-store.ts'
 export interface RemoteLogDependencies extends Omit<RemoteReaderDependencies, 'refresh'> {
   /** Runs what a follower waits for, so that its failure is reported. */
   readonly watch: <T>(work: () => Promise<T>) => Promise<T>
+  /** This cluster's lease on the bucket (B9). Without it, the manifest may be another cluster's. */
+  readonly lease: { readonly isHeld: boolean; check(): Promise<void> }
 }
 
 export class RemoteLog implements RemoteTier {
@@ -20,6 +23,8 @@ export class RemoteLog implements RemoteTier {
   readonly #log: UnifiedLog
   readonly #dependencies: RemoteLogDependencies
   #reader: RemoteReader | undefined
+  /** The last comparison of the log with a manifest's last batch. */
+  #compared: { readonly key: string; readonly isSame: boolean } | undefined
 
   constructor(log: UnifiedLog, folder: RemoteFolder, dependencies: RemoteLogDependencies) {
     this.#log = log
@@ -29,7 +34,11 @@ export class RemoteLog implements RemoteTier {
 
   get endOffset(): number {
     const { manifest } = this.folder
-    return manifest !== undefined && manifest.objectCount > 0 && matches(this.#log, manifest) ? manifest.endOffset : -1
+    return manifest !== undefined && manifest.objectCount > 0 && this.#isVerified(manifest) ? manifest.endOffset : -1
+  }
+
+  get safeEndOffset(): number {
+    return this.#dependencies.lease.isHeld ? this.endOffset : -1
   }
 
   get sizeBytes(): number {
@@ -64,13 +73,36 @@ export class RemoteLog implements RemoteTier {
 
   async followLogStart(manifest: Manifest): Promise<void> {
     const log = this.#log
+    const { lease } = this.#dependencies
     const isBehind = Math.min(manifest.logStartOffset, log.highWatermark) > log.logStartOffset
-    if (isBehind && log.remote === this && matches(log, manifest))
-      await log.deleteRecordsBefore(manifest.logStartOffset)
+    if (!isBehind || !lease.isHeld) return
+    await lease.check()
+    if ((await this.verify(manifest)) && log.remote === this) await log.deleteRecordsBefore(manifest.logStartOffset)
+  }
+
+  /** Whether the log has come as far as the manifest, with the same records (B8). */
+  async verify(manifest: Manifest): Promise<boolean> {
+    const key = this.#keyOf(manifest)
+    if (this.#compared?.key !== key && matches(this.#log, manifest))
+      this.#compared = { key, isSame: !(await this.differsBefore(manifest, manifest.endOffset)) }
+    return this.#isVerified(manifest)
+  }
+
+  /** The manifest ends with a batch that this log had at `cutCount`. */
+  noteUploaded(manifest: Manifest, cutCount: number): void {
+    this.#compared = { key: this.#keyOf(manifest, cutCount), isSame: true }
+  }
+
+  /** Whether the volume and the bucket both have the batch before `endOffset`, and it is not the same. */
+  async differsBefore(manifest: Manifest, endOffset: number): Promise<boolean> {
+    if (endOffset <= this.#log.localLogStartOffset) return false
+    const offset = endOffset - 1
+    const local = await withBatchAt(this.#log, offset, (batch) => fingerprintAt(batch, offset))
+    return differ(local, await this.folder.fingerprintAt(manifest, offset))
   }
 
   async loadEndOffset(): Promise<number> {
-    await this.refresh()
+    await this.verify(await this.refresh())
     return this.endOffset
   }
 
@@ -93,6 +125,7 @@ export class RemoteLog implements RemoteTier {
   async historyFrom(offset: number, leaderEpoch: number): Promise<RemoteHistory> {
     const history = await this.#dependencies.watch(async () => {
       const manifest = await this.folder.refresh()
+      await this.#dependencies.lease.check()
       if (manifest.writerEpoch > leaderEpoch) return undefined
       const trailer = await this.lastTrailer(manifest)
       if (trailer === undefined || manifest.endOffset <= offset) {
@@ -111,6 +144,17 @@ export class RemoteLog implements RemoteTier {
   async lastTrailer({ objects }: Manifest): Promise<Trailer | undefined> {
     const last = objects.at(-1)
     return last && (await this.folder.trailer(last))
+  }
+
+  #isVerified(manifest: Manifest): boolean {
+    if (!matches(this.#log, manifest)) return false
+    if (manifest.endOffset <= this.#log.localLogStartOffset) return true
+    return this.#compared?.key === this.#keyOf(manifest) && this.#compared.isSame
+  }
+
+  /** A comparison holds until the log is truncated, or the manifest has another end. */
+  #keyOf({ endOffset, lastBatch }: Manifest, cutCount = this.#log.cutCount): string {
+    return `${cutCount} ${endOffset} ${lastBatch?.fingerprint}`
   }
 
   get #reads(): RemoteReader {

@@ -1,0 +1,169 @@
+/** A cluster is copied, and the copy runs after the original or beside it (docs/design/tiered-storage.md, B8 and B9). */
+import assert from 'node:assert/strict'
+import { ownerKey } from '../../broker/recovery/bucket/backup-objects.ts'
+import { decodeDocument, encodeDocument } from '../../broker/storage/remote/document.ts'
+import type { Manifest } from '../../broker/storage/remote/manifest.ts'
+import { isTieringFinalized } from '../../crds/rules/features.ts'
+import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
+import { CLUSTER_ID } from '../broker-node.ts'
+import { STATE, type ClusterCopy, type RecoveryDrill } from './recovery-drill.ts'
+
+const CONFIG = {
+  'remote.storage.enable': 'true',
+  'segment.ms': '500',
+  'local.retention.ms': '100',
+  'retention.ms': '-1',
+}
+const ORDERS = { namespace: LOCAL_NAMESPACE, name: 'orders' }
+/** Long enough for a takeover, and for local retention. */
+const SETTLE_MS = 8000
+
+const objectsOf = ({ world }: RecoveryDrill): Map<string, Buffer> => world.bucket?.contents.objects ?? assert.fail()
+const manifestsOf = (drill: RecoveryDrill): [string, Buffer][] =>
+  [...objectsOf(drill)].filter(([key]) => key.endsWith('/manifest'))
+const problemsOf = ({ brokers }: RecoveryDrill): string[] =>
+  brokers.flatMap(({ broker }) => broker?.tiering?.problems.reasons ?? [])
+
+async function write(drill: RecoveryDrill, count: number): Promise<void> {
+  for (let i = 0; i < count; i++) await drill.write('orders')
+  await drill.client.sleep(SETTLE_MS)
+}
+
+async function fill(drill: RecoveryDrill): Promise<void> {
+  await drill.until('tiering', async () => isTieringFinalized(await drill.store.get('ClusterState', STATE)))
+  await drill.createTopic('orders', { partitions: 1, config: CONFIG })
+  await write(drill, 2)
+}
+
+/** The original restarts from the copy too, so that both reach the same leader epoch. It writes, and is lost. */
+async function copyAndLose(old: RecoveryDrill, whileRunning?: (drill: RecoveryDrill) => Promise<void>) {
+  await fill(old)
+  const copy = old.copy()
+  await old.loseKubernetes(0)
+  const original = await old.startCopy(copy)
+  await write(original, 3)
+  await whileRunning?.(original)
+  await original.loseKubernetes(0)
+  return { copy, original }
+}
+
+/** The copy gets the bucket, as if it were too recent to be told from the original. It must keep its own records. */
+async function fork(old: RecoveryDrill, copy: ClusterCopy, hasSharedRecords = true): Promise<RecoveryDrill> {
+  objectsOf(old).delete(ownerKey(CLUSTER_ID))
+  const bucket = old.world.bucket ?? assert.fail()
+  bucket.isDown = true
+  const drill = await old.startCopy(copy)
+  await write(drill, 5)
+  bucket.isDown = false
+  await drill.client.sleep(2 * SETTLE_MS)
+  if (hasSharedRecords) await drill.verify()
+  const localStarts = drill.brokers.map(
+    ({ broker }) => broker?.replicas.partition('orders', 0)?.log.localLogStartOffset,
+  )
+  assert.deepEqual(localStarts, [3, 3, 3])
+  assert.deepEqual(problemsOf(drill), ['LogMismatch'])
+  return drill
+}
+
+/** The clone shortens retention and deletes the topic, and later it runs alone. */
+async function clone(original: RecoveryDrill, hasMetadata: boolean): Promise<void> {
+  await fill(original)
+  const manifests = manifestsOf(original)
+  const drill = await original.startCopy(original.copy(), hasMetadata)
+  // The clone's metadata goes on naming the original's process of a broker that starts late.
+  if (hasMetadata) drill.broker(2).crash(false)
+  await drill.until('the Topic', () => drill.topic('orders'))
+  await drill.store.patch('Topic', ORDERS, [{ op: 'add', path: '/spec/config/retention.ms', value: '100' }])
+  await drill.client.sleep(2 * SETTLE_MS)
+  if (hasMetadata) drill.broker(2).start()
+  await drill.until('the fence', () => problemsOf(drill).filter((reason) => reason === 'Fenced').length === 3)
+  await drill.client.sleep(SETTLE_MS)
+  await original.verify()
+  assert.deepEqual(problemsOf(original), [])
+  for (const node of [...original.brokers, ...drill.brokers]) node.crash(false)
+  for (const node of drill.brokers) node.start()
+  await drill.client.sleep(2 * SETTLE_MS)
+  assert.deepEqual(manifestsOf(original), manifests)
+  for (const node of original.brokers) node.start()
+  await write(original, 1)
+  await original.verify()
+  assert.deepEqual(problemsOf(original), [])
+}
+
+async function expectFenced(drill: RecoveryDrill): Promise<void> {
+  const objects = new Map(objectsOf(drill))
+  await write(drill, 5)
+  await drill.until('the fence', () => problemsOf(drill).includes('Fenced'))
+  await drill.verify()
+  assert.deepEqual(objectsOf(drill), objects)
+}
+
+export const COPY_DRILLS = {
+  async olderCopy(old) {
+    const { copy } = await copyAndLose(old)
+    const drill = await old.startCopy(copy)
+    await expectFenced(drill)
+  },
+
+  async olderSnapshot(old) {
+    await fill(old)
+    const copy = old.copy()
+    await old.client.sleep(130_000)
+    await old.loseKubernetes(0)
+    await expectFenced(await old.startCopy(copy))
+  },
+
+  async recoveredCopy(old) {
+    const { copy, original } = await copyAndLose(old)
+    const drill = await old.startCopy(copy, false)
+    drill.values('orders').splice(0, Infinity, ...original.values('orders'))
+    await write(drill, 2)
+    await drill.verify()
+    assert.deepEqual(problemsOf(drill), [])
+  },
+
+  async forkedCopy(old) {
+    const drill = await fork(old, (await copyAndLose(old)).copy)
+    const { leader } = (await drill.entries())['orders-0'] ?? assert.fail()
+    const node = drill.broker((leader + 1) % 3)
+    node.crash(true)
+    node.loseDisk()
+    node.start()
+    await drill.client.sleep(SETTLE_MS)
+    assert.equal(node.broker?.replicas.partition('orders', 0)?.log.nextOffset, 0)
+  },
+
+  async forkedCopyWithOldManifest(old) {
+    const { copy } = await copyAndLose(old)
+    for (const [key, content] of manifestsOf(old)) {
+      const { lastBatch, ...manifest } = decodeDocument(content, key) as Manifest
+      objectsOf(old).set(key, encodeDocument(manifest))
+    }
+    await fork(old, copy)
+  },
+
+  async forkedCopyOfExpiredRecords(old) {
+    const { copy } = await copyAndLose(old, async (original) => {
+      await original.store.patch('Topic', ORDERS, [{ op: 'add', path: '/spec/config/retention.ms', value: '100' }])
+      await original.client.sleep(SETTLE_MS)
+    })
+    await fork(old, copy, false)
+  },
+
+  /** The manifest's later epoch makes the copy elect again, and claim. */
+  async forkedCopyOfEarlierEpoch(old) {
+    const { copy } = await copyAndLose(old, async (original) => {
+      for (let round = 0; round < 4; round++) {
+        for (const node of original.brokers) node.crash(false)
+        for (const node of original.brokers) node.start()
+        await original.write('orders')
+      }
+      await original.client.sleep(SETTLE_MS)
+    })
+    await fork(old, copy)
+  },
+
+  clonedMachines: (original) => clone(original, true),
+
+  clonedNamespace: (original) => clone(original, false),
+} satisfies Record<string, (drill: RecoveryDrill) => Promise<void>>
