@@ -551,6 +551,7 @@ export class Broker {
       clusterId: this.#options.clusterId,
       brokerId: this.#options.brokerId,
       readEntry: this.replication.readEntry,
+      hasSpace: () => !this.logs.isBelowFloor,
       config: () => configs.current,
       cacheBytes: budgetSizesOf(configs.current).remoteCacheBytes,
       logger: this.clientLogger,

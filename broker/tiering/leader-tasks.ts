@@ -7,6 +7,7 @@ import { ManifestWriter } from './manifest-writer.ts'
 import { RemoteRetention } from './remote-retention.ts'
 import { ObjectStoreError } from '../storage/remote/object-store.ts'
 import type { TieringContext } from './tiering-context.ts'
+import { copyBack } from './turn-off.ts'
 import { Uploader } from './uploader.ts'
 
 export class LeaderTasks {
@@ -35,7 +36,7 @@ export class LeaderTasks {
     return this.#partition.entry.mustClaim === true
   }
 
-  /** Returns whether another upload is due. */
+  /** Returns whether the next step is due at once. */
   async step(): Promise<boolean> {
     try {
       return await this.#step()
@@ -54,11 +55,15 @@ export class LeaderTasks {
     this.#claimEndOffset ??= partition.log.nextOffset
     if (partition.highWatermark >= this.#claimEndOffset) partition.confirmClaim()
     this.#uploader.notePending()
-    const known = this.#knowsManifest ? remote.folder.manifest : undefined
-    let manifest = known ?? (await remote.folder.refresh())
+    const known = this.#knowsManifest && remote.isManifestRead ? remote.folder.manifest : undefined
+    let manifest = known ?? (await remote.refresh())
     this.#knowsManifest = true
     await this.writer.checkEpoch(manifest)
     this.writer.checkElected()
+    const isOff = partition.log.config.tiering === 'deleting'
+    if (isOff) manifest = await this.#retention.turnOff(manifest)
+    else if (manifest.isClosing === true) manifest = await this.writer.write(manifest, { isClosing: false })
+    if (isOff && (await copyBack(partition, remote.folder, this.#context))) return true
     await this.#checkMatch(manifest)
     await remote.followLogStart(manifest)
     await this.#retention.expire(manifest)

@@ -1,11 +1,13 @@
 /** Applies total retention to a partition in one leader epoch, and deletes the objects that its manifest does not list (B7). */
 import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
 import type { Partition } from '../replication/partition.ts'
+import type { LogConfig } from '../storage/log/log-config.ts'
 import { ageMs } from '../storage/log/log-retention.ts'
-import { revisionOf, type Extent, type Manifest } from '../storage/remote/manifest.ts'
+import { NO_MANIFEST, revisionOf, type Extent, type Manifest } from '../storage/remote/manifest.ts'
 import type { RemoteFolder, StoredManifest } from '../storage/remote/remote-folder.ts'
 import type { ManifestWriter } from './manifest-writer.ts'
 import type { TieringContext } from './tiering-context.ts'
+import { lowestLocalStart, needsBucket, startsOfReplicas } from './turn-off.ts'
 
 /** An upload that was given up may still arrive, so sweeps recur: daily with the default delay. */
 const DELAYS_PER_SWEEP = 144
@@ -46,16 +48,45 @@ export class RemoteRetention {
       log.highWatermark,
     )
     let excessBytes = retentionBytes < 0 ? -1 : manifest.sizeBytes + pendingBytes - retentionBytes
-    let startOffset = config.tiering === 'deleting' ? log.localLogStartOffset : log.logStartOffset
+    let startOffset = log.logStartOffset
     for await (const { endOffset, sizeBytes, maxTimestamp, uploadedMs } of this.#folder.objects(manifest, 0)) {
       const isTooOld = retentionMs >= 0 && ageMs({ maxTimestamp, lastModifiedMs: uploadedMs }, nowMs) > retentionMs
       if (endOffset > startOffset && !isTooOld && excessBytes < sizeBytes) break
       excessBytes -= sizeBytes
       startOffset = Math.max(startOffset, endOffset)
     }
-    if (startOffset <= log.logStartOffset || !(await this.#context.isCurrent(this.#partition))) return
+    if (startOffset > log.logStartOffset && (await this.#isCurrent(config))) await log.deleteRecordsBefore(startOffset)
+  }
+
+  /** Takes the next step after tiering was turned off: cuts the log, or empties the manifest (B10). */
+  async turnOff(found: StoredManifest): Promise<StoredManifest> {
+    const { log } = this.#partition
+    const { config } = log
+    const isEmpty = found.objectCount === 0 && Math.max(found.endOffset, found.logStartOffset) <= log.logStartOffset
+    if (isEmpty && !needsBucket(log)) return found
+    const base = found.isClosing === true ? found : await this.#writer.write(found, { isClosing: true })
+    const starts = await startsOfReplicas(this.#partition, this.#context)
+    if (starts === undefined) return base
+    if (!starts.some(needsBucket)) return (await this.#isCurrent(config)) ? await this.#dropAll(base) : base
+    const startOffset = lowestLocalStart(starts)
+    if (startOffset > log.logStartOffset && (await this.#isCurrent(config))) await log.deleteRecordsBefore(startOffset)
+    return base
+  }
+
+  async #dropAll(base: StoredManifest): Promise<StoredManifest> {
+    const { logStartOffset } = this.#partition.log
+    const { endOffset, lastEpoch, sizeBytes, objectCount, pages, objects } = NO_MANIFEST
+    const changes = { logStartOffset, endOffset, lastEpoch, sizeBytes, objectCount, pages, objects, isClosing: false }
+    const written = await this.#writer.write(base, changes)
+    this.expectGarbage()
+    return written
+  }
+
+  /** Whether consistent reads show that this replica leads, under `config`. */
+  async #isCurrent(config: LogConfig): Promise<boolean> {
+    if (!(await this.#context.isCurrent(this.#partition))) return false
     this.#writer.checkElected()
-    if (log.config === config) await log.deleteRecordsBefore(startOffset)
+    return this.#partition.log.config === config
   }
 
   /** Brings the log start into the manifest, whatever has moved it. */

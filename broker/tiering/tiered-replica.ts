@@ -8,6 +8,7 @@ import { isObjectStoreError, type ObjectStore } from '../storage/remote/object-s
 import { LeaderTasks } from './leader-tasks.ts'
 import type { Problems } from './problems.ts'
 import { RoleEndedError, type TieringContext } from './tiering-context.ts'
+import { copyBack } from './turn-off.ts'
 
 export interface TieredReplicaDependencies
   extends TieringContext, Pick<RemoteLogDependencies, 'cache' | 'throttle' | 'lease'> {
@@ -118,9 +119,11 @@ export class TieredReplica {
     const isDue = (await this.#leader?.step()) ?? false
     const isUploading = log.config.tiering === 'uploading'
     // A follower needs the manifest only to drop a segment.
-    if (followedLeader !== undefined && isUploading && remote.pendingOffset < log.activeBaseOffset)
-      await remote.loadEndOffset()
+    const awaitsUpload = Math.max(remote.safeEndOffset, log.localLogStartOffset) < log.activeBaseOffset
+    if (followedLeader !== undefined && isUploading && awaitsUpload) await remote.loadEndOffset()
     if (isUploading) await log.deleteOldSegments()
+    else if (followedLeader !== undefined && log.config.tiering === 'deleting')
+      return await copyBack(this.#partition, remote.folder, this.#dependencies)
     return isDue
   }
 

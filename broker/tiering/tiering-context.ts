@@ -3,6 +3,7 @@ import type { Clock } from '../../common/clock.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { Random } from '../../common/random.ts'
 import type { BrokerConfig } from '../../config/resolve.ts'
+import type { PeerPool } from '../peers/peer-pool.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 
@@ -10,6 +11,10 @@ import type { ReplicaManager } from '../replication/replica-manager.ts'
 export type LimitFunction = <T>(work: () => Promise<T>) => Promise<T>
 
 export interface TieringContext {
+  readonly brokerId: number
+  readonly peers: PeerPool
+  /** Whether the volume is above its free space minimum. */
+  readonly hasSpace: () => boolean
   readonly replicas: ReplicaManager
   readonly config: () => BrokerConfig
   readonly clock: Clock

@@ -12,6 +12,7 @@ import { clusterStateRef } from '../../crds/types/cluster-state.ts'
 import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { BucketLease, type BucketLeaseOptions } from '../recovery/bucket/bucket-lease.ts'
+import { PeerPool } from '../peers/peer-pool.ts'
 import { ClusterBackup, type ClusterBackupOptions } from '../recovery/bucket/cluster-backup.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
@@ -34,6 +35,7 @@ export interface TieringOptions
   readonly metadata: MetadataCache
   readonly replicas: ReplicaManager
   readonly readEntry: (key: string) => Promise<Partition['entry'] | undefined>
+  readonly hasSpace: () => boolean
   readonly config: () => BrokerConfig
   /** Of downloads. */
   readonly cacheBytes: number
@@ -80,6 +82,7 @@ export class Tiering {
       bucket: this.bucket,
       problems: this.problems,
       lease: this.#lease,
+      peers: new PeerPool(options, 1),
       cache: new DownloadCache(options.cacheBytes, clock),
       uploadSlots: pLimit(CONCURRENT_UPLOADS),
       sweepSlots: pLimit(CONCURRENT_SWEEPS),
@@ -135,6 +138,7 @@ export class Tiering {
     this.backup.close()
     for (const replica of this.#replicas.values()) replica.close()
     this.#shared.cache.close()
+    this.#shared.peers.close()
     await this.bucket.close()
   }
 

@@ -68,10 +68,9 @@ export class BucketAudit {
     const prefix = prefixOf(at)
     const { manifest: before = NO_MANIFEST, keys: keysBefore } = this.#listings.get(prefix) ?? {}
     const manifest = this.#document(prefix + MANIFEST_NAME) as Manifest
-    if (
-      manifest.revision !== before.revision + 1 ||
-      NEVER_DECREASING.some((field) => manifest[field] < before[field])
-    ) {
+    const isEmptied = before.isClosing === true && manifest.endOffset === 0
+    const fields = isEmptied ? (['writerEpoch'] as const) : NEVER_DECREASING
+    if (manifest.revision !== before.revision + 1 || fields.some((field) => manifest[field] < before[field])) {
       const [was, is] = [before, manifest].map((each) => JSON.stringify(each, ['revision', ...NEVER_DECREASING]))
       ledger.fail('manifests never go back', `${prefix} went from ${was} to ${is}`)
     }

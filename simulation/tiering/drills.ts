@@ -34,6 +34,10 @@ const DRILLS = {
   storeRollback,
   recoveryBehindRemoteEnd,
   staleRetention,
+  turnedOffWithShortFollower,
+  turnedOffWithShortLeader,
+  turnedOffAndOn,
+  turnedOffUnheard,
 }
 export type TieringDrill = keyof typeof DRILLS
 export const TIERING_DRILLS = Object.keys(DRILLS) as TieringDrill[]
@@ -469,4 +473,83 @@ async function staleRetention(cluster: DrillCluster): Promise<void> {
   await cluster.setConfig('retention.ms', '-1')
   await cluster.sleep(12_000)
   for (const link of links) link.silentKind = undefined
+}
+
+async function turnOff(cluster: DrillCluster): Promise<void> {
+  cluster.invariants.allowDisabling(TOPIC)
+  await cluster.setConfig('remote.log.delete.on.disable', 'true')
+  await cluster.setConfig('remote.storage.enable', 'false')
+}
+
+function untilNoObjects(cluster: DrillCluster): Promise<boolean> {
+  const { objects } = cluster.bucket.contents
+  return cluster.until('the objects go', () => !objects.keys().some((key) => key.endsWith('.log')))
+}
+
+/** Broker 1 starts at the remote end, in the middle of two transactions. The others have every record. */
+async function shortenReplica(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1, 2], { 'local.retention.ms': '-2' })
+  await cluster.write()
+  await (
+    await cluster.beginTransaction('abort')
+  )()
+  const release = await straddleRemoteEnd(cluster)
+  await cluster.fail(1)
+  cluster.wipe(1)
+  await cluster.untilInSync()
+  assert.equal(cluster.replica(1)?.log.localLogStartOffset, await cluster.remoteEnd())
+  await release()
+}
+
+/** B10: the replica that lacks the old records crashes while it copies them, and later leads. */
+async function turnedOffWithShortFollower(cluster: DrillCluster): Promise<void> {
+  await shortenReplica(cluster)
+  await turnOff(cluster)
+  await cluster.nextRequest('read')
+  await cluster.sleep(randomInt(cluster.world.random, 0, 200))
+  cluster.node(1).crash(true)
+  cluster.startAll()
+  await untilNoObjects(cluster)
+  await cluster.fail(0)
+  await cluster.sleep(2000)
+  assert.equal((await cluster.leader()).log.logStartOffset, 0)
+}
+
+/** B10: the leader lacks the old records, and one of the replicas that have them is down. */
+async function turnedOffWithShortLeader(cluster: DrillCluster): Promise<void> {
+  await shortenReplica(cluster)
+  await cluster.fail(0)
+  await turnOff(cluster)
+  await cluster.sleep(2000)
+  cluster.startAll()
+  await untilNoObjects(cluster)
+  assert.equal((await cluster.leader()).log.logStartOffset, 0)
+}
+
+/** B10: a follower remembers a manifest whose objects are gone, when local retention applies again. */
+async function turnedOffAndOn(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1, 2], { 'local.retention.ms': '-2' })
+  await cluster.write()
+  await cluster.sleep(3000)
+  await turnOff(cluster)
+  await untilNoObjects(cluster)
+  cluster.bucket.isDown = true
+  await cluster.setConfig('remote.storage.enable', 'true')
+  await cluster.setConfig('local.retention.ms', '100')
+  await cluster.sleep(3000)
+  cluster.bucket.isDown = false
+  await cluster.untilOffloaded()
+}
+
+/** B10: a follower has not heard that tiering is off, and goes on dropping segments. */
+async function turnedOffUnheard(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1, 2], { 'local.retention.ms': '8000' })
+  await cluster.write()
+  await cluster.sleep(3000)
+  cluster.node(1).storeLink.silentKind = 'Topic'
+  await turnOff(cluster)
+  await cluster.sleep(8000)
+  cluster.node(1).storeLink.silentKind = undefined
+  await untilNoObjects(cluster)
+  assert.equal((await cluster.leader()).log.logStartOffset, 0)
 }

@@ -144,9 +144,44 @@ const ROWS = [
   {
     name: 'B7: retention trusts the cached Topic',
     file: 'broker/tiering/remote-retention.ts',
-    find: ' || !(await this.#context.isCurrent(this.#partition))',
+    find: 'if (!(await this.#context.isCurrent(this.#partition))) return false',
     replace: '',
     tiering: 'staleRetention',
+  },
+  {
+    name: "B10: the log is cut at the leader's local start",
+    file: 'broker/tiering/remote-retention.ts',
+    find: 'lowestLocalStart(starts)',
+    replace: 'log.localLogStartOffset',
+    tiering: 'turnedOffWithShortLeader',
+  },
+  {
+    name: 'B10: the objects go while a follower needs them',
+    file: 'broker/tiering/remote-retention.ts',
+    find: 'starts.some(needsBucket)',
+    replace: 'needsBucket(log)',
+    tiering: 'turnedOffWithShortFollower',
+  },
+  {
+    name: 'B10: a segment that is copied back lacks its aborts',
+    file: 'broker/tiering/turn-off.ts',
+    find: 'lastOffset >= baseOffset &&',
+    replace: 'false &&',
+    tiering: 'turnedOffWithShortFollower',
+  },
+  {
+    name: 'B10: the objects go while a replica still drops segments',
+    file: 'broker/tiering/turn-off.ts',
+    find: 'EARLIEST_PENDING_UPLOAD)) !== -1',
+    replace: 'EARLIEST_PENDING_UPLOAD)) === undefined',
+    tiering: 'turnedOffUnheard',
+  },
+  {
+    name: 'B10: a manifest from before tiering was off lets segments go',
+    file: 'broker/storage/remote/remote-log.ts',
+    find: 'this.isManifestRead && ',
+    replace: '',
+    tiering: 'turnedOffAndOn',
   },
 ] as const
 

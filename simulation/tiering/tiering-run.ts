@@ -64,6 +64,8 @@ export class TieringRun {
         if (leader.log.config.tiering === 'uploading' && remoteEnd < leader.log.nextOffset) {
           return `${leader.key} ends at ${leader.log.nextOffset}, and in the bucket at ${remoteEnd}`
         }
+        if (leader.log.config.tiering === 'deleting' && audit.remoteEnd(leader) > leader.log.logStartOffset)
+          return `${leader.key} is still in the bucket`
         const garbage = audit.findGarbage(leader, leader.log.logStartOffset)
         if (garbage !== undefined) return `${garbage} is garbage`
       }

@@ -200,7 +200,7 @@ function resultWithoutRecords(
 /** A follower never copies from the bucket, and an empty one does not copy what the bucket has (B6). */
 function startsAtRemoteEnd(log: UnifiedLog, { fetchOffset, lastFetchedEpoch }: FetchPartition): boolean {
   if (fetchOffset < log.localLogStartOffset) return true
-  return lastFetchedEpoch < 0 && log.config.tiering === 'uploading' && fetchOffset < (log.remote?.endOffset ?? -1)
+  return lastFetchedEpoch < 0 && log.config.tiering === 'uploading' && fetchOffset < (log.remote?.safeEndOffset ?? -1)
 }
 
 function checkReadable(

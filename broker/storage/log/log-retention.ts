@@ -45,6 +45,8 @@ export async function deleteOldSegments(log: LogCore): Promise<number> {
   await log.writer.whenCreated(segments.active)
   await log.dependencies.pool.disk.syncFolder(log.parts.folder)
   const keepsRecords = isTiered && (segments.all()[count]?.baseOffset ?? Infinity) > log.logStartOffset
+  // The leader may have been told meanwhile that this replica has them (B10).
+  if (keepsRecords && log.config.tiering !== 'uploading') return 0
   await (keepsRecords ? removeTieredSegments(log, count) : removeFirstSegments(log, count))
   return count
 }

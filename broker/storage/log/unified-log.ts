@@ -32,7 +32,7 @@ import { cachedAborts, readAborts, readCommitted, type CommittedReadCallback } f
 import { appendAsFollower, appendAsLeader, roll } from './log-append.ts'
 import type { EpochEntry } from './leader-epoch-cache.ts'
 import { LogCheckpointer } from './log-checkpointer.ts'
-import type { CleanedSegment } from '../segment/cleaned-segment.ts'
+import { CleanedSegment } from '../segment/cleaned-segment.ts'
 import type { LogConfig } from './log-config.ts'
 import type { LogCore } from './log-core.ts'
 import type { LogDependencies, LogHost, LogState, OffsetRange } from './log-parts.ts'
@@ -54,6 +54,7 @@ import { FIRST_MIRRORED_PRODUCER_ID, type ProducerStateEntry, type LastRecord } 
 import type { ProducerStateManager } from '../producer/producer-state-manager.ts'
 import type { RemoteHistory, RemoteTier } from './remote-tier.ts'
 import { RollPolicy } from './roll-policy.ts'
+import { prependSegment } from './segment-prepend.ts'
 import { replaceSegments } from './segment-replacement.ts'
 import type { Int64 } from '../../protocol/wire/int64.ts'
 
@@ -467,6 +468,23 @@ export class UnifiedLog {
    */
   async replaceSegments(replaced: readonly LogSegment[], cleaned: CleanedSegment, cutCount: number): Promise<boolean> {
     return await this.#exclusive(() => replaceSegments(this.#core, replaced, cleaned, cutCount))
+  }
+
+  /** Adds a segment that `fill` writes, durably, unless the first one no longer begins at its `endOffset`. */
+  async prependSegment(
+    extent: Pick<LogSegment, 'baseOffset' | 'createdMs' | 'lastModifiedMs'> & { readonly endOffset: number },
+    fill: (segment: CleanedSegment) => Promise<void>,
+  ): Promise<void> {
+    const { pool } = this.#core.dependencies
+    const like = { ...extent, transactionIndex: undefined }
+    const segment = await CleanedSegment.begin(pool, this.folder, [like], this.config.indexIntervalBytes)
+    try {
+      await fill(segment)
+      await segment.finish()
+      await this.#exclusive(() => prependSegment(this.#core, segment, extent.endOffset))
+    } finally {
+      await segment.discard()
+    }
   }
 
   /** Makes the recovery point durable as it is now. */

@@ -36,6 +36,8 @@ export interface Manifest {
   readonly lastEpoch: number
   /** Counts only if it ends at the remote end: 0.3.0 does not write it, and passes an outdated one on. */
   readonly lastBatch?: { readonly endOffset: number; readonly fingerprint: Fingerprint }
+  /** The objects are about to go, so no replica may drop a segment (B10). */
+  readonly isClosing?: boolean
   readonly sizeBytes: number
   readonly objectCount: number
   /** Immutable lists of the older objects, ascending. */

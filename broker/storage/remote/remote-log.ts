@@ -1,5 +1,6 @@
 /** The part of a replica's log that is in the bucket, as the log sees it. */
 import type { Int64 } from '../../protocol/wire/int64.ts'
+import type { LogConfig } from '../log/log-config.ts'
 import type { ReadOptions, ReadResult, TimestampAndOffset } from '../log/log-types.ts'
 import type { RemoteHistory, RemoteTier } from '../log/remote-tier.ts'
 import type { UnifiedLog } from '../log/unified-log.ts'
@@ -23,6 +24,7 @@ export class RemoteLog implements RemoteTier {
   readonly #log: UnifiedLog
   readonly #dependencies: RemoteLogDependencies
   #reader: RemoteReader | undefined
+  #readUnder: LogConfig | undefined
   /** The last comparison of the log with a manifest's last batch. */
   #compared: { readonly key: string; readonly isSame: boolean } | undefined
 
@@ -38,7 +40,13 @@ export class RemoteLog implements RemoteTier {
   }
 
   get safeEndOffset(): number {
-    return this.#dependencies.lease.isHeld ? this.endOffset : -1
+    const isKept = this.isManifestRead && this.folder.manifest?.isClosing !== true
+    return isKept && this.#dependencies.lease.isHeld ? this.endOffset : -1
+  }
+
+  /** Whether it was read under the present config. Tiering may have been turned off and on since an earlier one (B10). */
+  get isManifestRead(): boolean {
+    return this.#readUnder === this.#log.config
   }
 
   get sizeBytes(): number {
@@ -66,7 +74,9 @@ export class RemoteLog implements RemoteTier {
 
   /** Reads the manifest. Of the two log starts, the higher one counts (B7). */
   async refresh(): Promise<StoredManifest> {
+    const { config } = this.#log
     const manifest = await this.folder.refresh()
+    this.#readUnder = config
     await this.followLogStart(manifest)
     return manifest
   }

@@ -34,7 +34,7 @@ export class CleanedSegment {
   static async begin(
     pool: FilePool,
     folder: string,
-    replaced: readonly LogSegment[],
+    replaced: readonly Pick<LogSegment, 'baseOffset' | 'createdMs' | 'lastModifiedMs' | 'transactionIndex'>[],
     indexIntervalBytes: number,
   ): Promise<CleanedSegment> {
     const baseOffset = replaced[0]?.baseOffset ?? 0

@@ -68,6 +68,11 @@ export class LogSegments {
     this.#segments.push(segment)
   }
 
+  prepend(segment: LogSegment): void {
+    invariant(segment.baseOffset < this.first.baseOffset, 'segments are in offset order')
+    this.#segments = [segment, ...this.#segments]
+  }
+
   /** Takes out the active segment; the one before becomes active. */
   removeActive(): void {
     invariant(this.#segments.length > 1, 'a log has at least one segment')

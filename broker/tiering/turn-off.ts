@@ -1,0 +1,109 @@
+/** What the replicas of a partition do once its tiering is turned off (B10). */
+import { releaseAll } from '../../common/block-pool.ts'
+import type { PeerPool } from '../peers/peer-pool.ts'
+import { ErrorCode } from '../protocol/error-codes.ts'
+import { listOffsetsApi } from '../protocol/messages/02-list-offsets.ts'
+import * as recordBatch from '../protocol/records/record-batch.ts'
+import type { Partition } from '../replication/partition.ts'
+import type { ReadResult } from '../storage/log/log-types.ts'
+import type { UnifiedLog } from '../storage/log/unified-log.ts'
+import { withBatchAt } from '../storage/remote/fingerprint.ts'
+import { RANGE_BYTES } from '../storage/remote/manifest.ts'
+import { ObjectStoreError } from '../storage/remote/object-store.ts'
+import type { RemoteFolder } from '../storage/remote/remote-folder.ts'
+import type { TieringContext } from './tiering-context.ts'
+
+type Starts = Pick<UnifiedLog, 'logStartOffset' | 'localLogStartOffset'>
+
+const LIST_OFFSETS = { ...listOffsetsApi, apiVersion: 11 } as const
+/** Followers answer it too. */
+const DEBUGGING_REPLICA_ID = -2
+const EARLIEST = -2
+const EARLIEST_LOCAL = -4
+const EARLIEST_PENDING_UPLOAD = -6
+
+export function needsBucket({ logStartOffset, localLogStartOffset }: Starts): boolean {
+  return logStartOffset < localLogStartOffset
+}
+
+/** Of all replicas. Undefined unless each is in sync and knows that tiering is off, so that it drops no more segments. */
+export async function startsOfReplicas(
+  partition: Partition,
+  { peers, brokerId }: TieringContext,
+): Promise<Starts[] | undefined> {
+  const { log, entry } = partition
+  if (!log.isFullyReplicated) return undefined
+  const starts: Starts[] = [log]
+  for (const peerId of entry.replicas.filter((id) => id !== brokerId)) {
+    if ((await listOffset(peers, peerId, partition, EARLIEST_PENDING_UPLOAD)) !== -1) return undefined
+    const logStartOffset = await listOffset(peers, peerId, partition, EARLIEST)
+    const localLogStartOffset = await listOffset(peers, peerId, partition, EARLIEST_LOCAL)
+    if (logStartOffset === undefined || localLogStartOffset === undefined) return undefined
+    starts.push({ logStartOffset, localLogStartOffset })
+  }
+  return partition.entry.partitionEpoch === entry.partitionEpoch ? starts : undefined
+}
+
+/** The first offset that any replica has on its volume. */
+export function lowestLocalStart(starts: readonly Starts[]): number {
+  return Math.min(...starts.map(({ localLogStartOffset }) => localLogStartOffset))
+}
+
+/** Copies the object below the local start to the volume, if another replica has its records. Returns whether it did. */
+export async function copyBack(partition: Partition, folder: RemoteFolder, context: TieringContext): Promise<boolean> {
+  const { log, key } = partition
+  const starts = needsBucket(log) ? await startsOfReplicas(partition, context) : undefined
+  if (starts === undefined) return false
+  const fromOffset = Math.max(lowestLocalStart(starts), log.logStartOffset)
+  const endOffset = log.localLogStartOffset
+  if (fromOffset >= endOffset) return false
+  if (!context.hasSpace())
+    throw new Error(
+      `${key} cannot be copied back from the bucket: free space is below ottla.disk.free.bytes.min; expand the volume`,
+    )
+  const { value: object } = await folder.objects(await folder.refresh(), endOffset - 1).next()
+  if (object === undefined || object.baseOffset >= endOffset) {
+    const message = `the bucket lacks offset ${endOffset - 1} of ${key}; move this replica to another broker, or give up those records with kafka-delete-records`
+    throw new ObjectStoreError('ObjectMissing', message)
+  }
+  const { aborts } = await folder.trailer(object)
+  const offset = Math.max(object.baseOffset, fromOffset)
+  // A log start may lie inside a batch.
+  const baseOffset = await withBatchAt(log, offset, (batch) =>
+    batch.length === 0 ? offset : Math.min(offset, recordBatch.baseOffset(batch, 0)),
+  )
+  const times = { createdMs: object.uploadedMs, lastModifiedMs: object.uploadedMs }
+  await log.prependSegment({ baseOffset, endOffset, ...times }, async (segment) => {
+    for await (const batches of batchesOf(log, offset, endOffset)) await segment.append(batches)
+    segment.addTransactions(aborts.filter(({ lastOffset }) => lastOffset >= baseOffset && lastOffset < endOffset))
+  })
+  return true
+}
+
+async function* batchesOf(log: UnifiedLog, startOffset: number, endOffset: number): AsyncGenerator<Buffer> {
+  const options = { maxBytes: RANGE_BYTES, minOneMessage: true, upperBoundOffset: endOffset }
+  for (let offset = startOffset; offset < endOffset;) {
+    const result = await new Promise<ReadResult>((resolve) => log.read(offset, options, resolve))
+    if (!result.ok) throw new Error(result.message)
+    try {
+      // Offsets may be skipped, as in a log that was compacted once.
+      if (result.sizeBytes === 0) return
+      yield* result.buffers
+    } finally {
+      releaseAll(result.blocks)
+    }
+    offset = result.nextOffset
+  }
+}
+
+async function listOffset(
+  peers: PeerPool,
+  brokerId: number,
+  { topicName: name, partition: partitionIndex, leaderEpoch }: Partition,
+  timestamp: number,
+): Promise<number | undefined> {
+  const topics = [{ name, partitions: [{ partitionIndex, currentLeaderEpoch: leaderEpoch, timestamp }] }]
+  const response = await peers.send(brokerId, LIST_OFFSETS, { replicaId: DEBUGGING_REPLICA_ID, topics })
+  const answer = response?.topics[0]?.partitions[0]
+  return answer?.errorCode === ErrorCode.NONE ? answer.offset : undefined
+}
