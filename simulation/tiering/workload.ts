@@ -74,12 +74,19 @@ export function fetchFrom(
     let nextOffset = offset
     for (const position of recordBatch.batchPositions(records)) {
       const baseOffset = recordBatch.baseOffset(records, position)
-      if (baseOffset > nextOffset) ledger.fail('reads skip nothing', `${what}, and went on at ${baseOffset}`)
+      if (baseOffset > nextOffset && !isGap(invariants, replica, nextOffset, baseOffset))
+        ledger.fail('reads skip nothing', `${what}, and went on at ${baseOffset}`)
       nextOffset = recordBatch.nextOffset(records, position)
     }
     invariants.sawCommitted(replica, records, `a fetch from broker ${brokerId}`)
     return nextOffset
   })
+}
+
+/** Whether the offsets lie in a Mirror's empty batches, which consumers are not sent. */
+function isGap(invariants: TieringInvariants, replica: Partition, fromOffset: number, toOffset: number): boolean {
+  const batches = invariants.reference(replica).between(fromOffset, toOffset)
+  return replica.entry.mirror !== undefined && batches.every(({ bytes }) => recordBatch.recordsCount(bytes, 0) === 0)
 }
 
 /** Asks for the timestamp of a stable batch. The answer must be the first retained batch that is as new. */
