@@ -50,6 +50,8 @@ import { ClientQuotas } from './quota/client-quotas.ts'
 import { AclAdmin } from './admin/users/acl-admin.ts'
 import { ScramAdmin } from './admin/users/scram-admin.ts'
 import { AccessControl, type AccessControlOptions } from './security/access-control.ts'
+import { ANONYMOUS } from './security/identity.ts'
+import { VISIBLE_TIMEOUT_MS } from './admin/admin-outcome.ts'
 import { QuotaAdmin } from './admin/quota-admin.ts'
 import { RequestMetrics } from './network/request-metrics.ts'
 import { RequestProcessor } from './network/request-processor.ts'
@@ -247,6 +249,8 @@ export class Broker {
     })
     this.groups = new GroupCoordinator({
       enableShares: () => SHARE_VERSION in this.features.levels || this.features.request(SHARE_VERSION),
+      remindLeaders: (...pending) =>
+        void this.loadShares().then((shares) => shares.remindLeaders(...pending), throwUncaught),
       metadata,
       isSuperseded,
       replicas: this.replicas,
@@ -469,17 +473,38 @@ export class Broker {
     return this.#lease?.contactAgeMs ?? 0
   }
 
-  /** Undefined until a share consumer has fetched from this broker. */
+  /** Undefined until a share consumer has fetched from this broker, or dead letters were pending. */
   get shares(): ShareManager | undefined {
     return this.#shares
   }
 
   loadShares(): Promise<ShareManager> {
     this.#loadingShares ??= import('./share/share-manager.ts').then(({ ShareManager }) => {
-      const { metadata, replicas, configs, groups } = this
+      const { metadata, replicas, configs, groups, access } = this
       return (this.#shares = new ShareManager({
         ...this.#dependencies,
         ...{ metadata, replicas, configs, groups },
+        mayWrite:
+          access &&
+          (({ alias, ...writer }, topicName) =>
+            access
+              .of({ ...ANONYMOUS, ...writer, alias: alias ?? undefined }, 'ShareAcknowledge')
+              .allows('Write', 'Topic', topicName)),
+        createTopic: async (name, configs) => {
+          const topic = {
+            name,
+            partitions: -1,
+            replicationFactor: -1,
+            assignments: undefined,
+            configs,
+            isAutoCreation: true,
+          }
+          const [outcome] = await this.topicAdmin.createTopics([topic], {
+            timeoutMs: VISIBLE_TIMEOUT_MS,
+            isValidateOnly: false,
+          })
+          return outcome?.errorMessage ?? undefined
+        },
         brokerId: this.#options.brokerId,
         listenerName: this.#options.interBrokerListener,
         config: () => configs.current,

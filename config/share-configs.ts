@@ -17,6 +17,14 @@ const MAX_LOCKS = "How far a share group's deliveries in one partition may run a
 const SESSION_TIMEOUT = 'Without a heartbeat for this long a member leaves its share group.'
 
 export const SHARE_BROKER_CONFIGS = {
+  'errors.deadletterqueue.auto.create.topics.enable': {
+    type: 'boolean',
+    defaultValue: 'false',
+    importance: 'medium',
+    update: 'cluster-wide',
+    documentation:
+      "Whether a share group's first dead letter creates its dead-letter topic, with the default partition count and replication factor.",
+  },
   'errors.deadletterqueue.topic.name.prefix': {
     type: 'string',
     defaultValue: 'dlq.',

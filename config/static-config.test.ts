@@ -51,6 +51,13 @@ describe('static broker configs', () => {
     assert.deepEqual([config, ignored.length, problems], [{}, 1, []])
   })
 
+  it('ignores an invalid value for the creation of dead-letter topics, as earlier releases did', () => {
+    const name = 'errors.deadletterqueue.auto.create.topics.enable'
+    assert.deepEqual(checkStaticConfig({ [name]: 'true' }), { config: { [name]: 'true' }, ignored: [], problems: [] })
+    const { config, ignored, problems } = checkStaticConfig({ [name]: 'yes' })
+    assert.deepEqual([config, ignored.length, problems], [{}, 1, []])
+  })
+
   it('lists ignored configs in one warning', () => {
     const { config, ignored } = checkStaticConfig({ 'node.id': '1', 'process.roles': 'broker', 'broker.id': '1' })
     assert.deepEqual(config, {})

@@ -92,11 +92,12 @@ export function listProblems(messages: readonly string[], separator: string): st
   return [...messages.slice(0, MAX_LISTED_PROBLEMS), ...(omitted > 0 ? [`and ${omitted} more`] : [])].join(separator)
 }
 
-/** Earlier releases ignored every `remote.*` config, so an invalid value of one is still not an error. */
+/** Earlier releases ignored every `remote.*` config and the creation of dead-letter topics, so an invalid value of one is still not an error. */
 function unsupportedSetting(name: string, text: string): UnsupportedConfig | undefined {
   if (!isBrokerConfigName(name)) return unsupportedConfig(name, text)
   try {
-    if (name.startsWith('remote.')) parseBrokerConfig(name, text)
+    if (name.startsWith('remote.') || name === 'errors.deadletterqueue.auto.create.topics.enable')
+      parseBrokerConfig(name, text)
     return undefined
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error

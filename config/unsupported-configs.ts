@@ -164,10 +164,6 @@ export const IGNORED: readonly ConfigGroup[] = [
     names: ['group.share.*'],
   },
   {
-    reason: 'brokers do not create dead-letter topics',
-    names: ['errors.deadletterqueue.auto.create.topics.enable'],
-  },
-  {
     reason: 'tiered storage is built in, and set under tieredStorage',
     names: ['remote.*', 'rsm.config.*', 'rlmm.config.*', 'follower.fetch.last.tiered.offset.enable'],
   },

@@ -1,4 +1,4 @@
-/** ReadShareGroupState, version 0: a partition's leader loads a share group's delivery state (KIP-932). For brokers only. */
+/** ReadShareGroupState, version 0: a partition's leader loads a share group's delivery state (KIP-932), or is reminded to (Q18). For brokers only. */
 import { defineApi, type ApiHandler } from '../network/api-handler.ts'
 import { readShareGroupStateApi } from '../protocol/messages/84-read-share-group-state.ts'
 import type { BrokerContext } from './support/broker-context.ts'
@@ -8,9 +8,13 @@ export function readShareGroupStateHandler(broker: BrokerContext): ApiHandler {
   return defineApi(readShareGroupStateApi, {
     isPipelined: true,
     isOfBroker: () => true,
-    handle: (request, context) => {
+    handle: async (request, context) => {
       requirePeer(context)
-      return broker.groups.readShareState(request)
+      if (!request.isReminder) return broker.groups.readShareState(request)
+      const shares = await broker.loadShares()
+      for (const { topicId, partitions } of request.topics)
+        for (const { partition } of partitions) shares.resumeDeadLetters(request.groupId, topicId, partition)
+      return {}
     },
     errorResponse: shareStateError,
   })

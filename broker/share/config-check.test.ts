@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { silentLogger } from '../../common/logger.ts'
-import { settle } from '../../common/testing/manual-time.ts'
+import { ManualTime, settle } from '../../common/testing/manual-time.ts'
 import { ConfigCheck, type ConfigCheckOptions } from './config-check.ts'
 
 describe("the check of a share group's config", () => {
@@ -13,7 +13,9 @@ describe("the check of a share group's config", () => {
       return reads.at(-1)?.promise
     }
     const store = { namespace: 'n', get } as unknown as ConfigCheckOptions['store']
-    return { reads, check: new ConfigCheck({ store, metadata: { groupConfig: () => cached }, logger: silentLogger }) }
+    const time = new ManualTime()
+    const metadata = { groupConfig: () => cached }
+    return { reads, time, check: new ConfigCheck({ store, metadata, clock: time, timers: time, logger: silentLogger }) }
   }
 
   it('compares the cache with the store', async () => {
@@ -30,6 +32,25 @@ describe("the check of a share group's config", () => {
       if (stored instanceof Error) reads[0]?.reject(stored)
       else reads[0]?.resolve(stored)
       assert.equal(await result, expected)
+    }
+  })
+
+  it('pauses after a read, for longer if the store is slow', async () => {
+    for (const [readMs, pauseMs] of [
+      [2, 40],
+      [300, 500],
+    ] as const) {
+      const { reads, time, check } = checkOf({})
+      const first = check.freshnessOf('g')
+      await settle()
+      await time.advance(readMs)
+      reads[0]?.resolve(undefined)
+      await first
+      void check.freshnessOf('g')
+      await time.advance(pauseMs - 1)
+      assert.equal(reads.length, 1)
+      await time.advance(1)
+      assert.equal(reads.length, 2)
     }
   })
 

@@ -4,12 +4,14 @@
  */
 import { releaseAll } from '../../common/block-pool.ts'
 import type { Clock } from '../../common/clock.ts'
+import type { Logger } from '../../common/logger.ts'
 import type { ShareGroupConfig } from '../../config/group-configs.ts'
 import type { BrokerConfig } from '../../config/resolve.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import type { PeerPool } from '../peers/peer-pool.ts'
 import { ErrorCode, errorInfo } from '../protocol/error-codes.ts'
 import { produceApi } from '../protocol/messages/00-produce.ts'
+import type { DeadLetterWriter } from '../protocol/messages/dead-letter-writer.ts'
 import { encodeBatch, type RecordToEncode } from '../protocol/records/encode-batch.ts'
 import { batchPositions, lastOffset, RECORD_BATCH_OVERHEAD } from '../protocol/records/record-batch.ts'
 import { RecordCursor } from '../protocol/records/record.ts'
@@ -17,15 +19,18 @@ import { RecordsError } from '../protocol/records/records-error.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { ReadResult } from '../storage/log/log-types.ts'
 import type { OffsetRange } from './acknowledgements.ts'
-import { isDeadLetterTopic } from './dead-letter-topic.ts'
-import type { AcquiredRange } from './delivery-state.ts'
-
-export type MayWrite = (topicName: string) => boolean
+import { isDeadLetterTopic, OPT_IN_CONFIG } from './dead-letter-topic.ts'
+import type { PendingRange } from './delivery-state.ts'
 
 export interface DeadLettersOptions {
   readonly metadata: MetadataCache
   readonly config: () => BrokerConfig
+  /** By the ACLs in force now. Undefined without security. */
+  readonly mayWrite: ((writer: DeadLetterWriter, topicName: string) => boolean) | undefined
+  /** With the broker's defaults. Resolves with the reason if it fails. */
+  readonly createTopic: (name: string, configs: Readonly<Record<string, string>>) => Promise<string | undefined>
   readonly clock: Clock
+  readonly logger: Logger
 }
 
 export interface LetterSource {
@@ -34,12 +39,12 @@ export interface LetterSource {
   /** The dead-letter topic. */
   readonly topicName: string
   readonly config: ShareGroupConfig
-  readonly mayWrite: MayWrite
+  readonly writer: DeadLetterWriter | null
 }
 
 export interface WrittenLetters {
-  /** The first of the records that were given; at least one. */
-  readonly finished: readonly OffsetRange[]
+  /** Of the records that were given, those below it are done; at least one is. */
+  readonly endOffset: number
   readonly letterCount: number
 }
 
@@ -69,61 +74,78 @@ export class DeadLetters {
   }
 
   /** Writes one batch of letters, and resolves once it is committed. Rejects with what a person has to fix, or a passing error. */
-  async write(source: LetterSource, ranges: readonly AcquiredRange[]): Promise<WrittenLetters> {
-    const { metadata, config, clock } = this.#options
-    const { replica, topicName } = source
-    const partition = replica.partition % this.#checkedPartitionCount(topicName, source)
+  async write(source: LetterSource, ranges: readonly PendingRange[]): Promise<WrittenLetters> {
+    const { metadata, config, clock, logger } = this.#options
+    const { groupId, replica, topicName } = source
+    const { copiesDeadLetters } = source.config
+    const partition = replica.partition % (await this.#checkedPartitionCount(source))
     const isLetter = isDeadLetterTopic(metadata, replica.topicName)
-    const { originals, endOffset } =
-      isLetter || source.config.copiesDeadLetters
-        ? await readOriginals(replica, ranges)
-        : { originals: undefined, endOffset: Infinity }
-    const maxBytes = Number(config().topic(metadata.topicConfig(topicName)).text('max.message.bytes'))
+    const read = isLetter || copiesDeadLetters ? await readOriginals(replica, ranges) : undefined
+    const topicConfig = config().topic(metadata.topicConfig(topicName))
+    const maxBytes = Number(topicConfig.text('max.message.bytes'))
+    const needsKeys = topicConfig.text('cleanup.policy').includes('compact')
     const letters: RecordToEncode[] = []
-    const finished: OffsetRange[] = []
-    let sizeBytes = RECORD_BATCH_OVERHEAD
-    for (const [offset, deliveryCount] of offsetsOf(ranges)) {
-      if (offset >= endOffset) break
-      const original = originals?.get(offset)
+    let [sizeBytes, endOffset, uncopiedCount] = [RECORD_BATCH_OVERHEAD, 0, 0]
+    for (const [offset, range] of offsetsOf(ranges)) {
+      if (offset >= (read?.endOffset ?? Infinity)) break
+      const original = read?.originals.get(offset)
       const path = isLetter ? [...(original?.path?.split(',') ?? []), replica.topicName] : []
       // The topic has this record already. Another letter could go round for ever (Q14).
       if (!path.includes(topicName)) {
         const bare = {
           timestamp: clock.wallMs(),
-          key: null,
-          value: null,
-          headers: headersOf(source, offset, deliveryCount, path),
+          // A compacted topic refuses a record without a key, and would take one without a value for a tombstone.
+          key: needsKeys ? `${groupId}:${replica.topicName}:${replica.partition}:${offset}` : null,
+          value: needsKeys ? '' : null,
+          headers: headersOf(source, offset, range, path),
         }
-        const copy = source.config.copiesDeadLetters ? { ...bare, ...original } : bare
-        const letter = RECORD_BATCH_OVERHEAD + maxSizeOf(copy) <= maxBytes ? copy : bare
+        const copy =
+          copiesDeadLetters &&
+          original &&
+          (original.key === null ? { ...bare, value: original.value ?? bare.value } : { ...bare, ...original })
+        const letter = copy && RECORD_BATCH_OVERHEAD + maxSizeOf(copy) <= maxBytes ? copy : bare
         sizeBytes += maxSizeOf(letter)
         if (letters.length > 0 && sizeBytes > Math.min(maxBytes, MAX_BATCH_BYTES)) break
         letters.push(letter)
+        if (copiesDeadLetters && letter === bare) uncopiedCount++
       }
-      finished.push({ firstOffset: offset, lastOffset: offset })
+      endOffset = offset + 1
     }
     if (letters.length > 0) await this.#produce(topicName, partition, encodeBatch({ records: letters }))
-    return { finished, letterCount: letters.length }
+    if (uncopiedCount > 0)
+      logger.warn(
+        { groupId, partition: replica.key, topic: topicName, count: uncopiedCount, endOffset },
+        "wrote dead letters without the records' keys and values, which were deleted, corrupt or too large; check the source topic's retention and the dead-letter topic's max.message.bytes",
+      )
+    return { endOffset, letterCount: letters.length }
   }
 
-  #checkedPartitionCount(topicName: string, { mayWrite }: LetterSource): number {
-    const { metadata, config } = this.#options
+  /** Creates the topic if the cluster allows that. */
+  async #checkedPartitionCount({ topicName, writer }: LetterSource): Promise<number> {
+    const { metadata, config, mayWrite, createTopic } = this.#options
     const prefix = config().get('errors.deadletterqueue.topic.name.prefix')
-    const count = metadata.topic(topicName)?.partitions.size ?? 0
     if (!topicName.startsWith(prefix))
       throw new Error(
         `dead-letter topic ${topicName} must start with "${prefix}"; change the group's errors.deadletterqueue.topic.name`,
       )
+    if (mayWrite !== undefined) {
+      if (writer === null)
+        throw new Error('no member is known whose ACLs could be checked; start a consumer of the group')
+      if (!mayWrite(writer, topicName))
+        throw new Error(
+          `User:${writer.user} may not write to dead-letter topic ${topicName}; grant the group's members Write on it`,
+        )
+    }
+    const mayCreate =
+      metadata.topic(topicName) === undefined && config().get('errors.deadletterqueue.auto.create.topics.enable')
+    const failure = mayCreate ? await createTopic(topicName, { [OPT_IN_CONFIG]: 'true' }) : undefined
+    const count = metadata.topic(topicName)?.partitions.size ?? 0
+    if (count === 0 && failure !== undefined)
+      throw new Error(`could not create dead-letter topic ${topicName}: ${failure}`)
     if (count === 0)
-      throw new Error(
-        `dead-letter topic ${topicName} does not exist; create it with errors.deadletterqueue.group.enable=true`,
-      )
+      throw new Error(`dead-letter topic ${topicName} does not exist; create it with ${OPT_IN_CONFIG}=true`)
     if (!isDeadLetterTopic(metadata, topicName))
-      throw new Error(
-        `topic ${topicName} does not accept dead letters; set errors.deadletterqueue.group.enable=true on it`,
-      )
-    if (!mayWrite(topicName))
-      throw new Error(`the group's members may not write to dead-letter topic ${topicName}; grant them Write on it`)
+      throw new Error(`topic ${topicName} does not accept dead letters; set ${OPT_IN_CONFIG}=true on it`)
     return count
   }
 
@@ -141,18 +163,17 @@ export class DeadLetters {
   }
 }
 
-function* offsetsOf(ranges: readonly AcquiredRange[]): Generator<[offset: number, deliveryCount: number], void> {
+function* offsetsOf(ranges: readonly PendingRange[]): Generator<[offset: number, range: PendingRange], void> {
   for (const range of ranges)
-    for (let offset = range.firstOffset; offset <= range.lastOffset; offset++) yield [offset, range.deliveryCount]
+    for (let offset = range.firstOffset; offset <= range.lastOffset; offset++) yield [offset, range]
 }
 
 function headersOf(
-  { groupId, replica, config }: LetterSource,
+  { groupId, replica }: LetterSource,
   offset: number,
-  deliveryCount: number,
+  { deliveryCount, isExhausted }: PendingRange,
   path: readonly string[],
 ) {
-  const isExhausted = deliveryCount >= config.deliveryCountLimit
   // The names and values are Kafka's.
   const headers = Object.entries({
     topic: replica.topicName,

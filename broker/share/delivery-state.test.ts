@@ -52,7 +52,7 @@ describe('the delivery state of a share partition', () => {
       state.changes().map(({ firstOffset, deliveryState }) => [firstOffset, deliveryState]),
       [
         [2, RecordState.Available],
-        [3, RecordState.Archived],
+        [3, RecordState.Archiving],
         [4, RecordState.Acknowledged],
       ],
     )
@@ -60,6 +60,8 @@ describe('the delivery state of a share partition', () => {
     commit()
     assert.equal(acquire('b', [0, 4]), '2-2x2')
     acknowledge('b', 0, 2, [Accept])
+    assert.equal(state.startOffset, 3)
+    state.archive({ firstOffset: 3, lastOffset: 3 })
     assert.deepEqual([state.startOffset, state.changes()], [5, []])
   })
 
@@ -117,6 +119,35 @@ describe('the delivery state of a share partition', () => {
     assert.equal(acquire('b', [0, 149]), '0-0x2')
   })
 
+  it('passes a bounded number of ranges that wait for the metadata store', () => {
+    const { state, acquire, acknowledge } = setUp({ partitionMaxRecordLocks: 100 })
+    state.awaitsConfig = true
+    for (let offset = 0; offset < 5000 && acquire('a', [offset, offset + 1]) !== ''; offset += 2)
+      acknowledge('a', offset, offset + 1, [Reject, Accept])
+    assert.deepEqual([state.startOffset, state.endOffset], [0, 2100])
+  })
+
+  it('knows why it gave a record up, and goes by the count after a load', () => {
+    const stored = { deliveryState: RecordState.Archiving }
+    const { state, acquire, acknowledge } = setUp({ deliveryCountLimit: 2 }, [
+      { ...stored, firstOffset: 0, lastOffset: 0, deliveryCount: 1 },
+      { ...stored, firstOffset: 1, lastOffset: 1, deliveryCount: 2 },
+      { firstOffset: 2, lastOffset: 4, deliveryCount: 1, deliveryState: RecordState.Available },
+    ])
+    acquire('a', [2, 4])
+    acknowledge('a', 2, 3, [Reject, Release])
+    state.expire(0, 'a')
+    assert.deepEqual(
+      state.pending().map(({ lastOffset, isExhausted }) => [lastOffset, isExhausted]),
+      [
+        [0, false],
+        [1, true],
+        [2, false],
+        [4, true],
+      ],
+    )
+  })
+
   it('bounds the span inside a batch, and does not count holes', () => {
     const { state, acquire } = setUp()
     acquire('a', [0, 0])
@@ -172,6 +203,7 @@ describe('the delivery state of a share partition', () => {
           if (type !== Renew) Object.assign(record, { owner: '', isFinished: type !== Release || record.count === 5 })
         }
         if (pick(2) === 0) commit()
+        for (const range of state.pending()) state.archive(range)
         const firstOpen = records.findIndex(({ isFinished }) => !isFinished)
         assert.equal(state.startOffset, firstOpen < 0 ? records.length : firstOpen, `seed ${seed}`)
       }

@@ -12,7 +12,7 @@ import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import { AcknowledgeType, sizeOf, type Acknowledgement, type OffsetRange } from './acknowledgements.ts'
 import type { ShareCounts } from './share-view.ts'
 
-/** Kafka's numbers. Archiving: the dead letter is not committed yet. */
+/** Kafka's numbers. Archiving: given up, but the dead letter, if the group wants one, is not committed yet. */
 export const RecordState = { Available: 0, Acquired: 1, Acknowledged: 2, Archiving: 3, Archived: 4 } as const
 
 export interface AcquiredRange extends OffsetRange {
@@ -23,6 +23,11 @@ export interface StateBatch extends AcquiredRange {
   readonly deliveryState: number
 }
 
+export interface PendingRange extends AcquiredRange {
+  /** The records reached the delivery limit. Otherwise a member rejected them. */
+  readonly isExhausted: boolean
+}
+
 interface Range {
   firstOffset: number
   lastOffset: number
@@ -31,6 +36,8 @@ interface Range {
   /** The member that holds the lock, and until when; empty and 0 unless Acquired. */
   owner: string
   deadlineMs: number
+  /** False unless Archiving. */
+  isExhausted: boolean
   /** Of the last change that has to be stored. */
   version: number
 }
@@ -44,15 +51,22 @@ export interface Demand {
   acquiredCount: number
 }
 
-type DeliveryConfig = Omit<ShareGroupConfig, 'autoOffsetReset' | 'isReadCommitted' | 'copiesDeadLetters'>
+type DeliveryConfig = Omit<
+  ShareGroupConfig,
+  'autoOffsetReset' | 'isReadCommitted' | 'deadLetterTopic' | 'copiesDeadLetters'
+>
 
 /** Holds even inside a batch, so that the state fits one record. */
 const MAX_SPAN = 20_000
+/** How many ranges before the span may wait for the metadata store. They have to fit the same record. */
+const MAX_WAITING_RANGES = 2000
 
 export class DeliveryState {
   version = 0
   /** The changes up to this version are stored. */
   committedVersion = 0
+  /** Archiving records wait only for the metadata store, so those at the start do not hold up delivery (Q15). */
+  awaitsConfig = false
   #startOffset: number
   readonly #ranges: Range[] = []
   readonly #config: () => DeliveryConfig
@@ -63,12 +77,7 @@ export class DeliveryState {
     this.#startOffset = startOffset
     this.#config = config
     this.#counts = counts
-    for (const batch of batches) {
-      this.#update(batch, (range) => {
-        range.deliveryState = batch.deliveryState
-        range.deliveryCount = batch.deliveryCount
-      })
-    }
+    this.merge(startOffset, batches)
   }
 
   get startOffset(): number {
@@ -91,9 +100,9 @@ export class DeliveryState {
     return this.#ranges.reduce((min, { owner, deadlineMs }) => (owner ? Math.min(min, deadlineMs) : min), Infinity)
   }
 
-  /** Copies of the ranges in this state. */
-  all(deliveryState: number): StateBatch[] {
-    return this.#ranges.filter((range) => range.deliveryState === deliveryState).map((range) => ({ ...range }))
+  /** Copies of the Archiving ranges. */
+  pending(): PendingRange[] {
+    return this.#ranges.filter((range) => range.deliveryState === RecordState.Archiving).map((range) => ({ ...range }))
   }
 
   countOf(deliveryState: number): number {
@@ -103,6 +112,28 @@ export class DeliveryState {
   /** All that differs from the committed version, besides the start offset. */
   changes(): StateBatch[] {
     return this.#ranges.filter(({ version }) => version > this.committedVersion).map((range) => ({ ...range }))
+  }
+
+  /** Takes over what the stored state knows in addition. Locks stay on the records that it has not finished (Q17). */
+  merge(startOffset: number, batches: readonly StateBatch[]): void {
+    const passed = {
+      firstOffset: 0,
+      lastOffset: startOffset - 1,
+      deliveryState: RecordState.Archived,
+      deliveryCount: 0,
+    }
+    for (const batch of [passed, ...batches]) {
+      this.#update(batch, (range) => {
+        range.deliveryCount = Math.max(range.deliveryCount, batch.deliveryCount)
+        const { deliveryState } = batch
+        if (isFinished(range) || deliveryState === RecordState.Available || deliveryState === range.deliveryState)
+          return
+        // As in Kafka, the cause is not stored.
+        const isExhausted =
+          deliveryState === RecordState.Archiving && batch.deliveryCount >= this.#config().deliveryCountLimit
+        Object.assign(range, { deliveryState, owner: '', deadlineMs: 0, isExhausted })
+      })
+    }
   }
 
   /** Locks what it may of one record batch, and appends that to `acquired`. */
@@ -168,7 +199,7 @@ export class DeliveryState {
             break
           case AcknowledgeType.Reject:
             counts.rejected += sizeOf(range)
-            this.#giveUp(range)
+            this.#move(range, RecordState.Archiving)
             break
           case AcknowledgeType.Renew:
             counts.renewed += sizeOf(range)
@@ -198,8 +229,13 @@ export class DeliveryState {
   /** What counts toward the lock limit (Q8). Offsets that never had a record to deliver don't. */
   get #span(): number {
     let span = 0
-    for (const range of this.#ranges)
-      if (range.deliveryCount > 0 || range.deliveryState !== RecordState.Archived) span += sizeOf(range)
+    let waitingCount = this.awaitsConfig ? MAX_WAITING_RANGES : 0
+    for (const range of this.#ranges) {
+      if (range.deliveryState === RecordState.Available || range.deliveryState === RecordState.Acquired)
+        waitingCount = 0
+      if (waitingCount > 0) waitingCount--
+      else if (range.deliveryCount > 0 || range.deliveryState !== RecordState.Archived) span += sizeOf(range)
+    }
     return span
   }
 
@@ -244,17 +280,15 @@ export class DeliveryState {
       return
     }
     this.#counts.exhausted += sizeOf(range)
-    this.#giveUp(range)
-  }
-
-  #giveUp(range: Range): void {
-    this.#move(range, this.#config().deadLetterTopic === undefined ? RecordState.Archived : RecordState.Archiving)
+    this.#move(range, RecordState.Archiving)
+    range.isExhausted = true
   }
 
   #move(range: Range, deliveryState: number): void {
     range.deliveryState = deliveryState
     range.owner = ''
     range.deadlineMs = 0
+    range.isExhausted = false
     range.version = ++this.version
   }
 
@@ -304,7 +338,16 @@ export class DeliveryState {
 
 function undelivered(firstOffset: number, lastOffset: number): Range {
   const deliveryState = RecordState.Available
-  return { firstOffset, lastOffset, deliveryState, deliveryCount: 0, owner: '', deadlineMs: 0, version: 0 }
+  return {
+    firstOffset,
+    lastOffset,
+    deliveryState,
+    deliveryCount: 0,
+    owner: '',
+    deadlineMs: 0,
+    isExhausted: false,
+    version: 0,
+  }
 }
 
 function clamped({ firstOffset, lastOffset, deliveryCount }: Range, bounds: OffsetRange): AcquiredRange {
@@ -320,6 +363,7 @@ function isAlike(a: Range, b: Range): boolean {
     a.deliveryState === b.deliveryState &&
     a.deliveryCount === b.deliveryCount &&
     a.owner === b.owner &&
+    a.isExhausted === b.isExhausted &&
     a.deadlineMs === b.deadlineMs
   )
 }

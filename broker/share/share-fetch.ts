@@ -3,6 +3,7 @@
  * partitions that acquires records, so no lock runs while a response is held back.
  */
 import type { Releasable } from '../../common/block-pool.ts'
+import type { Clock } from '../../common/clock.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import type { ReadBudget, ReadGrant } from '../replication/fetch/read-budget.ts'
@@ -28,38 +29,45 @@ export interface ShareFetchResult {
   sizeBytes: number
 }
 
+export interface ShareFetchDependencies {
+  readonly budget: ReadBudget
+  readonly clock: Clock
+  readonly timers: Timers
+}
+
+/** How often a fetch whose time is over checks that the records for which it still waits are there. */
+const OVERTIME_CHECK_MS = 100
+
 export class ShareFetch implements ShareReader {
   readonly #session: ShareSession
   readonly #params: ShareFetchParams
-  readonly #budget: ReadBudget
+  readonly #dependencies: ShareFetchDependencies
   readonly #done: (result: ShareFetchResult) => void
   readonly #result: ShareFetchResult = { partitions: new Map(), held: [], sizeBytes: 0 }
   #timer: TimerHandle | undefined
   #isExpired: boolean
+  /** Since when there are records for it. */
+  #readyMs: number | undefined
   #state: 'waiting' | 'reading' | 'woken' | 'done' = 'waiting'
 
   /** Calls `done` once, maybe before `start` returns. */
   constructor(
     session: ShareSession,
     params: ShareFetchParams,
-    budget: ReadBudget,
+    dependencies: ShareFetchDependencies,
     done: (result: ShareFetchResult) => void,
   ) {
     this.#session = session
     this.#params = params
-    this.#budget = budget
+    this.#dependencies = dependencies
     this.#done = done
     this.#isExpired = params.maxWaitMs <= 0
   }
 
-  start(timers: Timers): void {
+  start(): void {
     this.#session.fetch = this
     this.wake()
-    if (this.#state === 'done' || this.#isExpired) return
-    this.#timer = timers.schedule(this.#params.maxWaitMs, () => {
-      this.#isExpired = true
-      this.wake()
-    })
+    if (this.#state !== 'done' && !this.#isExpired) this.#expireIn(this.#params.maxWaitMs)
   }
 
   wake(): void {
@@ -82,11 +90,28 @@ export class ShareFetch implements ShareReader {
         availableBytes += bytes
       }
     }
-    if (ready.length === 0 || (availableBytes < minBytes && !this.#isExpired)) this.#endPass()
+    if (ready.length === 0 || (availableBytes < minBytes && !this.#isExpired)) {
+      this.#readyMs = undefined
+      this.#endPass()
+      return
+    }
+    const { budget, clock } = this.#dependencies
+    const readyMs = (this.#readyMs ??= clock.monotonicMs())
+    const confirmed = ready.filter(({ share }) => share?.confirmLeadership(readyMs))
+    // The first in line is waited for, even beyond `maxWaitMs`. Otherwise a slow member might never get its records (Q16).
+    if (confirmed[0] !== ready[0]) this.#endPass(true)
     else {
       const demand = { memberId: this.#session.memberId, isStrict, remainingCount: maxRecords, acquiredCount: 0 }
-      this.#read(ready.values(), demand, this.#budget.grant(maxBytes))
+      this.#read(confirmed.values(), demand, budget.grant(maxBytes))
     }
+  }
+
+  #expireIn(delayMs: number): void {
+    this.#timer?.cancel()
+    this.#timer = this.#dependencies.timers.schedule(delayMs, () => {
+      this.#isExpired = true
+      this.wake()
+    })
   }
 
   #read(ready: Iterator<SessionPartition, undefined>, demand: Demand, grant: ReadGrant): void {
@@ -116,14 +141,15 @@ export class ShareFetch implements ShareReader {
     this.#endPass()
   }
 
-  #endPass(): void {
+  #endPass(awaitsLease = false): void {
     const session = this.#session
     const { partitions, sizeBytes } = this.#result
     const hasMoved = partitions.values().some((result) => result === ErrorCode.NOT_LEADER_OR_FOLLOWER)
-    const isOver = this.#isExpired || session.isClosed || session.fetch !== this
+    const isOver = (this.#isExpired && !awaitsLease) || session.isClosed || session.fetch !== this
     if (sizeBytes === 0 && !isOver && !hasMoved && partitions.size < session.size) {
       const isWoken = this.#state === 'woken'
       this.#state = 'waiting'
+      if (this.#isExpired) this.#expireIn(OVERTIME_CHECK_MS)
       if (isWoken) this.wake()
       return
     }

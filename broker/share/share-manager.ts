@@ -1,17 +1,19 @@
-/** The share sessions of a broker and the share partitions that it leads. Loaded with the first share request. */
+/** The share sessions of a broker and the share partitions that it leads. Loaded with the first share request, or for pending dead letters. */
 import type { Timers } from '../../common/timers.ts'
 import { ConfigError } from '../../config/config-def.ts'
 import { shareGroupConfig, type ShareGroupConfig } from '../../config/group-configs.ts'
 import type { LiveConfig } from '../../config/live-config.ts'
+import { NO_LEADER } from '../../crds/types/partition-slice.ts'
 import { PeerPool, type PeerPoolOptions } from '../peers/peer-pool.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
+import type { DeadLetterWriter } from '../protocol/messages/dead-letter-writer.ts'
 import type { ClientSignal } from '../replication/fetch/client-signal.ts'
 import { PartitionMap } from '../replication/fetch/partition-map.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
 import { parseAcknowledgements, type AcknowledgementBatch } from './acknowledgements.ts'
 import { ConfigCheck, type ConfigCheckOptions } from './config-check.ts'
-import { DeadLetters, type DeadLettersOptions, type MayWrite } from './dead-letters.ts'
+import { DeadLetters, type DeadLettersOptions } from './dead-letters.ts'
 import { RecordState } from './delivery-state.ts'
 import { ShareFetch, type ShareFetchParams, type ShareFetchResult } from './share-fetch.ts'
 import { SharePartition } from './share-partition.ts'
@@ -29,7 +31,8 @@ export interface ShareManagerOptions extends PeerPoolOptions, StateStoreOptions,
 /** What the client of a request may do. */
 export interface TopicAccess {
   readonly mayRead: (topicName: string) => boolean
-  readonly mayWrite: MayWrite
+  /** Null without security. */
+  readonly writer: DeadLetterWriter | null
 }
 
 export interface AcknowledgeResult {
@@ -165,7 +168,7 @@ export class ShareManager {
       const share = this.#partitions.get(groupId)?.get(topicId, partition)?.share
       if (share === undefined) return { errorCode: ErrorCode.UNKNOWN_TOPIC_OR_PARTITION }
       const committed = share.acknowledge(memberId, acknowledgements)
-      share.mayWrite = access.mayWrite
+      share.writer = access.writer
       return { errorCode: await committed }
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
@@ -174,11 +177,33 @@ export class ShareManager {
   }
 
   fetch(session: ShareSession, params: Omit<ShareFetchParams, 'find'>, access: TopicAccess): Promise<ShareFetchResult> {
-    const { replicas, timers } = this.#options
+    const { replicas, clock, timers } = this.#options
     const find = (wanted: SessionPartition): SharePartition | number => this.#find(session, wanted, access)
     return new Promise((resolve) => {
-      new ShareFetch(session, { ...params, find }, replicas.readBudget, resolve).start(timers)
+      new ShareFetch(session, { ...params, find }, { budget: replicas.readBudget, clock, timers }, resolve).start()
     })
+  }
+
+  /** As the group's coordinator (Q18). */
+  remindLeaders(groupId: string, partitions: readonly Omit<SessionPartition, 'share'>[]): void {
+    const { metadata, brokerId } = this.#options
+    const byLeader = Map.groupBy(
+      partitions,
+      ({ topicId, partition }) =>
+        metadata.partition(metadata.topicNameById(topicId) ?? '', partition)?.leader ?? NO_LEADER,
+    )
+    for (const [leaderId, led] of byLeader) {
+      if (leaderId !== brokerId) this.#store.remind(leaderId, groupId, led)
+      else for (const { topicId, partition } of led) this.resumeDeadLetters(groupId, topicId, partition)
+    }
+  }
+
+  /** Loads the partition if this broker leads it. It stays loaded until its dead letters are written (Q18). */
+  resumeDeadLetters(groupId: string, topicId: string, partition: number): void {
+    if (this.#partitions.get(groupId)?.get(topicId, partition)?.share !== undefined) return
+    const replica = this.#findLeader(topicId, partition, { mayRead: () => true })
+    const config = this.configOf(groupId)
+    if (typeof replica !== 'number' && config !== undefined) this.#load(groupId, replica, config)?.loadWithoutReader()
   }
 
   /** Stores nothing more: the next leader redelivers what members hold. */
@@ -199,7 +224,7 @@ export class ShareManager {
     found.session.close()
   }
 
-  #findLeader(topicId: string, partition: number, access: TopicAccess): Partition | number {
+  #findLeader(topicId: string, partition: number, access: Pick<TopicAccess, 'mayRead'>): Partition | number {
     const { metadata, replicas } = this.#options
     const topicName = metadata.topicNameById(topicId)
     if (topicName === undefined) return ErrorCode.UNKNOWN_TOPIC_ID
@@ -226,7 +251,7 @@ export class ShareManager {
       if (wanted.share === undefined) return ErrorCode.UNKNOWN_SERVER_ERROR
       wanted.share.addReader(session)
     }
-    wanted.share.mayWrite = access.mayWrite
+    wanted.share.writer = access.writer
     return wanted.share
   }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { silentLogger } from '../../common/logger.ts'
 import { ManualTime, settle } from '../../common/testing/manual-time.ts'
+import { sleep } from '../../common/timers.ts'
 import type { ShareGroupConfig } from '../../config/group-configs.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import { encodeBatch, type EncodeBatchOptions } from '../protocol/records/encode-batch.ts'
@@ -41,7 +42,8 @@ class World {
     estimateBytesBetween: (start: number, end: number) => 100 * (end - start),
   }
   readonly replica = {
-    ...{ log: this.log, isLeader: true, leaderEpoch: 1, isEndOffsetKnown: true, stats: { bytesOut: 0 } },
+    ...{ entry: { replicas: [0, 1] } },
+    ...{ log: this.log, isLeader: true, leaderEpoch: 0, isEndOffsetKnown: true, stats: { bytesOut: 0 } },
     ...{ addReader: () => undefined, removeReader: () => undefined },
     get highWatermark(): number {
       return this.log.highWatermark
@@ -52,34 +54,43 @@ class World {
   readResult: ReadResult | undefined
   readCount = 0
   writeError: number = ErrorCode.NONE
+  writeDelayMs = 0
+  /** What the coordinator has. Writes do not change it. */
+  stored: StoredState
+  /** The last one that it was told. */
+  storedLeaderEpoch = -1
   refusesLetters = false
   readonly warnings: unknown[] = []
   config: ShareGroupConfig
   /** Undefined: the store does not answer. */
   freshness: ConfigFreshness | undefined = 'current'
-  checkCount = 0
 
   constructor(changes: Partial<ShareGroupConfig> = {}, startOffset = 0, stateBatches: StateBatch[] = []) {
     this.config = testShareConfig(changes)
+    this.stored = { stateEpoch: 1, startOffset, stateBatches, deadLetterWriter: null }
     const logger = { ...silentLogger, warn: (_fields: unknown, message?: string) => void this.warnings.push(message) }
     this.share = new SharePartition({
       ...{ groupId: 'g', counts: this.counts, clock: this.time, timers: this.time, logger },
       replica: this.replica as unknown as Partition,
       config: () => this.config,
-      checkConfig: () => {
-        this.checkCount++
-        return this.freshness ? Promise.resolve(this.freshness) : Promise.withResolvers<never>().promise
-      },
+      checkConfig: () => (this.freshness ? Promise.resolve(this.freshness) : Promise.withResolvers<never>().promise),
       store: {
-        read: () => Promise.resolve({ stateEpoch: 1, startOffset, stateBatches }),
-        write: (_groupId, _replica, _epoch, state) => {
+        read: (_groupId, { leaderEpoch }) => {
+          this.storedLeaderEpoch = leaderEpoch
+          return Promise.resolve(this.stored)
+        },
+        write: async (_groupId, _replica, leaderEpoch, state) => {
+          if (this.writeDelayMs > 0) await sleep(this.time, this.writeDelayMs)
+          if (leaderEpoch < this.storedLeaderEpoch) return ErrorCode.FENCED_LEADER_EPOCH
           if (this.writeError === ErrorCode.NONE) this.writes.push(state)
-          return Promise.resolve(this.writeError)
+          return this.writeError
         },
       },
       deadLetters: {
-        write: (_source, finished) =>
-          this.refusesLetters ? Promise.reject(new Error('refused')) : Promise.resolve({ finished, letterCount: 1 }),
+        write: (_source, [first]) =>
+          this.refusesLetters || first === undefined
+            ? Promise.reject(new Error('refused'))
+            : Promise.resolve({ endOffset: first.firstOffset + 1, letterCount: 1 }),
       },
       onClosed: () => undefined,
     })
@@ -112,7 +123,7 @@ class World {
     new ShareFetch(
       this.session(memberId),
       { ...defaults, find: () => this.share, ...params },
-      this.budget,
+      { budget: this.budget, clock: this.time, timers: this.time },
       (result) => {
         const [read] = result.partitions.values()
         if (typeof read !== 'object') outcome.push(read === undefined ? 'none' : `error ${read}`)
@@ -122,7 +133,7 @@ class World {
           )
         for (const held of result.held) held.release()
       },
-    ).start(this.time)
+    ).start()
     return outcome
   }
 
@@ -132,8 +143,13 @@ class World {
     return outcome.join()
   }
 
-  acknowledge(offset: number, type: number): Promise<number> {
-    return Promise.resolve(this.share.acknowledge('a', [{ firstOffset: offset, lastOffset: offset, type }]))
+  acknowledge(firstOffset: number, type: number, lastOffset = firstOffset): Promise<number> {
+    return Promise.resolve(this.share.acknowledge('a', [{ firstOffset, lastOffset, type }]))
+  }
+
+  leadIn(leaderEpoch: number): void {
+    this.replica.leaderEpoch = leaderEpoch
+    this.share.partitionChanged()
   }
 }
 
@@ -182,13 +198,13 @@ describe('a share partition', () => {
     assert.equal(await world.fetch('b'), 'none')
   })
 
-  it('acquires nothing if the leader epoch or the session ends during the read', async () => {
+  it('acquires nothing if the leadership or the session ends during the read', async () => {
     for (const hasMoved of [true, false]) {
       const world = new World()
       world.append(1)
       await settle()
       const outcome = world.start('a')
-      if (hasMoved) world.replica.leaderEpoch++
+      if (hasMoved) world.replica.isLeader = false
       else world.session('a').close()
       world.share.partitionChanged()
       await world.time.advance(100)
@@ -317,15 +333,130 @@ describe('a share partition', () => {
     assert.equal(await world.fetch('a'), 'none')
   })
 
-  it('runs a started group while the store fails or hangs, and asks only at the load', async () => {
+  it('runs a started group while the store fails or hangs, past rejections that wait for it', async () => {
     for (const freshness of ['unknown', undefined] as const) {
-      const world = new World()
+      const world = new World({ partitionMaxRecordLocks: 100 })
       world.freshness = freshness
-      world.append(1)
+      world.append(200)
       await world.time.advance(1000)
-      assert.equal(await world.fetch('a'), '0-0x1')
+      assert.equal(await world.fetch('a'), '0-99x1')
       assert.equal(await world.acknowledge(0, Reject), ErrorCode.NONE)
-      assert.deepEqual([world.writes.at(-1)?.startOffset, world.checkCount], [1, 1])
+      assert.equal(await world.acknowledge(1, Accept, 99), ErrorCode.NONE)
+      assert.deepEqual([await world.fetch('a'), world.writes.at(-1)?.startOffset], ['100-199x1', 0])
+    }
+  })
+
+  it('writes the dead letter of a record that is rejected before the config arrives', async () => {
+    for (const deadLetterTopic of [undefined, 'dlq.old']) {
+      const world = new World({ deadLetterTopic })
+      world.append(3)
+      await world.fetch('a')
+      world.freshness = 'stale'
+      assert.equal(await world.acknowledge(0, Reject, 2), ErrorCode.NONE)
+      await world.time.advance(200)
+      assert.equal(world.counts.deadLettered, 0)
+      world.config = testShareConfig({ deadLetterTopic: 'dlq.a' })
+      world.freshness = 'current'
+      await world.time.advance(1000)
+      assert.deepEqual([world.writes.at(-1)?.startOffset, world.counts.deadLettered], [3, 3])
+    }
+  })
+
+  it('archives a rejected record silently in a group without a dead-letter topic', async () => {
+    const world = new World()
+    world.append(1)
+    await world.fetch('a')
+    await world.acknowledge(0, Reject)
+    await settle()
+    assert.deepEqual([world.writes.at(-1)?.startOffset, world.warnings], [1, []])
+  })
+
+  it('stops at the lock limit while dead letters are refused', async () => {
+    const world = new World({ deadLetterTopic: 'dlq.a', partitionMaxRecordLocks: 100 })
+    world.refusesLetters = true
+    world.append(200)
+    await world.fetch('a')
+    await world.acknowledge(0, Reject, 99)
+    const outcome = world.start('a', { maxWaitMs: 30_000 })
+    await world.time.advance(30_000)
+    assert.deepEqual(outcome, ['none'])
+  })
+
+  it('keeps locks, and a write that is under way, when it goes on leading in a new epoch', async () => {
+    const world = new World()
+    world.append(2)
+    await world.fetch('a')
+    world.writeDelayMs = 10
+    const first = world.acknowledge(0, Accept)
+    await settle()
+    world.leadIn(1)
+    const second = world.acknowledge(1, Accept)
+    await world.time.advance(200)
+    assert.deepEqual([await first, await second, world.storedLeaderEpoch], [ErrorCode.NONE, ErrorCode.NONE, 1])
+    assert.deepEqual([await world.fetch('b'), world.writes.at(-1)?.startOffset], ['none', 2])
+  })
+
+  it('takes over what a leader that it never heard of has finished, once that lease has ended', async () => {
+    const world = new World()
+    world.append(6)
+    await world.fetch('a', { maxRecords: 2 })
+    const stateBatches = [
+      { firstOffset: 2, lastOffset: 2, deliveryCount: 1, deliveryState: RecordState.Acknowledged },
+      { firstOffset: 3, lastOffset: 3, deliveryCount: 1, deliveryState: RecordState.Available },
+    ]
+    world.stored = { ...world.stored, startOffset: 1, stateBatches }
+    world.leadIn(2)
+    const outcome = world.start('b', { maxWaitMs: 1000 })
+    await world.time.advance(500)
+    assert.deepEqual(outcome, [])
+    await world.time.advance(100)
+    assert.deepEqual([outcome, await world.acknowledge(1, Accept)], [['3-3x2', '4-5x1'], ErrorCode.NONE])
+  })
+
+  it('closes if a new leader epoch finds another state epoch', async () => {
+    const world = new World()
+    await settle()
+    world.stored = { ...world.stored, stateEpoch: 2 }
+    world.leadIn(1)
+    await settle()
+    assert.ok(world.share.isClosed)
+  })
+
+  it('delivers nothing after its lease once a successor has loaded the state', async () => {
+    const world = new World()
+    await world.time.advance(500)
+    world.storedLeaderEpoch = 1
+    world.append(1)
+    assert.deepEqual([await world.fetch('a'), world.share.isClosed], ['none', true])
+  })
+
+  it('writes for its lease only if it has records to deliver, and may have a successor', async () => {
+    const world = new World()
+    await world.time.advance(10_000)
+    assert.deepEqual([await world.fetch('a'), world.writes.length], ['none', 0])
+    world.append(3)
+    const one = { maxRecords: 1 }
+    assert.deepEqual(
+      [await world.fetch('a', one), await world.fetch('a', one), world.writes.length],
+      ['0-0x1', '1-1x1', 1],
+    )
+    await world.time.advance(10_000)
+    world.replica.entry.replicas = [0]
+    assert.deepEqual([await world.fetch('a'), world.writes.length], ['2-2x1', 1])
+  })
+
+  it('serves a fetch that may not wait, even if a write takes longer than a lease, and ends it if the write fails', async () => {
+    for (const [writeError, expected] of [
+      [ErrorCode.NONE, '0-0x1'],
+      [ErrorCode.NOT_COORDINATOR, 'none'],
+    ] as const) {
+      const world = new World()
+      await world.time.advance(1000)
+      Object.assign(world, { writeError, writeDelayMs: 2000 })
+      world.append(1)
+      const outcome = world.start('a', { maxWaitMs: 0 })
+      await world.time.advance(2200)
+      assert.deepEqual(outcome, [expected])
     }
   })
 })

@@ -1,9 +1,9 @@
 /**
- * One share group on one partition that this broker leads, for one leader epoch and one state epoch: loads the delivery state,
+ * One share group on one partition that this broker leads, for one state epoch: loads the delivery state,
  * stores its changes, reads records for members, and runs out their locks.
  *
  * It closes when it is fenced, when the leadership ends, or when no session uses it and nothing is left to do (Q5).
- * One read, and one write of dead letters, run at a time.
+ * One read runs at a time.
  */
 import { backoffMs } from '../../common/backoff.ts'
 import { releaseAll, type Releasable } from '../../common/block-pool.ts'
@@ -14,15 +14,17 @@ import type { TimerHandle, Timers } from '../../common/timers.ts'
 import { within } from '../../common/within.ts'
 import type { ShareGroupConfig } from '../../config/group-configs.ts'
 import { ErrorCode, errorInfo } from '../protocol/error-codes.ts'
+import type { DeadLetterWriter } from '../protocol/messages/dead-letter-writer.ts'
 import type { Partition, ReadWaiter } from '../replication/partition.ts'
 import type { CommittedReadCallback } from '../storage/log/committed-read.ts'
-import { AcknowledgeType, sizeOf, type Acknowledgement } from './acknowledgements.ts'
+import { AcknowledgeType, type Acknowledgement } from './acknowledgements.ts'
 import { acquireBatches, type Acquisition } from './acquire-batches.ts'
+import { Archiver } from './archiver.ts'
 import type { ConfigFreshness } from './config-check.ts'
-import type { DeadLetters, MayWrite, WrittenLetters } from './dead-letters.ts'
-import { DeliveryState, RecordState, type AcquiredRange, type Demand } from './delivery-state.ts'
+import type { DeadLetters } from './dead-letters.ts'
+import { DeliveryState, RecordState, type Demand } from './delivery-state.ts'
 import type { ShareCounts } from './share-view.ts'
-import { isFencing, type StateStore } from './state-store.ts'
+import { isFencing, type StateStore, type StoredState } from './state-store.ts'
 
 export interface SharePartitionOptions {
   readonly groupId: string
@@ -57,11 +59,14 @@ interface CommitWaiter {
 
 /** Long enough for a coordinator's failover, and shorter than the shortest default lock. */
 const COMMIT_TIMEOUT_MS = 10_000
-/** How long the load of a started group waits for the metadata store. */
+/** How long a leader may deliver after it sent a write that was committed (Q16). */
+const LEASE_MS = 500
+/** Allows for clocks that run at different rates. */
+const PREDECESSOR_WAIT_MS = 1.1 * LEASE_MS
+/** How long a step that can do without the metadata store waits for it. */
 const CONFIG_CHECK_TIMEOUT_MS = 1000
 const FIRST_RETRY_MS = 50
 const MAX_RETRY_MS = 1000
-const MAX_DEAD_LETTER_RETRY_MS = 10_000
 /** After a read that found nothing, unless the log changes first. */
 const READ_PAUSE_MS = 500
 const MIN_READ_BYTES = 16 * 1024
@@ -69,15 +74,18 @@ const MIN_READ_BYTES = 16 * 1024
 const MAX_WRITES_IN_FLIGHT = 8
 
 export class SharePartition implements ReadWaiter {
-  /** Whether the member that used the partition last may write to a topic. Dead letters are written on its behalf. */
-  mayWrite: MayWrite = () => false
+  /** The member that used the partition last. Dead letters are written on its behalf. Null without security, or if unknown. */
+  writer: DeadLetterWriter | null = null
   readonly #options: SharePartitionOptions
-  readonly #leaderEpoch: number
   /** The one that was served longest ago comes first. */
   readonly #readers = new Set<ShareReader>()
   readonly #waiters = new Set<CommitWaiter>()
   #state: DeliveryState | undefined
+  #archiver: Archiver | undefined
   #stateEpoch = -1
+  /** In which the state was read last. */
+  #leaderEpoch = -1
+  #leaseEndMs = -Infinity
   /** Where `latest` starts: a wait for the metadata store skips no records. */
   #firstEndOffset: number | undefined
   /** Nothing is delivered before this version is committed. */
@@ -87,8 +95,9 @@ export class SharePartition implements ReadWaiter {
   #writesInFlight = 0
   #failedWrites = 0
   #isClosed = false
+  #isLoading = false
+  #loadsWithoutReader = false
   #isReading = false
-  #isWritingLetters = false
   #isUpdateDue = false
   #readPause: TimerHandle | undefined
   #expiry: { readonly deadlineMs: number; readonly timer: TimerHandle } | undefined
@@ -97,7 +106,6 @@ export class SharePartition implements ReadWaiter {
 
   constructor(options: SharePartitionOptions) {
     this.#options = options
-    this.#leaderEpoch = options.replica.leaderEpoch
     options.replica.addReader(this, false)
     void this.#load()
   }
@@ -118,7 +126,8 @@ export class SharePartition implements ReadWaiter {
   /** About how many bytes a read could acquire from now. Exact if 0. */
   availableBytes(isEstimateNeeded = false): number {
     const state = this.#state
-    if (state === undefined || this.isClosed || this.#isReading || this.#readPause !== undefined) return 0
+    if (state === undefined || this.isClosed || this.#isLoading) return 0
+    if (this.#isReading || this.#readPause !== undefined) return 0
     // While changes can't be stored, new deliveries would only be repeated later.
     if (state.committedVersion < this.#readyVersion || this.#failedWrites > 0) return 0
     const { log } = this.replica
@@ -126,6 +135,27 @@ export class SharePartition implements ReadWaiter {
     const endOffset = this.#options.config().isReadCommitted ? log.lastStableOffset : log.highWatermark
     if (nextOffset >= endOffset) return 0
     return isEstimateNeeded ? Math.max(1, log.estimateBytesBetween(nextOffset, endOffset)) : 1
+  }
+
+  /**
+   * Whether no successor can have finished a record by `atMs` (Q16). If that is not known, a write finds out, and the readers are
+   * woken. Needs {@link availableBytes}.
+   */
+  confirmLeadership(atMs: number): boolean {
+    if (atMs < this.#leaseEndMs || this.replica.entry.replicas.length === 1) return true
+    const state = this.#state as DeliveryState
+    if (state.version === state.committedVersion) {
+      state.version++
+      this.#changed()
+    }
+    return false
+  }
+
+  /** For a new partition that no member has asked for: makes one attempt to load it, for its pending dead letters (Q18). */
+  loadWithoutReader(): void {
+    this.#loadsWithoutReader = true
+    // Any member comes after the read, and may follow a reset (Q5).
+    this.#addedReaderCount++
   }
 
   /** A new member may follow a reset, so the state epoch is checked before anything more is delivered (Q5). */
@@ -142,7 +172,7 @@ export class SharePartition implements ReadWaiter {
   }
 
   /**
-   * Reads, then acquires from the state as it is by then (Q6). Needs {@link availableBytes}. Calls `done` once, maybe before it
+   * Reads, then acquires from the state as it is by then (Q6). Needs {@link confirmLeadership}. Calls `done` once, maybe before it
    * returns, with an error code if nothing was acquired; that is NONE unless the member should hear of it.
    */
   read(
@@ -213,7 +243,8 @@ export class SharePartition implements ReadWaiter {
   }
 
   partitionChanged(): void {
-    if (!this.replica.isLeader || this.replica.leaderEpoch !== this.#leaderEpoch) this.close()
+    if (!this.replica.isLeader) this.close()
+    else if (!this.#isLoading && this.replica.leaderEpoch !== this.#leaderEpoch) void this.#load()
     this.#readPause?.cancel()
     this.#readPause = undefined
     this.#changed()
@@ -231,43 +262,86 @@ export class SharePartition implements ReadWaiter {
     })
   }
 
+  /** Runs again whenever this broker goes on leading in a new epoch. Meanwhile nothing is delivered or written (Q17). */
   async #load(): Promise<void> {
-    for (let attempt = 0; !this.isClosed; attempt++) {
+    this.#isLoading = true
+    for (let failures = 0; !this.isClosed && this.#leaderEpoch !== this.replica.leaderEpoch;) {
       const errorCode = await this.#tryLoad()
-      if (errorCode === ErrorCode.NONE) return
+      this.#loadsWithoutReader = false
+      this.#changed()
       // The coordinator may have yet to initialize the partition. Until then, members get no records (Q12).
-      if (errorCode === ErrorCode.FENCED_LEADER_EPOCH) this.close()
-      else await this.#sleep(backoffMs(attempt, FIRST_RETRY_MS, MAX_RETRY_MS))
+      if (this.#state === undefined ? errorCode === ErrorCode.FENCED_LEADER_EPOCH : isFencing(errorCode)) this.close()
+      else if (errorCode !== ErrorCode.NONE) await this.#sleep(backoffMs(failures++, FIRST_RETRY_MS, MAX_RETRY_MS))
     }
+    this.#isLoading = false
+    this.#changed()
   }
 
   async #tryLoad(): Promise<number> {
-    const { groupId, replica, store, config, counts } = this.#options
+    const { groupId, replica, store, clock } = this.#options
+    const { leaderEpoch } = replica
+    const sentMs = clock.monotonicMs()
     const stored = await store.read(groupId, replica)
     if (typeof stored === 'number') return stored
-    const isNew = stored.startOffset < 0
-    if (isNew && replica.isEndOffsetKnown) this.#firstEndOffset ??= replica.highWatermark
-    if (!(await this.#mayLoad(isNew))) return ErrorCode.OFFSET_NOT_AVAILABLE
-    const startOffset = isNew ? await this.#initialOffset() : stored.startOffset
-    if (startOffset === undefined) return ErrorCode.OFFSET_NOT_AVAILABLE
-    this.#stateEpoch = stored.stateEpoch
-    this.#state = new DeliveryState(startOffset, stored.stateBatches, config, counts)
-    // The next leader must not choose a start again (Q4). A second reader may have followed a reset during the load (Q5).
-    if (isNew || this.#addedReaderCount > 1) this.#readyVersion = ++this.#state.version
-    this.#changed()
+    // Another broker may have led in the epochs between, and deliver until its lease ends (Q16).
+    if (leaderEpoch > this.#leaderEpoch + 1 && stored.startOffset >= 0) await this.#sleep(PREDECESSOR_WAIT_MS)
+    if (this.#state === undefined) {
+      if (!(await this.#start(stored))) return ErrorCode.OFFSET_NOT_AVAILABLE
+    } else if (stored.stateEpoch === this.#stateEpoch) this.#state.merge(stored.startOffset, stored.stateBatches)
+    else return ErrorCode.FENCED_STATE_EPOCH
+    this.writer ??= stored.deadLetterWriter
+    this.#leaderEpoch = leaderEpoch
+    this.#renewLease(sentMs)
     return ErrorCode.NONE
   }
 
-  /** Only a first start needs the metadata store, but no load goes on with a config that is known to be stale (Q15). */
-  async #mayLoad(isNew: boolean): Promise<boolean> {
+  /** Creates the state, unless the config or the first start offset is not known yet. */
+  async #start(stored: StoredState): Promise<boolean> {
+    const { replica, config, counts } = this.#options
+    const isNew = stored.startOffset < 0
+    // A group starts with a member's fetch.
+    if (isNew && this.#readers.size === 0) return false
+    if (isNew && replica.isEndOffsetKnown) this.#firstEndOffset ??= replica.highWatermark
+    if (!(await this.#isConfigUsable(isNew))) return false
+    const startOffset = isNew ? await this.#initialOffset() : stored.startOffset
+    if (startOffset === undefined) return false
+    this.#stateEpoch = stored.stateEpoch
+    this.#state = new DeliveryState(startOffset, stored.stateBatches, config, counts)
+    this.#archiver = this.#archiverOf(this.#state)
+    // The next leader must not choose a start again (Q4). A second reader may have followed a reset during the load (Q5).
+    if (isNew || this.#addedReaderCount > 1) this.#readyVersion = ++this.#state.version
+    return true
+  }
+
+  /** Only some steps need an answer of the metadata store, but none goes on with a config that is known to be stale (Q15). */
+  async #isConfigUsable(needsAnswer: boolean): Promise<boolean> {
     const { checkConfig, timers } = this.#options
-    const freshness = await (isNew ? checkConfig() : within(timers, CONFIG_CHECK_TIMEOUT_MS, checkConfig()))
+    const freshness = await (needsAnswer ? checkConfig() : within(timers, CONFIG_CHECK_TIMEOUT_MS, checkConfig()))
     if (freshness === 'stale')
       this.#warn(
-        "share delivery is paused: this broker's cached group config is stale or invalid; if this lasts, check the GroupConfig and the broker's connection to the metadata store",
+        "a share partition is waiting: this broker's cached group config is stale or invalid. If this lasts, check the GroupConfig and the broker's connection to the metadata store",
         {},
       )
-    return isNew ? freshness === 'current' : freshness !== 'stale'
+    return needsAnswer ? freshness === 'current' : freshness !== 'stale'
+  }
+
+  #archiverOf(state: DeliveryState): Archiver {
+    const { groupId, replica, config, counts, deadLetters } = this.#options
+    return new Archiver(state, {
+      ...{ config, counts },
+      isClosed: () => this.isClosed,
+      isConfigUsable: (needsAnswer) => this.#isConfigUsable(needsAnswer),
+      committed: () => this.#committed(state),
+      changed: () => this.#changed(),
+      write: (topicName, ranges) =>
+        deadLetters.write({ groupId, replica, topicName, config: config(), writer: this.writer }, ranges),
+      sleep: (delayMs) => this.#sleep(delayMs),
+      warn: (message, fields) => this.#warn(message, fields),
+    })
+  }
+
+  #renewLease(sentMs: number): void {
+    this.#leaseEndMs = Math.max(this.#leaseEndMs, sentMs + LEASE_MS)
   }
 
   /** Undefined if it can't be told yet. */
@@ -302,8 +376,9 @@ export class SharePartition implements ReadWaiter {
     const state = this.#state
     if (this.isClosed) return
     if (state !== undefined) {
-      if (state.version > this.#sentVersion && this.#writesInFlight < MAX_WRITES_IN_FLIGHT) void this.#write(state)
-      if (!this.#isWritingLetters && state.countOf(RecordState.Archiving) > 0) void this.#writeLetters(state)
+      const mayWrite = !this.#isLoading && this.#writesInFlight < MAX_WRITES_IN_FLIGHT
+      if (mayWrite && state.version > this.#sentVersion) void this.#write(state)
+      this.#archiver?.start()
       this.#scheduleExpiry(state.nextDeadlineMs)
     }
     if (this.#readers.size === 0 && this.#isIdle) this.close()
@@ -315,23 +390,28 @@ export class SharePartition implements ReadWaiter {
 
   get #isIdle(): boolean {
     const state = this.#state
-    if (state === undefined) return true
-    return state.version === state.committedVersion && state.nextDeadlineMs === Infinity && !this.#isWritingLetters
+    if (state === undefined) return !this.#loadsWithoutReader
+    return state.version === state.committedVersion && state.nextDeadlineMs === Infinity && !this.#archiver?.isRunning
   }
 
   /** Each write carries all that is not committed, so it does not matter which earlier ones arrived (Q2). */
   async #write(state: DeliveryState): Promise<void> {
-    const { groupId, replica, store } = this.#options
+    const { groupId, replica, store, clock } = this.#options
     const { version, startOffset } = state
+    const [leaderEpoch, sentMs] = [this.#leaderEpoch, clock.monotonicMs()]
     this.#sentVersion = version
     this.#writesInFlight++
-    const changes = { stateEpoch: this.#stateEpoch, startOffset, stateBatches: state.changes() }
-    const errorCode = await store.write(groupId, replica, this.#leaderEpoch, changes)
+    const deadLetterWriter = state.countOf(RecordState.Archiving) > 0 ? this.writer : null
+    const changes = { stateEpoch: this.#stateEpoch, startOffset, stateBatches: state.changes(), deadLetterWriter }
+    const errorCode = await store.write(groupId, replica, leaderEpoch, changes)
+    // This broker's own read in a later epoch may have overtaken the write.
+    const isOvertaken = errorCode === ErrorCode.FENCED_LEADER_EPOCH && leaderEpoch !== replica.leaderEpoch
     if (errorCode === ErrorCode.NONE) {
+      this.#renewLease(sentMs)
       this.#failedWrites = 0
       state.committedVersion = Math.max(state.committedVersion, version)
       for (const waiter of this.#waiters) if (waiter.version <= version) waiter.resolve(ErrorCode.NONE)
-    } else if (isFencing(errorCode)) this.close()
+    } else if (isFencing(errorCode) && !isOvertaken) this.close()
     else if (version > state.committedVersion) {
       const delayMs = backoffMs(this.#failedWrites++, FIRST_RETRY_MS, MAX_RETRY_MS)
       if (delayMs === MAX_RETRY_MS)
@@ -360,48 +440,6 @@ export class SharePartition implements ReadWaiter {
       const timer = this.#options.timers.schedule(COMMIT_TIMEOUT_MS, () => resolve(ErrorCode.COORDINATOR_NOT_AVAILABLE))
       this.#waiters.add(waiter)
     })
-  }
-
-  /** A record is Archiving in the stored state before its letter is written, and Archived only afterwards (Q13). */
-  async #writeLetters(state: DeliveryState): Promise<void> {
-    const { counts } = this.#options
-    this.#isWritingLetters = true
-    for (let failures = 0; !this.isClosed;) {
-      const ranges = state.all(RecordState.Archiving)
-      if (ranges.length === 0) break
-      if ((await this.#committed(state)) !== ErrorCode.NONE) continue
-      try {
-        const { finished, letterCount } = await this.#writeOrGiveUp(ranges)
-        for (const range of finished) state.archive(range)
-        counts.deadLettered += letterCount
-        failures = 0
-      } catch (error) {
-        this.#warn('could not write dead letters; retrying', { err: error })
-        await this.#sleep(backoffMs(failures++, FIRST_RETRY_MS, MAX_DEAD_LETTER_RETRY_MS))
-        // An empty write finds out whether the group was reset or deleted meanwhile.
-        state.version++
-      }
-      this.#changed()
-    }
-    this.#isWritingLetters = false
-  }
-
-  /** Letters are given up only if the metadata store confirms that the group has no dead-letter topic (Q15). */
-  async #writeOrGiveUp(ranges: readonly AcquiredRange[]): Promise<WrittenLetters> {
-    const { groupId, replica, config, checkConfig, deadLetters } = this.#options
-    if (config().deadLetterTopic === undefined && (await checkConfig()) !== 'current')
-      throw new Error(
-        "the metadata store has not confirmed the group's dead-letter configs; check this broker's connection to it",
-      )
-    const topicName = config().deadLetterTopic
-    if (topicName !== undefined)
-      return deadLetters.write({ groupId, replica, topicName, config: config(), mayWrite: this.mayWrite }, ranges)
-    this.#warn('archiving records without their dead letters: errors.deadletterqueue.topic.name was removed', {
-      count: ranges.reduce((sum, range) => sum + sizeOf(range), 0),
-      firstOffset: ranges[0]?.firstOffset,
-      lastOffset: ranges.at(-1)?.lastOffset,
-    })
-    return { finished: ranges, letterCount: 0 }
   }
 
   #scheduleExpiry(deadlineMs: number): void {

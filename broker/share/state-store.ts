@@ -4,6 +4,7 @@ import type { PeerPool } from '../peers/peer-pool.ts'
 import { ErrorCode, errorCodeOf } from '../protocol/error-codes.ts'
 import { readShareGroupStateApi } from '../protocol/messages/84-read-share-group-state.ts'
 import { writeShareGroupStateApi } from '../protocol/messages/85-write-share-group-state.ts'
+import type { DeadLetterWriter } from '../protocol/messages/dead-letter-writer.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { StateBatch } from './delivery-state.ts'
 
@@ -17,6 +18,7 @@ export interface StoredState {
   /** -1 until a leader has written one. */
   readonly startOffset: number
   readonly stateBatches: readonly StateBatch[]
+  readonly deadLetterWriter: DeadLetterWriter | null
 }
 
 const READ = { ...readShareGroupStateApi, apiVersion: 0 }
@@ -38,7 +40,8 @@ export class StateStore {
     const { topicId, partition, leaderEpoch, log, epochStartOffset } = replica
     const earlier = log.recentEpochs(REPORTED_EPOCHS).filter(({ epoch }) => epoch < leaderEpoch)
     const leaderEpochs = [...earlier, { epoch: leaderEpoch, startOffset: epochStartOffset }]
-    const request = { groupId, topics: [{ topicId, partitions: [{ partition, leaderEpoch, leaderEpochs }] }] }
+    const topics = [{ topicId, partitions: [{ partition, leaderEpoch, leaderEpochs }] }]
+    const request = { groupId, isReminder: false, topics }
     const result = await this.#ask(
       groupId,
       () => this.#options.groups.readShareState(request),
@@ -59,6 +62,15 @@ export class StateStore {
       (brokerId) => this.#pool.send(brokerId, WRITE, request),
     )
     return typeof result === 'number' ? result : ErrorCode.NONE
+  }
+
+  /** For a coordinator: asks a leader to load these partitions (Q18). A 0.3.0 broker takes it for a read, which epoch -1 fences. */
+  remind(leaderId: number, groupId: string, partitions: readonly { topicId: string; partition: number }[]): void {
+    const topics = partitions.map(({ topicId, partition }) => ({
+      topicId,
+      partitions: [{ partition, leaderEpoch: -1 }],
+    }))
+    void this.#pool.send(leaderId, READ, { groupId, isReminder: true, topics })
   }
 
   /** The result for the request's one partition, or an error code. */

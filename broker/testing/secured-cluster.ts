@@ -35,12 +35,13 @@ export function connectionOf(user: string): TestConnection {
   return connection
 }
 
-export async function startSecuredCluster(): Promise<SecuredCluster> {
+export async function startSecuredCluster(disk?: TestCluster['disk']): Promise<SecuredCluster> {
   const verifiers = new MemoryVerifierStore()
   const audit: Record<string, string>[] = []
   const writeAuditLine = (line: string): number => audit.push(JSON.parse(line) as Record<string, string>)
   const cluster = await TestCluster.start({
     config: { 'offsets.topic.num.partitions': '1' },
+    ...(disk && { disk }),
     security: { authorization: 'Enforce', superUsers: ['User:admin'], verifiers, writeAuditLine },
   })
   cluster.connection.identity = connectionOf('admin').identity

@@ -110,7 +110,8 @@ describe('delivery to share groups', () => {
     const records = responses[0]?.partitions[0]?.records ?? Buffer.alloc(0)
     return [...batchPositions(records)]
       .flatMap((position) => decodeRecords(records, position))
-      .map(({ value, headers }) => ({
+      .map(({ key, value, headers }) => ({
+        ...(key !== null && String(key) !== 'k' && { key: String(key) }),
         value: value?.toString(),
         ...Object.fromEntries(
           headers.map((header) => [header.key.replace('__dlq.errors.', ''), header.value?.toString()]),
@@ -246,16 +247,19 @@ describe('delivery to share groups', () => {
       'share.delivery.count.limit': '2',
     })
     await startGroup('t', to('dlq.a'))
-    await produce('t', ['rejected', 'fine', 'x'.repeat(500)])
+    await produce('t', ['rejected', 'fine', 'x'.repeat(500), 'late'])
     const a = member('a')
     await a.fetch()
-    await a.acknowledge(0, [Reject, Accept, Release])
+    await a.acknowledge(0, [Reject, Accept, Release, Release])
     await a.fetch()
-    a.connection.close()
+    await a.acknowledge(3, [Reject])
     await until(() => viewOf('t')?.counts.deadLettered === 2)
+    a.connection.close()
+    await until(() => viewOf('t')?.counts.deadLettered === 3)
     const common = { topic: 't', partition: '0', group: 'g' }
     assert.deepEqual(await lettersIn('dlq.a'), [
       { ...common, value: 'rejected', offset: '0', 'delivery.count': '1', message: 'Offset rejected by client.' },
+      { ...common, value: 'late', offset: '3', 'delivery.count': '2', message: 'Offset rejected by client.' },
       {
         ...common,
         value: undefined,
@@ -278,10 +282,43 @@ describe('delivery to share groups', () => {
       (await lettersIn('dlq.b')).map(({ value, path }) => [value, path]),
       [['rejected', 'dlq.a']],
     )
-    assert.equal((await lettersIn('dlq.a')).length, 2)
+    assert.equal((await lettersIn('dlq.a')).length, 3)
   })
 
-  it('counts pending dead letters after a restart, and writes them once a member fetches', async () => {
+  it('creates the dead-letter topic if the cluster allows it', async () => {
+    cluster = await TestCluster.start({
+      config: { ...CONFIG, 'errors.deadletterqueue.auto.create.topics.enable': 'true' },
+    })
+    await createTopic('t')
+    await startGroup('t', { 'errors.deadletterqueue.topic.name': 'dlq.a' })
+    await produce('t', ['a'])
+    const a = member('a')
+    await a.fetch()
+    await a.acknowledge(0, [Reject])
+    await until(() => viewOf('t')?.counts.deadLettered === 1)
+    assert.equal((await lettersIn('dlq.a'))[0]?.['offset'], '0')
+  })
+
+  it('gives a dead letter the key and value that a compacted topic needs', async () => {
+    cluster = await TestCluster.start({ config: CONFIG })
+    await createTopic('t')
+    await createTopic('dlq.a', { configs: { ...DEAD_LETTER_TOPIC.configs, 'cleanup.policy': 'compact' } })
+    await startGroup('t', { 'errors.deadletterqueue.topic.name': 'dlq.a' })
+    await produce('t', ['a', 'b'])
+    const a = member('a')
+    await a.fetch()
+    await a.acknowledge(0, [Reject, Reject])
+    await until(() => viewOf('t')?.counts.deadLettered === 2)
+    assert.deepEqual(
+      (await lettersIn('dlq.a')).map(({ key, value }) => [key, value]),
+      [
+        ['g:t:0:0', ''],
+        ['g:t:0:1', ''],
+      ],
+    )
+  })
+
+  it('counts pending dead letters after a restart, and writes them without a member', async () => {
     cluster = await TestCluster.start({ config: CONFIG })
     await createTopic('t')
     await startGroup('t', { 'errors.deadletterqueue.topic.name': 'dlq.a' })
@@ -293,9 +330,34 @@ describe('delivery to share groups', () => {
     cluster = await TestCluster.start({ config: CONFIG, disk: cluster.disk })
     await until(() => pendingLettersOf('g') === 2)
     await createTopic('dlq.a', DEAD_LETTER_TOPIC)
-    await member('b').fetch({ maxWaitMs: 0 })
     await until(() => pendingLettersOf('g') === 0)
     assert.equal((await lettersIn('dlq.a')).length, 2)
+  })
+
+  it('writes a pending dead letter after a restart by the ACLs of the member that rejected the record', async () => {
+    let world = await startSecuredCluster()
+    cluster = world.cluster
+    await createTopic('t')
+    await createTopic('dlq.a', DEAD_LETTER_TOPIC)
+    await startGroup('t', { 'errors.deadletterqueue.topic.name': 'dlq.a' })
+    await produce('t', ['a'])
+    // The test network has no replication listener, so the broker's own Produce is anonymous.
+    await world.grant([
+      {},
+      { resourceType: 'Group', name: 'g' },
+      { principal: 'ANONYMOUS', name: 'dlq.a', operation: 'Write' },
+    ])
+    const a = member('a', 't', connectionOf('app'))
+    await a.fetch()
+    assert.equal(await a.acknowledge(0, [Reject]), NONE)
+    await cluster.close()
+    world = await startSecuredCluster(cluster.disk)
+    cluster = world.cluster
+    await until(() => world.audit.some(({ outcome, principal }) => outcome === 'Denied' && principal === 'User:app'))
+    assert.deepEqual(await lettersIn('dlq.a'), [])
+    await world.grant([{ name: 'dlq.a', operation: 'Write' }])
+    await until(() => pendingLettersOf('g') === 0)
+    assert.equal((await lettersIn('dlq.a')).length, 1)
   })
 
   it("checks the member's ACLs on every request, and before it writes a dead letter", async () => {

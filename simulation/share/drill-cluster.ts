@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
 import { electLeadersApi } from '../../broker/protocol/messages/43-elect-leaders.ts'
 import { alterPartitionReassignmentsApi } from '../../broker/protocol/messages/45-alter-partition-reassignments.ts'
+import { ConfigResourceType } from '../../broker/admin/config-resources.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import { Admin } from '../admin.ts'
 import type { BrokerNode } from '../broker-node.ts'
@@ -10,6 +11,7 @@ import type { SimClient } from '../client.ts'
 import { valueOf, type TopicPartition } from '../invariants.ts'
 import type { InterceptedRequest } from '../network.ts'
 import { produce } from '../transactions/apis.ts'
+import { alterConfigs } from './apis.ts'
 import type { GroupPlan, ShareContext } from './context.ts'
 import { deadLetterPlan } from './dead-letters.ts'
 import { SimShareGroup } from './group.ts'
@@ -106,9 +108,29 @@ export class DrillCluster {
     return member
   }
 
-  /** The offsets that one fetch from the leader acquires. */
-  async fetch(member: SimMember, options?: FetchOptions): Promise<number[]> {
-    return [...((await member.fetch(this.leaderId, [this.at], options))?.[0]?.values.keys() ?? [])]
+  /** The offsets that one fetch acquires. It outlasts a new leader's wait for its predecessor (Q16). */
+  async fetch(member: SimMember, options?: FetchOptions, brokerId = this.leaderId): Promise<number[]> {
+    const [acquired] = (await member.fetch(brokerId, [this.at], { maxWaitMs: 1500, ...options })) ?? []
+    return [...(acquired?.values.keys() ?? [])]
+  }
+
+  /** Through the coordinator. Empty: none. */
+  async setDeadLetterTopic(value: string): Promise<void> {
+    const configs = [{ name: 'errors.deadletterqueue.topic.name', value }]
+    const resources = [{ resourceType: ConfigResourceType.Group, resourceName: this.group.plan.groupId, configs }]
+    const { brokerId } = this.coordinator
+    const errorCode = await this.client.call(
+      brokerId,
+      alterConfigs,
+      { resources },
+      ({ responses }) => responses[0]?.errorCode,
+    )
+    assert.equal(errorCode, ErrorCode.NONE)
+  }
+
+  async reassign(...nodes: BrokerNode[]): Promise<void> {
+    const partitions = [{ partitionIndex: 0, replicas: nodes.map(({ brokerId }) => brokerId) }]
+    await this.client.call(this.coordinator.brokerId, REASSIGN, { topics: [{ name: QUEUE, partitions }] }, () => true)
   }
 
   acknowledge(
@@ -143,10 +165,7 @@ export class DrillCluster {
   /** Has the follower elected, while the first leader lives on. */
   async electFollower(): Promise<void> {
     const { client, follower, leader, coordinator } = this
-    const partitions = [
-      { partitionIndex: 0, replicas: [follower, leader, coordinator].map(({ brokerId }) => brokerId) },
-    ]
-    await client.call(coordinator.brokerId, REASSIGN, { topics: [{ name: QUEUE, partitions }] }, () => true)
+    await this.reassign(follower, leader, coordinator)
     while (this.leaderId !== follower.brokerId) {
       await client.call(
         coordinator.brokerId,

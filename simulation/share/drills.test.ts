@@ -10,6 +10,9 @@ const ACROSS_BROKERS: readonly ShareDrill[] = [
   'earlyFailover',
   'resetBehindSession',
   'lostDeadLetter',
+  'deposedDelivery',
+  'removedFollower',
+  'orphanedDeadLetter',
   'heldFeatures',
   'uncleanElection',
 ]

@@ -8,7 +8,7 @@ import { AcknowledgeType } from '../../broker/share/acknowledgements.ts'
 import { HOLD_FEATURES_ANNOTATION } from '../../crds/rules/features.ts'
 import { clusterStateRef } from '../../crds/types/cluster-state.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
-import type { ShareContext } from './context.ts'
+import { DEAD_LETTERS, type ShareContext } from './context.ts'
 import { readDeadLetters } from './dead-letters.ts'
 import { DrillCluster, type DrillOptions } from './drill-cluster.ts'
 import type { SimShareGroup } from './group.ts'
@@ -38,8 +38,11 @@ const DRILLS = {
     cluster.leader.storeLink.isCut = true
     await cluster.electFollower()
     const second = await cluster.join()
-    assert.deepEqual(await cluster.fetch(second), [0])
+    const fetched = cluster.fetch(second)
+    // The successor has loaded the state, and waits for the lease to end.
+    await cluster.client.sleep(400)
     await cluster.acknowledge(first, Accept, [0], cluster.leader.brokerId)
+    assert.deepEqual(await fetched, [0])
     await succeeds(cluster.acknowledge(second, Release, [0]))
     await succeeds(cluster.acknowledge(second, Accept, await cluster.fetch(second)))
     cluster.leader.storeLink.isCut = false
@@ -71,7 +74,8 @@ const DRILLS = {
   async earlyFailover(cluster) {
     const member = await cluster.join()
     void cluster.intercept(WRITE, true)
-    await cluster.fetch(member)
+    // The load's lease outlasts this fetch.
+    await cluster.fetch(member, { maxWaitMs: 100 })
     await cluster.produce(2)
     await cluster.fetch(member)
     await cluster.failOver()
@@ -156,6 +160,59 @@ const DRILLS = {
     await succeeds(cluster.acknowledge(member, Reject, [0]))
     await cluster.client.sleep(500)
     await cluster.failOver()
+  },
+
+  /** Q15: a record is rejected just after the group got its dead-letter topic, of which the leader has not heard. */
+  async lateConfig(cluster) {
+    await cluster.setDeadLetterTopic('')
+    await cluster.client.sleep(1000)
+    const member = await holder(cluster, 1)
+    cluster.leader.storeLink.isCut = true
+    await cluster.setDeadLetterTopic(DEAD_LETTERS)
+    await succeeds(cluster.acknowledge(member, Reject, [0]))
+    await cluster.client.sleep(1500)
+    cluster.leader.storeLink.isCut = false
+  },
+
+  /** Q16: a leader that has not heard of its successor, and has just renewed its lease, is asked for a finished record. */
+  async deposedDelivery(cluster) {
+    const { brokerId, storeLink } = cluster.leader
+    await cluster.produce(2)
+    const [first, second] = [await cluster.join(), await cluster.join()]
+    assert.deepEqual(await cluster.fetch(first, { isStrict: true, maxRecords: 1 }), [0])
+    // The follower learns the high watermark.
+    await cluster.client.sleep(1000)
+    storeLink.isCut = true
+    await cluster.electFollower()
+    await succeeds(cluster.acknowledge(first, Accept, [0], brokerId))
+    assert.deepEqual(await cluster.fetch(second), [1])
+    await succeeds(cluster.acknowledge(second, Accept, [1]))
+    await cluster.client.sleep(1)
+    await cluster.fetch(first, {}, brokerId)
+    storeLink.isCut = false
+  },
+
+  /** Q17: a reassignment raises the leader epoch under a member's locks. The next leader must keep what is accepted afterwards. */
+  async removedFollower(cluster) {
+    const member = await holder(cluster, 2)
+    await cluster.reassign(cluster.leader, cluster.follower)
+    await cluster.client.untilSeen(() => cluster.leader.broker?.metadata.partition('queue', 0)?.replicas.length === 2)
+    await succeeds(cluster.acknowledge(member, Accept, [0, 1]))
+    await cluster.produce(1)
+    assert.deepEqual(await cluster.fetch(member), [2])
+    await succeeds(cluster.acknowledge(member, Accept, [2]))
+    await cluster.failOver()
+  },
+
+  /** Q18: a dead letter is pending at a failover, and no member fetches from the next leader. */
+  async orphanedDeadLetter(cluster) {
+    const member = await holder(cluster, 1)
+    void cluster.intercept('ProduceRequest', true)
+    await succeeds(cluster.acknowledge(member, Reject, [0]))
+    member.client.process.kill()
+    await cluster.failOver()
+    await cluster.client.sleep(10_000)
+    assert.deepEqual([...(await readDeadLetters(cluster.client)).keys()], ['drill 0 0'])
   },
 
   /** No share group is stored while features are held, so a rollback stays possible. */

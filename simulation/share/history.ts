@@ -10,17 +10,12 @@ export interface Session {
   conflict?: string
 }
 
-/** Who answered a request. */
-export interface Leader {
-  /** Names one process in one leader epoch; undefined if that changed during the request. */
-  readonly term: string | undefined
-  readonly leastEpoch: number
-  readonly greatestEpoch: number
-}
+/** Who answered a request: one process in one leader epoch. Undefined if that changed during the request. */
+export type Term = string | undefined
 
 export interface Delivery {
   readonly session: Session
-  readonly leader: Leader
+  readonly term: Term
   readonly deliveryCount: number
   /** When the fetch was sent. */
   readonly askedAtMs: number
@@ -37,7 +32,8 @@ interface Progress {
   readonly deliveries: Map<number, Delivery & { isHeld: boolean }>
   /** A member that had the record asked to accept it. */
   readonly maybeAccepted: Set<number>
-  readonly finished: Map<number, { readonly atMs: number; readonly leaderEpoch: number }>
+  /** When a member heard that its acceptance or rejection had succeeded. */
+  readonly finished: Map<number, number>
   startOffset: number
   /** Offsets that the start offset passed without an acceptance, with the end of the dead letters at that time. */
   readonly passed: Map<number, number>
@@ -47,7 +43,7 @@ interface Progress {
 const LOCK_MARGIN = 0.98
 
 export class ShareHistory {
-  readonly counts = { delivered: 0, finished: 0, stale: 0 }
+  readonly counts = { delivered: 0, finished: 0 }
   readonly #plan: GroupPlan
   readonly #ledger: Ledger
   readonly #current = new Map<string, Progress>()
@@ -61,19 +57,16 @@ export class ShareHistory {
   /** `value` is undefined where the batch has no record. */
   delivered(at: TopicPartition, offset: number, value: string | undefined, delivery: Delivery, nowMs: number): void {
     const progress = this.#progressOf(at)
-    const { leader, deliveryCount, askedAtMs } = delivery
+    const { term, deliveryCount, askedAtMs } = delivery
     const name = this.#name(at, offset)
     this.counts.delivered++
     if (!progress.isStartKnown) progress.firstOffset = Math.min(progress.firstOffset, offset)
     if (value !== undefined) this.#checkValue(at, offset, value)
-    const finished = progress.finished.get(offset)
-    if (finished !== undefined && finished.atMs < askedAtMs) {
-      // Acquisitions are not stored, so a deposed leader can deliver until it hears of its successor.
-      if (leader.leastEpoch < finished.leaderEpoch) this.counts.stale++
-      else this.#ledger.fail('a finished record is not delivered again', `${name} was finished at ${finished.atMs}`)
-    }
+    const finishedAtMs = progress.finished.get(offset) ?? Infinity
+    if (finishedAtMs < askedAtMs)
+      this.#ledger.fail('a finished record is not delivered again', `${name} was finished at ${finishedAtMs}`)
     const before = progress.deliveries.get(offset)
-    if (before !== undefined && leader.term !== undefined && before.leader.term === leader.term) {
+    if (before !== undefined && term !== undefined && before.term === term) {
       if (before.deliveryCount === deliveryCount)
         this.#ledger.fail('a record has one holder', `${name} has two deliveries number ${deliveryCount}`)
       // The responses overtook each other.
@@ -92,11 +85,11 @@ export class ShareHistory {
     if (type === AcknowledgeType.Accept) maybeAccepted.add(offset)
   }
 
-  acknowledged(at: TopicPartition, offset: number, type: number, leader: Leader, nowMs: number): void {
+  acknowledged(at: TopicPartition, offset: number, type: number, nowMs: number): void {
     const { finished } = this.#progressOf(at)
     if ((type !== AcknowledgeType.Accept && type !== AcknowledgeType.Reject) || finished.has(offset)) return
     this.counts.finished++
-    finished.set(offset, { atMs: nowMs, leaderEpoch: leader.greatestEpoch })
+    finished.set(offset, nowMs)
   }
 
   /** The coordinator has this start offset, and no dead letter from `lettersEndOffset` on is committed. */

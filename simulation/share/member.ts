@@ -7,7 +7,7 @@ import { keyOf, type TopicPartition } from '../invariants.ts'
 import { valuesIn } from '../workload.ts'
 import * as apis from './apis.ts'
 import type { GroupPlan, ShareContext } from './context.ts'
-import type { Leader, Session, ShareHistory } from './history.ts'
+import type { Session, ShareHistory, Term } from './history.ts'
 
 /** The records that one fetch acquired in one partition. */
 export interface Acquired {
@@ -23,6 +23,7 @@ export interface Acknowledgements {
 }
 
 export interface FetchOptions {
+  readonly maxWaitMs?: number
   readonly maxRecords?: number
   readonly isStrict?: boolean
   readonly acknowledgements?: readonly Acknowledgements[]
@@ -98,7 +99,8 @@ export class SimMember {
     const forgotten = session.partitions.filter((at) => !wanted.some((each) => keyOf(each) === keyOf(at)))
     session.partitions = wanted
     const body = {
-      ...{ ...this.#identity, shareSessionEpoch: session.epoch, maxWaitMs: 500, minBytes: 1, maxBytes: 10_000 },
+      ...{ ...this.#identity, shareSessionEpoch: session.epoch, minBytes: 1, maxBytes: 10_000 },
+      maxWaitMs: options.maxWaitMs ?? 500,
       ...{ maxRecords: options.maxRecords ?? 500, batchSize: 500, shareAcquireMode: Number(options.isStrict ?? false) },
       topics: this.#sending([
         ...acknowledgements,
@@ -106,7 +108,7 @@ export class SimMember {
       ]),
       forgottenTopicsData: forgotten.map(({ topicId, partition }) => ({ topicId, partitions: [partition] })),
     }
-    const { isAnswered, leaderOf } = this.#begin(brokerId, session)
+    const { isAnswered, termOf } = this.#begin(brokerId, session)
     const askedAtMs = this.#nowMs
     return await this.client.call(brokerId, apis.fetch, body, ({ errorCode, responses }) => {
       if (!isAnswered(errorCode)) return undefined
@@ -125,7 +127,7 @@ export class SimMember {
             this.#context.ledger.fail('a fetch gets only passing errors', `${keyOf(at)}: ${errorInfo(errorCode).name}`)
           hasErrors ||= errorCode !== ErrorCode.NONE
           const sent = acknowledgements.find((each) => keyOf(each.at) === keyOf(at))
-          if (sent !== undefined) this.#answered(sent, acknowledgeErrorCode, leaderOf(at))
+          if (sent !== undefined) this.#answered(sent, acknowledgeErrorCode)
           const stored = valuesIn(records ?? Buffer.alloc(0))
           const values = new Map<number, string | undefined>()
           for (const { firstOffset, lastOffset, deliveryCount } of acquiredRecords) {
@@ -139,7 +141,7 @@ export class SimMember {
                 at,
                 offset,
                 stored.get(offset),
-                { session, leader: leaderOf(at), deliveryCount, askedAtMs },
+                { session, term: termOf(at), deliveryCount, askedAtMs },
                 this.#nowMs,
               )
             }
@@ -162,11 +164,11 @@ export class SimMember {
       isRenewAck,
       topics: this.#sending([sent]),
     }
-    const { isAnswered, leaderOf } = this.#begin(brokerId, session)
+    const { isAnswered } = this.#begin(brokerId, session)
     return await this.client.call(brokerId, apis.acknowledge, body, ({ errorCode, responses }) => {
       const result = isAnswered(errorCode) ? responses[0]?.partitions[0]?.errorCode : undefined
       if (isClosing) this.#sessions.delete(brokerId)
-      if (result !== undefined) this.#answered(sent, result, leaderOf(sent.at))
+      if (result !== undefined) this.#answered(sent, result)
       return result
     })
   }
@@ -174,7 +176,7 @@ export class SimMember {
   /** The session is given up unless `isAnswered` gets NONE. */
   #begin(brokerId: number, session: Session & { partitions: readonly TopicPartition[] }) {
     const { conflict } = session
-    const before = this.#leaderEpochs(brokerId)
+    const before = this.#terms(brokerId)
     this.#sessions.delete(brokerId)
     return {
       isAnswered: (errorCode: number): boolean => {
@@ -184,27 +186,18 @@ export class SimMember {
         this.#sessions.set(brokerId, session)
         return true
       },
-      leaderOf: (at: TopicPartition): Leader => {
-        const [first, last] = [before.get(keyOf(at)), this.#leaderEpochs(brokerId).get(keyOf(at))]
-        return {
-          term: first?.term === last?.term ? first?.term : undefined,
-          leastEpoch: first?.leaderEpoch ?? -1,
-          greatestEpoch: last?.leaderEpoch ?? Infinity,
-        }
+      termOf: (at: TopicPartition): Term => {
+        const term = before.get(keyOf(at))
+        return term === this.#terms(brokerId).get(keyOf(at)) ? term : undefined
       },
     }
   }
 
   /** What a client cannot see. */
-  #leaderEpochs(brokerId: number): Map<string, { term: string; leaderEpoch: number }> {
+  #terms(brokerId: number): Map<string, string> {
     const node = this.#context.brokers[brokerId]
     const replicas = [...(node?.broker?.replicas.partitions() ?? [])]
-    return new Map(
-      replicas.map((replica) => [
-        keyOf(replica),
-        { term: `${node?.incarnation ?? ''} ${replica.leaderEpoch}`, leaderEpoch: replica.leaderEpoch },
-      ]),
-    )
+    return new Map(replicas.map((replica) => [keyOf(replica), `${node?.incarnation ?? ''} ${replica.leaderEpoch}`]))
   }
 
   /** The topics of a request. */
@@ -221,12 +214,12 @@ export class SimMember {
     })
   }
 
-  #answered({ at, types }: Acknowledgements, errorCode: number, leader: Leader): void {
+  #answered({ at, types }: Acknowledgements, errorCode: number): void {
     this.#trace(
       `acknowledges ${keyOf(at)} ${[...types].map((each) => each.join(':')).join(' ')}: ${errorInfo(errorCode).name}`,
     )
     if (errorCode !== ErrorCode.NONE) return
-    for (const [offset, type] of types) this.#history.acknowledged(at, offset, type, leader, this.#nowMs)
+    for (const [offset, type] of types) this.#history.acknowledged(at, offset, type, this.#nowMs)
   }
 
   get #nowMs(): number {

@@ -98,8 +98,8 @@ export const SHARE_MUTATIONS = [
     'Q10: a hole in loaded state counts as done',
     'holeInState',
     DELIVERY,
-    'for (const batch of batches) {',
-    'for (const batch of batches) { this.skip({ firstOffset: this.endOffset, lastOffset: batch.firstOffset - 1 });',
+    'for (const batch of [passed, ...batches]) {',
+    'for (const batch of [passed, ...batches]) { this.skip({ firstOffset: this.endOffset, lastOffset: batch.firstOffset - 1 });',
   ),
   mutation(
     'Q11: a session outlives its connection',
@@ -121,6 +121,42 @@ export const SHARE_MUTATIONS = [
     'broker/share/dead-letters.ts',
     'await this.#produce(',
     'void this.#produce(',
+  ),
+  mutation(
+    'Q15: a rejection trusts the watched config',
+    'lateConfig',
+    'broker/share/archiver.ts',
+    '!(await isConfigUsable(!hadTopic))',
+    'false',
+  ),
+  mutation('Q16: a leader delivers without a lease', 'deposedDelivery', PARTITION, 'atMs < this.#leaseEndMs', 'true'),
+  mutation(
+    "Q16: a new leader does not wait for its predecessor's lease",
+    'deposedDelivery',
+    PARTITION,
+    'this.#sleep(PREDECESSOR_WAIT_MS)',
+    'undefined',
+  ),
+  mutation(
+    'Q17: a new leader epoch drops the locks',
+    'removedFollower',
+    PARTITION,
+    'stored.stateEpoch === this.#stateEpoch',
+    'false',
+  ),
+  mutation(
+    'Q17: the coordinator does not hear of the new leader epoch',
+    'removedFollower',
+    PARTITION,
+    '!this.#isLoading && this.replica.leaderEpoch !== this.#leaderEpoch',
+    'false',
+  ),
+  mutation(
+    'Q18: pending dead letters wait for a fetch',
+    'orphanedDeadLetter',
+    'broker/coordinator/group/share/share-group-manager.ts',
+    'this.#context.remindLeaders(group.groupId, partitions)',
+    '',
   ),
   {
     ...mutation(

@@ -24,9 +24,9 @@ export class ShareRun {
   }
 
   get summary(): string {
-    const sum = (name: 'delivered' | 'finished' | 'stale'): number =>
+    const sum = (name: 'delivered' | 'finished'): number =>
       this.#groups.reduce((total, { history }) => total + history.counts[name], 0)
-    return `${sum('delivered')} shared deliveries (${sum('stale')} by deposed leaders), ${sum('finished')} finished, ${this.#letterCount} dead letters`
+    return `${sum('delivered')} shared deliveries, ${sum('finished')} finished, ${this.#letterCount} dead letters`
   }
 
   /** One group reads `topic`, and with `transactions` another one reads their input. A topic that is recreated gets no resets. */

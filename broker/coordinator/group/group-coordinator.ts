@@ -60,7 +60,7 @@ import type { GroupClient } from './group.ts'
 import type { GroupView, GroupViews } from './group-view.ts'
 import type { DescribedConsumerGroup } from './consumer/consumer-group-manager.ts'
 import { JOIN_EPOCH } from './consumer/consumer-group-member.ts'
-import type { TopicDirectory } from './group-shard-context.ts'
+import type { GroupShardContext, TopicDirectory } from './group-shard-context.ts'
 import { newGroupStats } from './group-stats.ts'
 import { GroupShard, type DescribedClassicGroup, type ListedGroup } from './group-shard.ts'
 import type { OffsetFetchGroup, OffsetFetchGroupResponse } from './offsets/offset-manager.ts'
@@ -78,6 +78,7 @@ export interface GroupCoordinatorDependencies {
   readonly replicas: ReplicaManager
   /** Has `share.version` finalized, if it can be. Until then, a broker that skips the records of share groups could take over. */
   readonly enableShares: () => true | Promise<boolean>
+  readonly remindLeaders: GroupShardContext['remindLeaders']
   /** The broker's configs as of now. */
   readonly config: () => BrokerConfig
   readonly clock: Clock
@@ -130,6 +131,7 @@ export class GroupCoordinator implements GroupViews {
           shareConfig: (groupId, name) =>
             boundedShareConfig(name, metadata.groupConfig(groupId), dependencies.config()),
           shareTotals: () => this.#shareTotals(),
+          remindLeaders: dependencies.remindLeaders,
           groups: new Map(),
           stats: this.stats,
         }),
@@ -214,10 +216,10 @@ export class GroupCoordinator implements GroupViews {
   /** Errors are in the response. */
   readShareState({ groupId, topics }: ReadShareGroupStateRequest): Promise<ReadShareGroupStateResponseInput> {
     return eachPartition(topics, async (topicId, read) => {
-      const { stateEpoch, startOffset, stateBatches } = await this.#write(groupId, ({ share }) =>
+      const { stateEpoch, startOffset, stateBatches, deadLetterWriter } = await this.#write(groupId, ({ share }) =>
         share.states.read(groupId, topicId, read),
       )
-      return { stateEpoch, startOffset, stateBatches }
+      return { stateEpoch, startOffset, stateBatches, deadLetterWriter }
     })
   }
 

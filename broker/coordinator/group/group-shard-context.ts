@@ -37,6 +37,8 @@ export interface GroupShardContext {
   readonly shareConfig: (groupId: string, name: 'share.heartbeat.interval.ms' | 'share.session.timeout.ms') => number
   /** The share groups and their partitions' states, in all shards of this broker. */
   readonly shareTotals: () => { readonly groupCount: number; readonly stateCount: number }
+  /** Asks the leaders of these partitions to write the share group's pending dead letters. It may have no effect. */
+  readonly remindLeaders: (groupId: string, partitions: readonly { topicId: string; partition: number }[]) => void
   /** All groups of the shard, of all types. An entry is replaced when a group migrates. */
   readonly groups: Map<string, Group>
 }

@@ -35,9 +35,10 @@ export function checkedRequest({ groupId, memberId, topics }: ShareAcknowledgeRe
 /** Goes by the ACLs in force at each call: a request does not name the partitions of its session (Q11). */
 export function topicAccess(broker: BrokerContext, context: RequestContext, api: string): TopicAccess {
   const access = broker.access?.of(context, api)
+  const { user, alias = null, remoteAddress, listener } = context
   return {
     mayRead: (topicName) => access?.allows('Read', 'Topic', topicName) !== false,
-    mayWrite: (topicName) => access?.allows('Write', 'Topic', topicName) !== false,
+    writer: access === undefined ? null : { user, alias, remoteAddress, listener },
   }
 }
 

@@ -2,6 +2,7 @@
 import {
   api,
   array,
+  bool,
   FIRST_PRIVATE_TAG,
   int16,
   int32,
@@ -12,6 +13,7 @@ import {
   type Decoded,
   type Input,
 } from '../schema.ts'
+import { deadLetterWriter } from './dead-letter-writer.ts'
 
 export const readShareGroupStateApi = api(84, {
   name: 'ReadShareGroupState',
@@ -19,6 +21,11 @@ export const readShareGroupStateApi = api(84, {
   flexible: '0+',
   request: {
     groupId: string('0+'),
+    isReminder: bool('0+', {
+      tag: FIRST_PRIVATE_TAG,
+      about:
+        'Reads nothing: the coordinator asks the leader to load these partitions, which have pending dead letters.',
+    }),
     topics: array('0+', {
       topicId: uuid('0+'),
       partitions: array('0+', {
@@ -50,6 +57,7 @@ export const readShareGroupStateApi = api(84, {
           deliveryState: int8('0+', { about: '0 available, 2 acknowledged, 3 archiving, 4 archived.' }),
           deliveryCount: int16('0+'),
         }),
+        deadLetterWriter,
       }),
     }),
   },

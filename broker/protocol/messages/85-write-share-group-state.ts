@@ -1,5 +1,6 @@
 /** WriteShareGroupState (API key 85): a partition leader stores changes to a share group's delivery state (KIP-932, KIP-1226). */
 import { api, array, int16, int32, int64, int8, string, uuid, type Decoded, type Input } from '../schema.ts'
+import { deadLetterWriter } from './dead-letter-writer.ts'
 
 export const writeShareGroupStateApi = api(85, {
   name: 'WriteShareGroupState',
@@ -21,6 +22,7 @@ export const writeShareGroupStateApi = api(85, {
           deliveryState: int8('0+', { about: '0 available, 2 acknowledged, 3 archiving, 4 archived.' }),
           deliveryCount: int16('0+'),
         }),
+        deadLetterWriter,
       }),
     }),
   },

@@ -171,7 +171,7 @@ groups:
           summary: 'Dead letters of {{ $labels.sharegroup }} from {{ $labels.topic }} cannot be written'
           description: >-
             The records are kept, and delivery stops once the partition reaches its lock limit. The log of the partition's leader
-            has the reason, such as a missing topic or ACL. After a restart, letters also wait until a worker fetches.
+            has the reason, such as a missing topic or ACL.
           runbook: docs/operate/monitoring.md#ottladeadlettersblocked
 
       - alert: OttlaDeliveryLimitReached

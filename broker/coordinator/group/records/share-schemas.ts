@@ -1,4 +1,5 @@
 /** The records of share groups (KIP-932) in `__consumer_offsets`. All but the last are Kafka's. */
+import { deadLetterWriter } from '../../../protocol/messages/dead-letter-writer.ts'
 import {
   array,
   data,
@@ -70,5 +71,6 @@ export const partitionStateValue = value('SharePartitionStateValue', {
     deliveryState: int8('0+'),
     deliveryCount: int16('0+'),
   }),
+  deadLetterWriter,
 })
 export type SharePartitionState = Decoded<typeof partitionStateValue>

@@ -6,7 +6,7 @@ import type { GroupRecord } from '../records/group-record.ts'
 import { GroupHarness } from '../testing/group-harness.ts'
 import { validateHeartbeat } from './share-group-manager.ts'
 import { MAX_SHARE_GROUPS, MAX_SHARE_STATES } from './share-group.ts'
-import { alterOffsets, deleteOffsets, type WriteStates } from './share-offsets.ts'
+import { alterOffsets, deleteOffsets, describeOffsets, type WriteStates } from './share-offsets.ts'
 import { statesPerOperation } from './share-states.ts'
 import type { StateBatch } from './stored-state.ts'
 
@@ -17,6 +17,8 @@ const accepted = (firstOffset: number, lastOffset: number): StateBatch => ({
   deliveryState: 2,
   deliveryCount: 1,
 })
+
+const archiving = (offset: number): StateBatch => ({ ...accepted(offset, offset), deliveryState: 3 })
 
 describe('share groups', () => {
   let world: GroupHarness
@@ -66,6 +68,7 @@ describe('share groups', () => {
         startOffset,
         stateBatches,
         deliveryCompleteCount: -1,
+        deadLetterWriter: null,
       }),
     )
   const run: WriteStates = (operation) => Promise.resolve(world.run(operation(shard.share.states)))
@@ -89,6 +92,43 @@ describe('share groups', () => {
     assert.equal(world.log.length, length)
     beat('b', -1)
     assert.deepEqual(beat('a', 3), [4, [0, 1]])
+  })
+
+  it('have their assignment epoch at the group epoch once they are empty', () => {
+    for (const empty of [() => beat('a', -1), () => world.advance(45_000)]) {
+      beat('a', 0)
+      empty()
+      const { groupState, groupEpoch, assignmentEpoch } = shard.share.describe('g')
+      assert.deepEqual([groupState, assignmentEpoch], ['Empty', groupEpoch])
+    }
+  })
+
+  it('remind leaders of pending dead letters, also after a load, until they are written', () => {
+    beat('a', 0)
+    const epochs = read(0)
+    write(epochs, 0, archiving(0))
+    world.advance(10_000)
+    const reminder = { groupId: 'g', partitions: [{ topicId, partition: 0 }] }
+    assert.deepEqual(world.reminders.splice(0), [reminder, reminder])
+    load(world.log)
+    world.advance(50)
+    assert.deepEqual(world.reminders.splice(0), [reminder])
+    write(epochs, 1)
+    world.advance(60_000)
+    assert.deepEqual([world.reminders, world.timerKeys()], [[], ['expire-offsets']])
+  })
+
+  it('show Archiving records as unfinished only if they have a dead-letter topic', () => {
+    beat('a', 0)
+    write(read(0), 0, archiving(0), archiving(2))
+    const shown = () => {
+      const [topic] = describeOffsets(shard.share.states, world.topics, { groupId: 'g', topics: null })
+      const [view] = shard.share.groups.get('g')?.offsets() ?? []
+      return [topic?.partitions[0]?.startOffset, topic?.partitions[0]?.finishedCount, view?.pendingDeadLetterCount]
+    }
+    assert.deepEqual(shown(), [1, 1, 0])
+    world.groupConfig = { 'errors.deadletterqueue.topic.name': 'dlq.a' }
+    assert.deepEqual(shown(), [0, 0, 2])
   })
 
   it('load and take heartbeats although a GroupConfig was edited to something invalid', () => {

@@ -2,6 +2,7 @@
  * The membership of a shard's share groups (KIP-932). Partitions are shared, so a member takes its target at its next heartbeat
  * and waits for no revocation. A partition is assigned only once it has a state, which is committed with the assignment.
  */
+import { backoffMs } from '../../../../common/backoff.ts'
 import { ErrorCode, KafkaError } from '../../../protocol/error-codes.ts'
 import type {
   ShareGroupHeartbeatRequest,
@@ -27,11 +28,15 @@ import {
   type ShareMember,
 } from './share-group.ts'
 import { ShareStates } from './share-states.ts'
+import { pendingDeadLetterCount } from './stored-state.ts'
 
 type Result<Reply> = CoordinatorResult<GroupRecord, Reply>
 export type DescribedShareGroup = NonNullable<ShareGroupDescribeResponseInput['groups']>[number]
 
 const LOST_TIMER = 'remove-share-state-of-lost-topics'
+const REMINDER_TIMER = 'remind-leaders-of-dead-letters'
+const FIRST_REMINDER_MS = 50
+const REMINDER_INTERVAL_MS = 5000
 
 export class ShareGroupManager {
   readonly states: ShareStates
@@ -62,7 +67,8 @@ export class ShareGroupManager {
     const group = isJoining ? shareGroupOrNew(this.#context, groupId) : requireShareGroup(this.#context, groupId)
     const known = group.membersById.get(memberId)
     if (known === undefined) this.#checkNewcomer(group, request)
-    if (memberEpoch === LEAVE_EPOCH) return { records: removal(group, memberId), reply: { memberId, memberEpoch } }
+    if (memberEpoch === LEAVE_EPOCH)
+      return { records: removal(group, memberId, this.#context.clock.wallMs()), reply: { memberId, memberEpoch } }
     const before = known ?? newMember(memberId)
     if (!isJoining) checkEpoch(before, memberEpoch)
 
@@ -139,18 +145,20 @@ export class ShareGroupManager {
   }
 
   replay(record: ShareGroupRecord): void {
-    const { groups, topics } = this.#context
+    const { groups, timer } = this.#context
     const { groupId } = record.key
     let group = this.#groups.get(groupId)
     if (group === undefined) {
       if (record.value === null) return
-      group = new ShareGroup(groupId, topics)
+      group = new ShareGroup(groupId, this.#context)
       groups.set(groupId, group)
       this.#groups.set(groupId, group)
     }
     if (record.type === 'SharePartitionState') {
       const existed = group.states.get(record.key.topicId)?.has(record.key.partition) === true
       this.#stateCount += Number(record.value !== null) - Number(existed)
+      if (record.value !== null && !timer.isScheduled(REMINDER_TIMER) && pendingDeadLetterCount(record.value) > 0)
+        this.#scheduleReminder(Infinity)
     }
     group.replay(record)
     if (record.value !== null) return
@@ -166,6 +174,7 @@ export class ShareGroupManager {
       for (const memberId of membersById.keys()) this.#startSession(groupId, memberId)
     // Topics may have been deleted while nobody watched.
     this.onTopicsChanged()
+    if (this.#stateCount > 0) this.#scheduleReminder(0)
   }
 
   #checkNewcomer({ groupId, memberCount }: ShareGroup, { memberId, memberEpoch }: ShareGroupHeartbeatRequest): void {
@@ -221,7 +230,20 @@ export class ShareGroupManager {
       { groupId, memberId },
       'removing a share group member that sent no heartbeat within share.session.timeout.ms',
     )
-    return { records: removal(group, memberId), reply: undefined }
+    return { records: removal(group, memberId, this.#context.clock.wallMs()), reply: undefined }
+  }
+
+  /** Until no dead letter is pending, since any leader may be replaced by one that no member fetches from (Q18). */
+  #scheduleReminder(sentCount: number): void {
+    this.#context.timer.schedule(REMINDER_TIMER, backoffMs(sentCount, FIRST_REMINDER_MS, REMINDER_INTERVAL_MS), () => {
+      for (const group of this.#groups.values()) {
+        const partitions = [...group.archiving()]
+        if (partitions.length === 0) continue
+        this.#context.remindLeaders(group.groupId, partitions)
+        this.#scheduleReminder(sentCount + 1)
+      }
+      return noRecords(undefined)
+    })
   }
 
   #scheduleRemovalOfLost(): void {
@@ -252,14 +274,20 @@ function assign(members: readonly ShareMember[], topics: readonly NamedTopic[]):
   })
 }
 
-/** The next heartbeat of another member computes the new epoch's target. */
-function removal({ groupId, groupEpoch, metadataHash }: ShareGroup, memberId: string): GroupRecord[] {
+/** The next heartbeat of another member computes the new epoch's target. An empty group has its target at once. */
+function removal(group: ShareGroup, memberId: string, nowMs: number): GroupRecord[] {
+  const { groupId, metadataHash } = group
   const key = { groupId, memberId }
+  const epoch = group.groupEpoch + 1
+  const target = { assignmentEpoch: epoch, assignmentTimestamp: nowMs }
   return [
     { type: 'ShareGroupCurrentMemberAssignment', key, value: null },
     { type: 'ShareGroupTargetAssignmentMember', key, value: null },
     { type: 'ShareGroupMemberMetadata', key, value: null },
-    { type: 'ShareGroupMetadata', key: { groupId }, value: { epoch: groupEpoch + 1, metadataHash } },
+    { type: 'ShareGroupMetadata', key: { groupId }, value: { epoch, metadataHash } },
+    ...(group.memberCount === 1
+      ? [{ type: 'ShareGroupTargetAssignmentMetadata', key: { groupId }, value: target } as const]
+      : []),
   ]
 }
 

@@ -5,11 +5,11 @@
 import { ErrorCode, KafkaError } from '../../../protocol/error-codes.ts'
 import { NO_PARTITIONS, type TargetAssignment } from '../assignor/partition-assignor.ts'
 import type { Group, GroupMemberView } from '../group.ts'
-import type { GroupShardContext, TopicDirectory } from '../group-shard-context.ts'
+import type { GroupShardContext } from '../group-shard-context.ts'
 import type { CommittedOffsetView } from '../group-view.ts'
 import type { GroupRecord } from '../records/group-record.ts'
 import type { SharePartitionState } from '../records/share-schemas.ts'
-import { finishedCount, pendingDeadLetterCount } from './stored-state.ts'
+import { finishedCount, pendingDeadLetterCount, reported } from './stored-state.ts'
 
 export type ShareGroupRecord = Extract<GroupRecord, { readonly type: `Share${string}` }>
 
@@ -50,11 +50,11 @@ export class ShareGroup implements Group {
   metadataHash = 0
   /** Not replicated: the subscribed topics may differ from those of the epoch, or lack state. */
   isMetadataStale = true
-  readonly #topics: TopicDirectory
+  readonly #context: GroupShardContext
 
-  constructor(groupId: string, topics: TopicDirectory) {
+  constructor(groupId: string, context: GroupShardContext) {
     this.groupId = groupId
-    this.#topics = topics
+    this.#context = context
   }
 
   get stateName(): string {
@@ -113,26 +113,36 @@ export class ShareGroup implements Group {
   /** Without the topics that are gone. */
   named(assignment: TargetAssignment): { topicId: string; topicName: string; partitions: readonly number[] }[] {
     return [...assignment].flatMap(([topicId, partitions]) => {
-      const topicName = this.#topics.topicNameById(topicId)
+      const topicName = this.#context.topics.topicNameById(topicId)
       return topicName === undefined ? [] : [{ topicId, topicName, partitions }]
     })
   }
 
   topicNames(): string[] {
-    return [...this.states.keys()].flatMap((topicId) => this.#topics.topicNameById(topicId) ?? [])
+    return [...this.states.keys()].flatMap((topicId) => this.#context.topics.topicNameById(topicId) ?? [])
   }
 
   *offsets(): Generator<CommittedOffsetView, void> {
     for (const [topicId, partitions] of this.states) {
-      const topicName = this.#topics.topicNameById(topicId)
+      const topicName = this.#context.topics.topicNameById(topicId)
       if (topicName === undefined) continue
       for (const [partition, state] of partitions) {
-        const { startOffset: offset, writeTimestamp: commitTimestampMs } = state
+        const progress = reported(state, this.#context.groupConfig(this.groupId))
+        const { startOffset: offset } = progress
         if (offset < 0) continue
-        const counts = { finishedCount: finishedCount(state), pendingDeadLetterCount: pendingDeadLetterCount(state) }
-        yield { topicName, partition, offset, commitTimestampMs, metadata: '', ...counts }
+        const counts = {
+          finishedCount: finishedCount(progress),
+          pendingDeadLetterCount: pendingDeadLetterCount(progress),
+        }
+        yield { topicName, partition, offset, commitTimestampMs: state.writeTimestamp, metadata: '', ...counts }
       }
     }
+  }
+
+  /** The partitions that have Archiving records. */
+  *archiving(): Generator<{ topicId: string; partition: number }, void> {
+    for (const [topicId, partitions] of this.states)
+      for (const [partition, state] of partitions) if (pendingDeadLetterCount(state) > 0) yield { topicId, partition }
   }
 
   replay(record: ShareGroupRecord): void {
@@ -215,7 +225,7 @@ export function shareGroupOrNew(context: GroupShardContext, groupId: string): Sh
   checkShareGroupId(groupId)
   if (context.groups.has(groupId)) return requireShareGroup(context, groupId)
   if (context.shareTotals().groupCount >= MAX_SHARE_GROUPS) throw limitReached(`${MAX_SHARE_GROUPS} share groups`)
-  return new ShareGroup(groupId, context.topics)
+  return new ShareGroup(groupId, context)
 }
 
 export function limitReached(what: string): KafkaError {

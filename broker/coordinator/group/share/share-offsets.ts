@@ -52,11 +52,12 @@ export function describeOffsets(
       topicId,
       partitions: Array.from(partitions, (partitionIndex) => {
         const state = byTopic?.get(topicId)?.get(partitionIndex)
+        const progress = state && states.reported(request.groupId, state)
         return {
           partitionIndex,
-          startOffset: state?.startOffset ?? NO_START_OFFSET,
+          startOffset: progress?.startOffset ?? NO_START_OFFSET,
           leaderEpoch: Math.max(0, state?.leaderEpoch ?? 0),
-          finishedCount: state === undefined ? 0 : finishedCount(state),
+          finishedCount: progress === undefined ? 0 : finishedCount(progress),
         }
       }),
     }

@@ -19,7 +19,10 @@ import {
   newState,
   newStateEpoch,
   NO_START_OFFSET,
+  pendingDeadLetterCount,
+  reported,
   truncated,
+  type Progress,
 } from './stored-state.ts'
 
 type Result<Reply> = CoordinatorResult<GroupRecord, Reply>
@@ -67,6 +70,10 @@ export class ShareStates {
     return group instanceof ShareGroup ? group.states : undefined
   }
 
+  reported(groupId: string, state: SharePartitionState): Progress {
+    return reported(state, this.#context.groupConfig(groupId))
+  }
+
   /** Always writes: the commit fences earlier leaders, and shows that no other coordinator has a newer state (Q1). */
   read(
     groupId: string,
@@ -87,7 +94,16 @@ export class ShareStates {
     if (write.stateEpoch !== stored.stateEpoch) throw new KafkaError(ErrorCode.FENCED_STATE_EPOCH)
     if (!isWellFormed(write))
       throw new KafkaError(ErrorCode.INVALID_REQUEST, 'The state batches must ascend, and hold no acquired records.')
-    const state = { ...stored, ...merged(stored, write), leaderEpoch, writeTimestamp: this.#context.clock.wallMs() }
+    const progress = merged(stored, write)
+    const deadLetterWriter =
+      pendingDeadLetterCount(progress) > 0 ? (write.deadLetterWriter ?? stored.deadLetterWriter) : null
+    const state = {
+      ...stored,
+      ...progress,
+      deadLetterWriter,
+      leaderEpoch,
+      writeTimestamp: this.#context.clock.wallMs(),
+    }
     if (state.stateBatches.length > MAX_STATE_BATCHES)
       throw new KafkaError(
         ErrorCode.INVALID_REQUEST,

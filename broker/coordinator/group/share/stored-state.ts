@@ -7,13 +7,14 @@ import { randomInt, type Random } from '../../../../common/random.ts'
 import type { SharePartitionState } from '../records/share-schemas.ts'
 
 export type StateBatch = SharePartitionState['stateBatches'][number]
-type Progress = Pick<SharePartitionState, 'startOffset' | 'stateBatches'>
+export type Progress = Pick<SharePartitionState, 'startOffset' | 'stateBatches'>
 
 export const NO_START_OFFSET = -1
 const NO_LEADER_EPOCH = -1
 /** In its place while a state is as a Mirror copied it. A leader's load and a reset both replace it. */
 export const MIRRORED_LEADER_EPOCH = -2
 
+const ARCHIVED_STATE = 4
 const ARCHIVING = 1
 const FINAL = 2
 /** By delivery state: Available, Acknowledged, Archiving, Archived. Acquisitions are not stored. */
@@ -25,7 +26,13 @@ export function newState(
   fields: Pick<SharePartitionState, 'topicName' | 'initialPartitionCount' | 'startOffset' | 'writeTimestamp'>,
   random: Random,
 ): SharePartitionState {
-  return { ...fields, stateEpoch: newStateEpoch(random), leaderEpoch: NO_LEADER_EPOCH, stateBatches: [] }
+  return {
+    ...fields,
+    stateEpoch: newStateEpoch(random),
+    leaderEpoch: NO_LEADER_EPOCH,
+    stateBatches: [],
+    deadLetterWriter: null,
+  }
 }
 
 export function newStateEpoch(random: Random): number {
@@ -91,6 +98,17 @@ export function truncated({ startOffset, stateBatches }: Progress, endOffset: nu
       .filter(({ firstOffset }) => firstOffset < endOffset)
       .map((batch) => ({ ...batch, lastOffset: Math.min(batch.lastOffset, endOffset - 1) })),
   }
+}
+
+/** What users are shown. In a group without a dead-letter topic, Archiving records only wait for a check of its config (Q15). */
+export function reported(progress: Progress, groupConfig: Readonly<Record<string, string>>): Progress {
+  if (groupConfig['errors.deadletterqueue.topic.name']?.trim() || pendingDeadLetterCount(progress) === 0)
+    return progress
+  const pending = progress.stateBatches.filter((batch) => stageOf(batch) === ARCHIVING)
+  return merged(progress, {
+    ...progress,
+    stateBatches: pending.map((batch) => ({ ...batch, deliveryState: ARCHIVED_STATE })),
+  })
 }
 
 /** The finished offsets above the start offset. */

@@ -68,6 +68,7 @@ export class GroupHarness {
   settleWith: number = ErrorCode.NONE
   config: GroupCoordinatorConfig
   groupConfig: Readonly<Record<string, string>> = {}
+  readonly reminders: unknown[] = []
   shareTotals = { groupCount: 0, stateCount: 0 }
   #nowMs = 1_000_000
   readonly #timers = new Map<string, Scheduled>()
@@ -94,6 +95,7 @@ export class GroupHarness {
       shareConfig: (_groupId, name) =>
         boundedShareConfig(name, this.groupConfig, new BrokerConfig({ staticBroker: configs })),
       shareTotals: () => this.shareTotals,
+      remindLeaders: (groupId, partitions) => void this.reminders.push({ groupId, partitions }),
       stats: newGroupStats(),
       groups: new Map(),
     }
