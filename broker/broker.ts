@@ -295,6 +295,7 @@ export class Broker {
       groups: this.groups,
       transactions: this.transactions,
       loadShares: () => this.loadShares(),
+      mirroring: () => this.#mirroring,
       features: this.features,
       listeners: options.boundListeners ?? [],
       interBrokerListener: listenerName,

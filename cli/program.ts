@@ -13,7 +13,7 @@ Commands:
   operator   run the operator, which reconciles Ottla's resources on Kubernetes
   backup     save the resources and Secrets of Clusters on Kubernetes to a file
   restore    restore them from that file, and reattach the brokers' volumes
-  mirror     show the progress of Mirrors, and promote their topics
+  mirror     show the progress of Mirrors, promote their topics, and wait for their groups
   import     convert Strimzi resources to Ottla manifests
   hook       what the Helm chart runs before an upgrade, and before it is uninstalled
 

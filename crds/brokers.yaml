@@ -5,7 +5,7 @@ metadata:
   name: brokers.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 22eed637a31e2f2f
+    ottla.dev/definition: 3f10a8535f7a7e4a
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -348,6 +348,23 @@ spec:
                           copiedAt:
                             description: The offsets of every group are at least this fresh.
                             type: string
+                          settledGroups:
+                            description: "For `ottla mirror wait`: the groups that already had the source's offsets at each coordinator's last copy."
+                            type: array
+                            items:
+                              type: object
+                              required:
+                                - copiedAt
+                                - names
+                              properties:
+                                copiedAt:
+                                  description: When that copy began.
+                                  type: string
+                                names:
+                                  description: Their ids.
+                                  type: array
+                                  items:
+                                    type: string
                           problem:
                             description: What keeps offsets from being copied.
                             type: object

@@ -5,7 +5,7 @@ metadata:
   name: mirrors.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 249ee44038b33ba2
+    ottla.dev/definition: b4414e1d8cba4b5d
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -242,6 +242,23 @@ spec:
                     copiedAt:
                       description: The offsets of every group are at least this fresh.
                       type: string
+                    settledGroups:
+                      description: "For `ottla mirror wait`: the groups that already had the source's offsets at each coordinator's last copy."
+                      type: array
+                      items:
+                        type: object
+                        required:
+                          - copiedAt
+                          - names
+                        properties:
+                          copiedAt:
+                            description: When that copy began.
+                            type: string
+                          names:
+                            description: Their ids.
+                            type: array
+                            items:
+                              type: string
                     problem:
                       description: What keeps offsets from being copied.
                       type: object

@@ -23,6 +23,12 @@ export function offsetFetchHandler(broker: BrokerContext): ApiHandler {
       const groups = groupsOf(request, apiVersion)
       const fetched = await mapInTurns(groups, async (group) => {
         try {
+          const mirroring = broker.mirroring()
+          // Consumers name their partitions.
+          if (mirroring !== undefined && group.topics !== null) {
+            const names = group.topics.map(({ name }) => name)
+            await mirroring.refreshOffsets('consumer', group.groupId, names)
+          }
           const offsets = await broker.groups.fetchOffsets(group, request.requireStable)
           return apiVersion >= FIRST_VERSION_WITH_TOPIC_IDS.OffsetFetch ? byTopicId(group, offsets) : offsets
         } catch (error) {

@@ -11,6 +11,8 @@ const MAX_MESSAGES = 10
 const MAX_MESSAGE_LENGTH = 500
 /** Of the topics in all reports: enough for about 4,000. The lag of the others is unknown. */
 const MAX_TOPIC_BYTES = 500_000
+/** Of the settled groups in all reports. */
+const MAX_GROUP_BYTES = 128 * 1024
 
 const TOO_MANY_PROBLEMS: MirrorProblem = {
   reason: 'TooManyTopics',
@@ -19,7 +21,7 @@ const TOO_MANY_PROBLEMS: MirrorProblem = {
 }
 
 export function mirrorReports(running: Iterable<ReportingMirror>): Record<string, MirrorReport> {
-  const budget = { bytes: MAX_TOPIC_BYTES }
+  const budget = { bytes: MAX_TOPIC_BYTES, groupBytes: MAX_GROUP_BYTES }
   // What does not fit is left out, so promotions go first.
   const all = [...running].sort((a, b) => Number(hasPromotion(b.source.mirror)) - Number(hasPromotion(a.source.mirror)))
   return Object.fromEntries(
@@ -34,7 +36,7 @@ function hasPromotion({ spec }: Mirror): boolean {
   return (spec.promote ?? []).length > 0
 }
 
-function bounded({ spec }: Mirror, report: MirrorReport, budget: { bytes: number }): MirrorReport {
+function bounded({ spec }: Mirror, report: MirrorReport, budget: { bytes: number; groupBytes: number }): MirrorReport {
   const promoted = new Set(spec.promote?.map(({ topic }) => topic))
   let messageCount = 0
   const shorten = ({ reason, message }: MirrorProblem): MirrorProblem => ({
@@ -53,5 +55,12 @@ function bounded({ spec }: Mirror, report: MirrorReport, budget: { bytes: number
   const fitted = { ...discovery, problems: Object.fromEntries(problems), ...(isCut && { problem: TOO_MANY_PROBLEMS }) }
   messageCount = 0
   const topics = fit(report.topics, (copy) => (copy.problem ? { ...copy, problem: shorten(copy.problem) } : copy))
-  return { ...report, topics: Object.fromEntries(topics), ...(discovery && { discovery: fitted }) }
+  const { offsets } = report
+  const hasRoom = (budget.groupBytes -= JSON.stringify(offsets?.settledGroups ?? []).length) >= 0
+  return {
+    ...report,
+    topics: Object.fromEntries(topics),
+    ...(discovery && { discovery: fitted }),
+    ...(offsets && !hasRoom && { offsets: { ...offsets, settledGroups: [] } }),
+  }
 }

@@ -12,6 +12,7 @@ import { FetchBudget } from './copy/fetch-budget.ts'
 import { seal } from './copy/seal.ts'
 import type { MirrorContext } from './mirror-context.ts'
 import { mirrorReports } from './mirror-reports.ts'
+import type { GroupKind } from './offsets/offset-copier.ts'
 import { RunningMirror } from './running-mirror.ts'
 
 const TICK_MS = 200
@@ -41,6 +42,11 @@ export class Mirroring {
 
   get statusField(): ReportedField {
     return { name: 'mirrors', value: () => mirrorReports(this.mirrors), pauseMs: REPORT_PAUSE_MS }
+  }
+
+  /** Before a group resumes in these topics (M19). Errors: KafkaError, of its coordinator. */
+  async refreshOffsets(kind: GroupKind, groupId: string, topicNames: readonly string[]): Promise<void> {
+    await Promise.all(this.#running.values().map(({ offsets }) => offsets.refresh(kind, groupId, topicNames)))
   }
 
   close(): void {

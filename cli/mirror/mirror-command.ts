@@ -1,4 +1,4 @@
-/** `ottla mirror status` and `ottla mirror promote`, on Kubernetes and standalone. */
+/** `ottla mirror status`, `promote` and `wait`, on Kubernetes and standalone. */
 import { parseArgs } from 'node:util'
 import { systemClock } from '../../common/clock.ts'
 import type { Timers } from '../../common/timers.ts'
@@ -8,15 +8,18 @@ import { DEFAULT_HTTP, WebClient, webUrl } from '../shared/web-client.ts'
 import { findMirror, type MirrorTarget } from './mirror-target.ts'
 import { cancelPromotion, promote, type PromoteRequest } from './promote.ts'
 import { linesText, statusText } from './status-text.ts'
+import { waitForGroups } from './wait-for-groups.ts'
 
 const DEFAULT_TIMEOUT_SECONDS = 600
 const MAX_TIMEOUT_SECONDS = 7 * 24 * 3600
 
 const USAGE = `Usage: ottla mirror status [MIRROR] [options]
        ottla mirror promote MIRROR (TOPIC... | --all) [options]
+       ottla mirror wait MIRROR GROUP... [options]
 
 status shows each topic's state and lag, and what blocks its promotion. promote adds topics to the Mirror's 'promote' list, and
 waits until they accept writes and their group offsets are final. Stop the source's producers first. A promotion cannot be undone.
+wait returns once the groups have the same offsets here as on the source. Stop their consumers first, and then start them here.
 
   -n, --namespace NAME  on Kubernetes: the Cluster's namespace, in the current context of your kubeconfig
   --http HOST:PORT      otherwise: a broker's web port (default ${DEFAULT_HTTP}); log in as for 'ottla brokers'
@@ -34,10 +37,14 @@ promote:
                         (default ${DEFAULT_OFFSET_GAP}, or twice the last known lag if that is more)
   --timeout SECONDS     exit with 1 after this time (default ${DEFAULT_TIMEOUT_SECONDS}); the request stays. 0: only request, and exit with 0
   --cancel              withdraw a request that is still waiting
+
+wait:
+  --timeout SECONDS     exit with 1 after this time (default ${DEFAULT_TIMEOUT_SECONDS})
 `
 
 const COMMON_OPTIONS = { namespace: { type: 'string', short: 'n' }, http: { type: 'string' } } as const
 const STATUS_OPTIONS = { ...COMMON_OPTIONS, json: { type: 'boolean' } } as const
+const WAIT_OPTIONS = { ...COMMON_OPTIONS, timeout: { type: 'string' } } as const
 const PROMOTE_OPTIONS = {
   ...COMMON_OPTIONS,
   config: { type: 'string' },
@@ -67,7 +74,8 @@ export async function mirrorCommand(args: readonly string[]): Promise<number> {
   if (args.includes('--help')) process.stdout.write(USAGE)
   else if (action === 'status') await statusCommand(rest)
   else if (action === 'promote') await promoteCommand(rest)
-  else throw usageError("'ottla mirror' takes status or promote")
+  else if (action === 'wait') await waitCommand(rest)
+  else throw usageError("'ottla mirror' takes status, promote or wait")
   return 0
 }
 
@@ -98,11 +106,26 @@ async function promoteCommand(args: string[]): Promise<void> {
     topics: all ? 'all' : topics,
     mode: force ? 'Forced' : 'Planned',
     offsetGap: wholeNumber('--offset-gap', gap, MAX_OFFSET_GAP),
-    timeoutMs: (wholeNumber('--timeout', timeout, MAX_TIMEOUT_SECONDS) ?? DEFAULT_TIMEOUT_SECONDS) * 1000,
+    timeoutMs: timeoutMsOf(timeout),
   }
-  const print = (line: string): void => void process.stdout.write(linesText([line]))
   const run = cancel ? cancelPromotion : promote
   await withTarget(values, (target) => run({ target, clock: systemClock, timers, print }, request))
+}
+
+async function waitCommand(args: string[]): Promise<void> {
+  const { values, positionals } = parsed(() => parseArgs({ args, options: WAIT_OPTIONS, allowPositionals: true }))
+  const [mirror, ...groups] = positionals
+  if (mirror === undefined || groups.length === 0) throw usageError('expected a Mirror and groups')
+  const request = { mirror, groups, timeoutMs: timeoutMsOf(values.timeout) }
+  await withTarget(values, (target) => waitForGroups({ target, clock: systemClock, timers, print }, request))
+}
+
+function print(line: string): void {
+  process.stdout.write(linesText([line]))
+}
+
+function timeoutMsOf(seconds: string | undefined): number {
+  return (wholeNumber('--timeout', seconds, MAX_TIMEOUT_SECONDS) ?? DEFAULT_TIMEOUT_SECONDS) * 1000
 }
 
 async function withTarget<T>(options: TargetOptions, work: (target: MirrorTarget) => Promise<T>): Promise<T> {

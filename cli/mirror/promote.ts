@@ -1,11 +1,11 @@
 /** `ottla mirror promote`: requests promotions, and prints their steps until they are done. */
 import type { MirroredTopicView, MirrorView } from '../../broker/web/api/mirrors.ts'
-import type { Clock } from '../../common/clock.ts'
-import { sleep, type Timers } from '../../common/timers.ts'
+import { sleep } from '../../common/timers.ts'
 import type { Promotion } from '../../crds/types/mirror.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
-import { findMirror, type MirrorTarget } from './mirror-target.ts'
+import { findMirror } from './mirror-target.ts'
 import { problemText, skippedGroupsText } from './status-text.ts'
+import { POLL_INTERVAL_MS, readWhileWaiting, StepPrinter, type CommandContext } from './waiting.ts'
 
 export interface PromoteRequest {
   readonly mirror: string
@@ -16,23 +16,13 @@ export interface PromoteRequest {
   readonly timeoutMs: number
 }
 
-export interface PromoteContext {
-  readonly target: MirrorTarget
-  readonly clock: Clock
-  readonly timers: Timers
-  readonly print: (line: string) => void
-}
-
-const POLL_INTERVAL_MS = 1000
-/** How often a changing lag is printed. */
-const PROGRESS_INTERVAL_MS = 10_000
 /** A cluster that has not seen the request by then never will. */
 const PICK_UP_MS = 20_000
 const NO_GROUPS =
   "No group offsets are copied, so consumers will start at auto.offset.reset. Check the Mirror's 'groups' (* is the only wildcard), and its user's right to describe them"
 
 /** Errors: UsageError, CommandFailure. */
-export async function promote(context: PromoteContext, request: PromoteRequest): Promise<void> {
+export async function promote(context: CommandContext, request: PromoteRequest): Promise<void> {
   const { target, print } = context
   const { mode, offsetGap } = request
   const mirror = findMirror(await target.read(), request.mirror)
@@ -56,7 +46,7 @@ export async function promote(context: PromoteContext, request: PromoteRequest):
 }
 
 /** Withdraws the requests of promotions that have not begun. Errors: UsageError, CommandFailure. */
-export async function cancelPromotion({ target, print }: PromoteContext, request: PromoteRequest): Promise<void> {
+export async function cancelPromotion({ target, print }: CommandContext, request: PromoteRequest): Promise<void> {
   const chosen = chosenTopics(findMirror(await target.read(), request.mirror), request)
   const hasBegun = ({ state }: MirroredTopicView): boolean => state === 'Promoting' || state === 'Promoted'
   const begun = chosen.find(hasBegun)
@@ -93,7 +83,7 @@ function checkPromotable({ name, state, problem }: MirroredTopicView, request: P
     throw new UsageError(`the copy of ${name} has stopped${why}; --force promotes what it has`)
 }
 
-async function awaitPromoted(context: PromoteContext, request: PromoteRequest, waiting: Set<string>): Promise<void> {
+async function awaitPromoted(context: CommandContext, request: PromoteRequest, waiting: Set<string>): Promise<void> {
   const { clock, timers, print } = context
   const startMs = clock.monotonicMs()
   const steps = new StepPrinter(context)
@@ -124,21 +114,6 @@ async function awaitPromoted(context: PromoteContext, request: PromoteRequest, w
   }
 }
 
-/** A broker or the API server may restart meanwhile. */
-async function readWhileWaiting(
-  { target }: PromoteContext,
-  name: string,
-  steps: StepPrinter,
-): Promise<MirrorView | undefined> {
-  try {
-    return findMirror(await target.read(), name)
-  } catch (error) {
-    if (!(error instanceof CommandFailure)) throw error
-    steps.show('The status cannot be read', error.message)
-    return undefined
-  }
-}
-
 function notRequested(name: string): CommandFailure {
   return new CommandFailure(
     `the Mirror does not list the promotion of ${name}: it was withdrawn, or 'ottla start' reads another file or logs a mistake in this one`,
@@ -151,22 +126,4 @@ function stepOf({ blockedBy, blockedByMessage, problem }: MirroredTopicView, mir
       ? mirror.offsets?.problem
       : blockedBy === 'Problem' && (problem ?? mirror.problem ?? mirror.offsets?.problem)
   return `waiting: ${blockedByMessage ?? 'the promotion is about to begin'}${cause ? ` (${problemText(cause)})` : ''}`
-}
-
-/** Prints a step when it changes, and its progress now and then. */
-class StepPrinter {
-  readonly #context: PromoteContext
-  readonly #last = new Map<string, { step: string; progress: string; atMs: number }>()
-
-  constructor(context: PromoteContext) {
-    this.#context = context
-  }
-
-  show(subject: string, step: string, progress = ''): void {
-    const atMs = this.#context.clock.monotonicMs()
-    const last = this.#last.get(subject)
-    if (last?.step === step && (last.progress === progress || atMs - last.atMs < PROGRESS_INTERVAL_MS)) return
-    this.#last.set(subject, { step, progress, atMs })
-    this.#context.print(`${subject}: ${step}${progress}`)
-  }
 }

@@ -20,6 +20,7 @@ import {
   type PartitionMirror,
   type Promotion,
   type PromotionBlocker,
+  type SettledGroups,
   type TopicCopyReport,
 } from '../types/mirror.ts'
 import { MAX_REPLICAS, MAX_TOPIC_NAME_LENGTH } from '../types/topic.ts'
@@ -154,6 +155,12 @@ const offsetCopy = {
   skippedGroups: integer('The groups that are left alone because they have members or commits here.'),
   skippedGroupNames: list('Some of those.', text()),
   copiedAt: optional(text('The offsets of every group are at least this fresh.')),
+  settledGroups: optional(
+    list(
+      "For `ottla mirror wait`: the groups that already had the source's offsets at each coordinator's last copy.",
+      object<SettledGroups>('', { copiedAt: text('When that copy began.'), names: list('Their ids.', text()) }),
+    ),
+  ),
   problem: optional(problem('What keeps offsets from being copied.')),
 }
 

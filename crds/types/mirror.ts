@@ -209,7 +209,16 @@ export interface OffsetCopyStatus {
   readonly skippedGroupNames: readonly string[]
   /** RFC 3339: the offsets of every group are at least this fresh. For display only. */
   readonly copiedAt?: string
+  /** From each coordinator. */
+  readonly settledGroups?: readonly SettledGroups[]
   readonly problem?: MirrorProblem
+}
+
+/** Groups in which a copy found nothing to change: their offsets were the source's, in full. */
+export interface SettledGroups {
+  /** RFC 3339: when that copy began. */
+  readonly copiedAt: string
+  readonly names: readonly string[]
 }
 
 export const MAX_SKIPPED_GROUP_NAMES = 10

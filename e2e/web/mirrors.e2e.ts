@@ -120,6 +120,12 @@ describe('a Mirror', function () {
     assert.match(await mirror('status'), /^orders +Following +2 +0 /m)
   })
 
+  it('has a command that waits for a group', async () => {
+    await commit(source, 'shipping', 9)
+    assert.match(await mirror('wait', 'old', 'shipping'), /^shipping: its offsets equal the source's$/m)
+    await untilOffset('shipping', 9)
+  })
+
   it('is promoted by the command, with the last offsets', async () => {
     await commit(source, 'shipping', 500)
     assert.match(await mirror('promote', 'old', 'billing', '--force', '--config', configFile()), /billing: promoted/)

@@ -17,6 +17,7 @@ const DELETE_RECORDS = { ...deleteRecordsApi, apiVersion: 2 }
 
 const LOST_STATE: readonly number[] = [ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, ErrorCode.INVALID_PRODUCER_EPOCH]
 const LOCAL_METADATA = 'local'
+const NO_OFFSET = { errorCode: ErrorCode.NONE, committedOffset: -1, committedLeaderEpoch: -1, metadata: '' }
 /** After it, no deposed coordinator answers any more. */
 const LONGEST_OUTDATED_MS = 6000
 
@@ -75,8 +76,12 @@ export class LocalClients {
     })
   }
 
-  /** The group's checked offset: -1 if it has none, undefined if the request fails. */
-  async groupOffset(client: SimClient, groupId: string): Promise<number | undefined> {
+  /** The group's checked offset: -1 if it has none, undefined if the request fails. A tool asks for all of the group's topics. */
+  async groupOffset(
+    client: SimClient,
+    groupId: string,
+    asker: 'tool' | 'consumer' = 'tool',
+  ): Promise<number | undefined> {
     const { copy } = this
     const hasMoved = groupId === MOVING_GROUP && client.process.monotonicMs() > this.#movedMs + LONGEST_OUTDATED_MS
     const coordinator = await client.coordinator(groupId)
@@ -85,8 +90,12 @@ export class LocalClients {
     const found = await client.call(
       coordinator,
       apis.offsetFetch,
-      { groupId, topics, requireStable: false },
-      (response) => (response.errorCode === ErrorCode.NONE ? response.topics[0]?.partitions[0] : undefined),
+      { groupId, topics: asker === 'tool' ? null : topics, requireStable: false },
+      (response) => {
+        const { partitions } = response.topics.find(({ name }) => name === copy.sourceTopic.name) ?? {}
+        const listed = partitions?.find(({ partitionIndex }) => partitionIndex === copy.partition)
+        return response.errorCode === ErrorCode.NONE ? (listed ?? NO_OFFSET) : undefined
+      },
     )
     if (found?.errorCode !== ErrorCode.NONE) return undefined
     const offset = Number(found.committedOffset)
@@ -174,7 +183,8 @@ export class LocalClients {
     const { ledger } = this.#cluster
     for (;;) {
       await client.sleep(randomInt(client.random, 200, 3000))
-      for (const group of [FOLLOWING_GROUP, MOVING_GROUP]) await this.groupOffset(client, group)
+      await this.groupOffset(client, FOLLOWING_GROUP)
+      await this.groupOffset(client, MOVING_GROUP, 'consumer')
       if (!isFollowing(copy)) continue
       const aheadOffset = copy.source.log.logEndOffset + 2 ** 30
       const ahead = await this.fetch(client, this.#leaderId(client), aheadOffset, false)

@@ -318,6 +318,18 @@ const DRILLS = {
     await drill.untilGroupOffset(MOVING_GROUP, 0)
   },
 
+  /** M19: after the promotion, a group commits on the source, and at once resumes here. */
+  async lateGroup(drill) {
+    const partition = drill.createTopic()
+    drill.write(partition, 'a', 'b', 'c')
+    await drill.catchUp(partition)
+    await drill.promote({ mode: 'Planned' })
+    for (const offset of [1, 2, 3]) {
+      partition.commit(FOLLOWING_GROUP, offset)
+      assert.equal(await drill.clients.groupOffset(drill.client, FOLLOWING_GROUP, 'consumer'), offset)
+    }
+  },
+
   /** M11: the last commit is part of a transaction that ends only after the partition is promoted. */
   async finalOffsets(drill) {
     const partition = drill.createTopic()

@@ -254,6 +254,13 @@ const ROWS = [
     replace: 'true',
     mirroring: 'holesAfterFailover',
   },
+  {
+    name: 'M19: a consumer gets the offsets of the last periodic copy',
+    file: 'broker/mirror/offsets/offset-copier.ts',
+    find: 'await this.#refresher.refresh(groupId)',
+    replace: '',
+    mirroring: 'lateGroup',
+  },
 ] as const
 
 export const MIRRORING_MUTATIONS = ROWS.map((row) => ({ ...row, brokers: 3, seeds: 5 }))

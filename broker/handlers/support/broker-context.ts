@@ -23,6 +23,7 @@ import type { TopicAdmin } from '../../admin/topic-admin.ts'
 import type { TopicCommander } from '../../admin/topic-commander.ts'
 import type { Transactions } from '../../coordinator/transaction/transactions.ts'
 import type { FinalizedFeatures } from '../../lifecycle/finalized-features.ts'
+import type { Mirroring } from '../../mirror/mirroring.ts'
 import type { ShareManager } from '../../share/share-manager.ts'
 
 /** The broker's data dir, as clients may see it. */
@@ -50,6 +51,8 @@ export interface BrokerContext {
   readonly groups: GroupCoordinator
   readonly transactions: Transactions
   readonly loadShares: () => Promise<ShareManager>
+  /** Undefined until the cluster has had a Mirror. */
+  readonly mirroring: () => Pick<Mirroring, 'refreshOffsets'> | undefined
   readonly features: FinalizedFeatures
   readonly store: ResourceStore
   readonly topics: TopicAdmin

@@ -13,6 +13,7 @@ import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { ListOffsetsRequest } from '../../protocol/messages/02-list-offsets.ts'
 import { SourceMetadata } from '../source-metadata.ts'
 import { OFFSET_COPY_INTERVAL_MS, OffsetCopier } from './offset-copier.ts'
+import { REFRESH_PATIENCE_MS, REFRESH_PAUSE_MS } from './offset-refresher.ts'
 import { MAX_GROUPS } from './offset-round.ts'
 
 interface SourceCommit {
@@ -49,6 +50,8 @@ class World {
   areFeaturesHeld = false
   /** Runs once the source has read its offsets. */
   onFetch = (): void => undefined
+  /** The source's next OffsetFetch response waits for it. */
+  delay: Promise<void> | undefined
 
   constructor() {
     const mirror = (): Mirror => ({ metadata: { name: 'old' }, spec: { groups: this.patterns } }) as never
@@ -62,8 +65,15 @@ class World {
         const topic = { errorCode: 0, topicId, partitions: [{ partitionIndex: 0, leaderEpoch: this.sourceEpoch }] }
         return this.#answer(new SourceMetadata(clusterId, new Map([['t', topic as never]])))
       },
-      send: (_nodeId: unknown, api: { request: { name: string } }, body: never) =>
-        this.#answer(this.#respond(api.request.name, body)),
+      send: async (_nodeId: unknown, api: { request: { name: string } }, body: never) => {
+        const response = this.#respond(api.request.name, body)
+        const { delay } = this
+        if (delay !== undefined && api.request.name === 'OffsetFetchRequest') {
+          this.delay = undefined
+          await delay
+        }
+        return await this.#answer(response)
+      },
     }
     const entry = (leader: number, more = {}) => ({ leader, leaderEpoch: this.shardEpoch, ...more }) as PartitionEntry
     const image = (name: string, entries: PartitionEntry[]) => ({
@@ -76,7 +86,8 @@ class World {
         brokerId: 0,
         metadata: {
           partition: () => entry(0),
-          topic: () => image(GROUP_METADATA_TOPIC, [entry(0), entry(1)]),
+          topic: (name) =>
+            image(name, name === GROUP_METADATA_TOPIC ? [entry(0), entry(1)] : [entry(1, { mirror: this.mirror })]),
           topics: () => [image('t', [entry(1, { mirror: this.mirror })])],
         },
         groups: {
@@ -175,6 +186,115 @@ describe('the copy of group offsets', () => {
     assert.deepEqual(world.copier.report, {
       ...{ partitions: [0], promotedTopicIds: [], groups: 1, skippedGroups: 0, skippedGroupNames: [] },
       copiedAt: '2026-01-01T00:00:00.000Z',
+      settledGroups: [{ copiedAt: '2026-01-01T00:00:00.000Z', names: [] }],
+    })
+  })
+
+  it('reports as settled only the groups that already had all of their offsets', async () => {
+    world.commits.set('busy', { offset: 1 }).set('ahead', { offset: 150 }).set('unstable', { offset: 1 })
+    await world.round()
+    world.commits.set('busy', { offset: 2 })
+    world.commits.set('unstable', { offset: -1, errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT })
+    await world.round()
+    assert.deepEqual(world.copier.report?.settledGroups, [{ copiedAt: '2026-01-01T00:00:05.000Z', names: ['g'] }])
+  })
+
+  describe('for a group that resumes here (M19)', () => {
+    const CLIENT = { clientId: 'c', clientHost: '/127.0.0.1', apiVersion: 1 }
+
+    beforeEach(async () => {
+      await world.round()
+      world.commits.set('g', { offset: 9 })
+    })
+
+    function join(): void {
+      const member = {
+        groupId: 'g',
+        memberId: 'm',
+        memberEpoch: 0,
+        instanceId: null,
+        rackId: null,
+        serverAssignor: null,
+      }
+      const subscription = { subscribedTopicNames: ['t'], subscribedTopicRegex: null, topicPartitions: [] }
+      world.harness.run(
+        world.shard.consumerGroupHeartbeat({ ...member, ...subscription, rebalanceTimeoutMs: 1000 }, CLIENT),
+      )
+    }
+
+    /** Returns how long the request was held. */
+    async function resume(groupId = 'g', kind: 'consumer' | 'share' = 'consumer'): Promise<number> {
+      const startMs = world.time.monotonicMs()
+      const answers: number[] = []
+      void world.copier.refresh(kind, groupId, ['t']).then(() => answers.push(world.time.monotonicMs() - startMs))
+      for (let stepMs = 0; answers[0] === undefined; stepMs = 100) await world.time.advance(stepMs)
+      return answers[0]
+    }
+
+    it('is repeated at once, although the group has a member', async () => {
+      join()
+      assert.deepEqual([await resume(), world.copied()], [0, [9, 'm']])
+    })
+
+    it('is repeated for a group without members only after the promotion', async () => {
+      assert.deepEqual([await resume(), world.copied()], [0, [7, 'm']])
+      world.promote()
+      assert.deepEqual([await resume(), world.copied()], [0, [9, 'm']])
+    })
+
+    it('covers a group that no round has seen, and a share group', async () => {
+      world.promote()
+      world.commits.set('new*', { offset: 3 })
+      world.starts.set('q', { offset: 5 })
+      await resume('new*')
+      await resume('q', 'share')
+      assert.deepEqual([world.copied('new*'), world.startOffset()], [[3, 'm'], 5])
+    })
+
+    it('needs no source once the group has committed here, or after a forced promotion', async () => {
+      world.promote()
+      world.isSourceDown = true
+      const partitions = [{ partitionIndex: 0, committedOffset: 8, committedLeaderEpoch: 0, committedMetadata: '' }]
+      const outsider = { groupId: 'g', generationIdOrMemberEpoch: -1, memberId: '', groupInstanceId: null }
+      const topics = [{ name: 't', topicId: world.topicId, partitions }]
+      world.harness.run(world.shard.commitOffsets({ ...outsider, retentionTimeMs: -1, topics }, CLIENT))
+      assert.deepEqual([await resume(), world.copied()], [0, [8, '']])
+      world.mirror = { ...world.mirror, offsetGap: 10 }
+      assert.equal(await resume('h'), 0)
+    })
+
+    it('waits for a transaction’s offsets, and for the copy to reach them', async () => {
+      join()
+      world.commits.set('g', { offset: -1, errorCode: ErrorCode.UNSTABLE_OFFSET_COMMIT })
+      world.time.schedule(500, () => world.commits.set('g', { offset: 150 }))
+      world.time.schedule(950, () => (world.endOffset = 150))
+      assert.deepEqual([await resume(), world.copied()], [1000, [150, 'm']])
+    })
+
+    it('is not undone by a slower round that began earlier', async () => {
+      world.promote()
+      const { promise, resolve } = Promise.withResolvers<undefined>()
+      world.delay = promise
+      await world.round()
+      world.commits.set('g', { offset: 11 })
+      await resume()
+      resolve(undefined)
+      await world.time.advance(0)
+      assert.deepEqual([world.copied(), isFinal()], [[11, 'm'], true])
+    })
+
+    it('holds one request while the source is down, and then none for a while', async () => {
+      world.promote()
+      world.isSourceDown = true
+      assert.deepEqual([await resume(), await resume(), await resume('h')], [REFRESH_PATIENCE_MS, 0, 0])
+      await world.time.advance(REFRESH_PAUSE_MS)
+      assert.equal(await resume(), REFRESH_PATIENCE_MS)
+    })
+
+    it('does not wait for a group that the source denies, and still serves the others', async () => {
+      world.promote()
+      world.deniedGroup = 'h'
+      assert.deepEqual([await resume('h'), await resume(), world.copied()], [0, 0, [9, 'm']])
     })
   })
 

@@ -7,9 +7,13 @@ import type { Clock } from '../../../common/clock.ts'
 import { InvariantError } from '../../../common/invariant.ts'
 import type { Logger } from '../../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../../common/timers.ts'
+import { matchesAny } from '../../../crds/rules/name-patterns.ts'
 import { isReadOnly, MAX_SKIPPED_GROUP_NAMES, type OffsetCopyReport } from '../../../crds/types/mirror.ts'
 import { GROUP_METADATA_TOPIC } from '../../../crds/types/topic.ts'
-import type { MetadataCache } from '../../metadata/metadata-cache.ts'
+import type { GroupShard } from '../../coordinator/group/group-shard.ts'
+import type { MetadataCache, TopicImage } from '../../metadata/metadata-cache.ts'
+import { ErrorCode, errorInfo, KafkaError } from '../../protocol/error-codes.ts'
+import { OffsetRefresher } from './offset-refresher.ts'
 import {
   OffsetRound,
   type MirroredTopic,
@@ -26,6 +30,8 @@ export interface OffsetCopierContext extends RoundContext {
   readonly logger: Logger
 }
 
+export type GroupKind = 'consumer' | 'share'
+
 /** What the rounds have achieved since the shards or the patterns last changed. */
 interface Progress {
   readonly scope: string
@@ -39,12 +45,17 @@ interface Progress {
 export const OFFSET_COPY_INTERVAL_MS = 5000
 const NEVER = -Infinity
 const MAX_REPORTED_NAME_LENGTH = 255
+/** Of the names of settled groups in one report. */
+const MAX_SETTLED_BYTES = 32 * 1024
 
 export class OffsetCopier {
   /** Undefined while this broker coordinates no groups, or the Mirror names none. */
   report: OffsetCopyReport | undefined
   readonly #context: OffsetCopierContext
   readonly #source: OffsetSource
+  readonly #refresher: OffsetRefresher
+  /** The last periodic one. */
+  #round: OffsetRound | undefined
   #progress: Progress | undefined
   /** When the offsets were last current, or when this broker began to copy them (Unix, ms). */
   #currentMs: number | undefined
@@ -54,6 +65,7 @@ export class OffsetCopier {
   constructor(context: OffsetCopierContext, source: OffsetSource) {
     this.#context = context
     this.#source = source
+    this.#refresher = new OffsetRefresher(context, (groupIds) => this.#copyAwaited(groupIds))
     this.#timer = context.timers.schedule(0, () => void this.#repeat())
   }
 
@@ -62,20 +74,51 @@ export class OffsetCopier {
     return this.#currentMs === undefined ? undefined : Math.max(0, this.#context.clock.wallMs() - this.#currentMs)
   }
 
+  /** Resolves once a group that is about to resume in these topics has the source's latest offsets, if that can be had (M19). */
+  async refresh(kind: GroupKind, groupId: string, topicNames: readonly string[]): Promise<void> {
+    const { metadata, groups } = this.#context
+    const topics = topicNames.flatMap((name) => metadata.topic(name) ?? [])
+    const copies = topics.filter(({ partitions }) => this.#originOf(partitions) !== undefined)
+    if (copies.length === 0 || !matchesAny(this.#source.mirror.spec.groups ?? [], groupId)) return
+    try {
+      const isDue = (shard: GroupShard): boolean => copies.some((topic) => isResuming(shard, kind, groupId, topic))
+      if (!(await groups.readShard(groups.partitionFor(groupId) ?? -1, isDue))) return
+    } catch (error) {
+      if (!(error instanceof KafkaError)) throw error
+      // The request itself gets a lasting error. After any other, it might find the coordinator ready, with old offsets.
+      if (errorInfo(error.code).retriable) throw new KafkaError(ErrorCode.NOT_COORDINATOR)
+      return
+    }
+    await this.#refresher.refresh(groupId)
+  }
+
   close(): void {
     this.#isClosed = true
     this.#timer.cancel()
+    this.#refresher.close()
   }
 
   async #repeat(): Promise<void> {
-    const { timers, logger } = this.#context
+    await this.#logFailure(this.#copy())
+    if (!this.#isClosed) this.#timer = this.#context.timers.schedule(OFFSET_COPY_INTERVAL_MS, () => void this.#repeat())
+  }
+
+  async #copyAwaited(awaitedGroups: readonly string[]): Promise<OffsetRound | undefined> {
+    const plan = this.#plan()
+    if (plan === undefined) return undefined
+    const round = new OffsetRound(this.#context, this.#source, { ...plan, awaitedGroups, earlier: this.#round })
+    await this.#logFailure(round.run())
+    return round
+  }
+
+  async #logFailure(copy: Promise<void>): Promise<void> {
     try {
-      await this.#copy()
+      await copy
     } catch (error) {
       if (error instanceof InvariantError) throw error
-      logger.error({ mirror: this.#source.mirror.metadata.name, err: error }, 'could not copy group offsets; retrying')
+      const mirror = this.#source.mirror.metadata.name
+      this.#context.logger.error({ mirror, err: error }, 'could not copy group offsets; retrying')
     }
-    if (!this.#isClosed) this.#timer = timers.schedule(OFFSET_COPY_INTERVAL_MS, () => void this.#repeat())
   }
 
   async #copy(): Promise<void> {
@@ -91,7 +134,7 @@ export class OffsetCopier {
     if (this.#progress?.scope !== scope)
       this.#progress = { scope, finalTopicIds: new Set(), listedMs: NEVER, behindMs: new Map() }
     const progress = this.#progress
-    const round = new OffsetRound(this.#context, this.#source, plan)
+    const round = (this.#round = new OffsetRound(this.#context, this.#source, plan))
     await round.run()
 
     const promoted = [...plan.topics.values()].filter((topic) => !topic.partitions.values().some(isReadOnly))
@@ -106,6 +149,7 @@ export class OffsetCopier {
       groups: last?.groups ?? round.copiedGroups.union(round.incompleteGroups).difference(round.skippedGroups).size,
       skippedGroups: last?.skippedGroups ?? round.skippedGroups.size,
       skippedGroupNames: last?.skippedGroupNames ?? someNames(round.skippedGroups),
+      settledGroups: [{ copiedAt: new Date(startMs).toISOString(), names: fitting(round.settledGroups) }],
       ...(copiedMs !== NEVER && { copiedAt: new Date(copiedMs).toISOString() }),
       ...(round.problem !== undefined && { problem: round.problem }),
     }
@@ -114,20 +158,24 @@ export class OffsetCopier {
   /** A snapshot: the cache changes its maps while a round runs. */
   #plan(): RoundPlan | undefined {
     const { metadata, groups, brokerId } = this.#context
-    const { metadata: mirror, spec } = this.#source.mirror
-    const patterns = spec.groups ?? []
+    const patterns = this.#source.mirror.spec.groups ?? []
     const shards = new Map<number, number>()
     for (const [partition, { leader, leaderEpoch }] of metadata.topic(GROUP_METADATA_TOPIC)?.partitions ?? [])
       if (leader === brokerId) shards.set(partition, leaderEpoch)
     if (patterns.length === 0 || shards.size === 0 || groups.partitionFor('') === undefined) return undefined
     const topics = new Map<string, MirroredTopic>()
     for (const { name, topicId, partitions } of metadata.topics()) {
-      const from = partitions.get(0)?.mirror
-      // After a forced promotion, nothing shows that the source's offsets still name the copied records.
-      if (from?.name === mirror.name && from.offsetGap === undefined)
-        topics.set(name, { name, topicId, partitions: new Map(partitions), from })
+      const from = this.#originOf(partitions)
+      if (from !== undefined) topics.set(name, { name, topicId, partitions: new Map(partitions), from })
     }
     return { patterns, shards, topics }
+  }
+
+  /** Undefined unless offsets are copied for the topic. */
+  #originOf(partitions: TopicImage['partitions']): MirroredTopic['from'] | undefined {
+    const from = partitions.get(0)?.mirror
+    // After a forced promotion, nothing shows that the source's offsets still name the copied records.
+    return from?.name === this.#source.mirror.metadata.name && from.offsetGap === undefined ? from : undefined
   }
 }
 
@@ -139,6 +187,29 @@ function advance(progress: Progress, round: OffsetRound, startMs: number): numbe
     progress.listedMs = startMs
   }
   return progress.behindMs.values().reduce((a, b) => Math.min(a, b), progress.listedMs)
+}
+
+function fitting(groupIds: readonly string[]): string[] {
+  let bytes = 0
+  return groupIds
+    .filter((groupId) => groupId.isWellFormed() && groupId.length <= MAX_REPORTED_NAME_LENGTH)
+    .sort()
+    .filter((groupId) => (bytes += Buffer.byteLength(JSON.stringify(groupId)) + 1) <= MAX_SETTLED_BYTES)
+}
+
+/** Whether the group seems about to resume at the topic's copied offsets. It tries commits that have no offsets. */
+function isResuming(
+  shard: GroupShard,
+  kind: GroupKind,
+  groupId: string,
+  { name, topicId, partitions }: TopicImage,
+): boolean {
+  const topics = [{ name, topicId, partitions: [] }]
+  if (kind === 'share') return !shard.share.states.commitMirrored(groupId, topics).reply.isSkipped
+  const isSkipped = (isAwaited: boolean): boolean =>
+    shard.offsets.commitMirrored(groupId, topics, isAwaited).reply.isSkipped
+  // Before the promotion, a request for a group without members is most likely that of a lag monitor.
+  return !isSkipped(true) && (isSkipped(false) || !partitions.values().some(isReadOnly))
 }
 
 function someNames(groupIds: ReadonlySet<string>): string[] {

@@ -44,6 +44,10 @@ export interface RoundPlan {
   /** The leader epochs of the partitions of `__consumer_offsets` that this broker leads. */
   readonly shards: ReadonlyMap<number, number>
   readonly topics: ReadonlyMap<string, MirroredTopic>
+  /** Set if consumers wait for these groups' offsets (M19). No other groups are copied then. */
+  readonly awaitedGroups?: readonly string[]
+  /** A round that began earlier, and so must not overwrite what this one writes. */
+  readonly earlier?: OffsetRound | undefined
 }
 
 /** For each broker and Mirror. */
@@ -64,6 +68,11 @@ export class OffsetRound {
   readonly incompleteGroups = new Set<string>()
   /** The first one. */
   problem: MirrorProblem | undefined
+  /** Some of their offsets were lowered to the end of the copy. */
+  readonly #cappedGroups = new Set<string>()
+  readonly #changedGroups = new Set<string>()
+  /** A later round has copied them. */
+  readonly #overtakenGroups = new Set<string>()
   readonly #incompleteTopics = new Set<string>()
   #hasFailed = false
   readonly #context: RoundContext
@@ -79,6 +88,17 @@ export class OffsetRound {
   /** After the run: whether every group's offsets in the topic were copied, or left alone on purpose. */
   isComplete(topicName: string): boolean {
     return this.isListed && !this.#hasFailed && !this.#incompleteTopics.has(topicName)
+  }
+
+  /** After the run: whether the group has the source's offsets, except where it is left alone. */
+  isExact(groupId: string): boolean {
+    return this.isListed && !this.incompleteGroups.has(groupId) && !this.#cappedGroups.has(groupId)
+  }
+
+  /** After the run: the groups that already had all of the source's offsets. */
+  get settledGroups(): string[] {
+    const unsettled = [this.skippedGroups, this.incompleteGroups, this.#cappedGroups, this.#changedGroups]
+    return [...this.copiedGroups].filter((groupId) => !unsettled.some((groups) => groups.has(groupId)))
   }
 
   async run(): Promise<void> {
@@ -103,7 +123,7 @@ export class OffsetRound {
 
   async #list(groupIds: Set<string>): Promise<void> {
     const { groups } = this.#context
-    const { patterns, shards, topics } = this.#plan
+    const { patterns, shards, topics, awaitedGroups } = this.#plan
     const add = (found: readonly string[]): void => {
       for (const groupId of found) {
         if (groupIds.has(groupId) || !shards.has(groups.partitionFor(groupId) ?? -1)) continue
@@ -120,8 +140,8 @@ export class OffsetRound {
     for (const [name, { from }] of topics) if (from.clusterId !== clusterId) this.#incompleteTopics.add(name)
     if (this.#incompleteTopics.size === topics.size) throw new SourceError('SourceGone', OTHER_CLUSTER)
     const names = patterns.filter((pattern) => !pattern.includes('*'))
-    add(names)
-    if (names.length === patterns.length) return
+    add(awaitedGroups ?? names)
+    if (awaitedGroups !== undefined || names.length === patterns.length) return
     // No broker lists a group while its coordinator moves.
     for (const partition of shards.keys())
       await this.#attempt(null, async () => add(await groups.readShard(partition, (shard) => copiedIn(shard, topics))))
@@ -200,7 +220,10 @@ export class OffsetRound {
         return []
       }
       // The metadata describes the source's position, such as the stream time of Kafka Streams.
-      if (committedOffset > endOffset) return [{ partition, offset: endOffset, metadata: '' }]
+      if (committedOffset > endOffset) {
+        this.#cappedGroups.add(groupId)
+        return [{ partition, offset: endOffset, metadata: '' }]
+      }
       return [{ partition, offset: Number(committedOffset), metadata: metadata ?? '' }]
     })
     return { name, topicId, partitions }
@@ -209,7 +232,8 @@ export class OffsetRound {
   async #commit(groupId: string, offsets: readonly MirroredTopicOffsets[], isShare: boolean): Promise<void> {
     const topics = offsets.filter(({ partitions }) => partitions.length > 0)
     if (topics.length === 0) return
-    if (!isShare) return this.#write(groupId, (shard) => shard.offsets.commitMirrored(groupId, topics))
+    const isAwaited = this.#plan.awaitedGroups !== undefined
+    if (!isShare) return this.#write(groupId, (shard) => shard.offsets.commitMirrored(groupId, topics, isAwaited))
     try {
       await this.#context.groups.withShares(() =>
         this.#write(groupId, ({ share }) => share.states.commitMirrored(groupId, topics)),
@@ -228,11 +252,18 @@ export class OffsetRound {
     commit: (shard: GroupShard) => CoordinatorResult<GroupRecord, MirroredCommit>,
   ): Promise<void> {
     const { groups, metadata } = this.#context
+    const { earlier } = this.#plan
     const partition = groups.partitionFor(groupId) ?? -1
     for (let isDone = false; !isDone;) {
       if (metadata.partition(GROUP_METADATA_TOPIC, partition)?.leaderEpoch !== this.#plan.shards.get(partition))
         throw new KafkaError(ErrorCode.NOT_COORDINATOR)
-      const result = await groups.writeShard(partition, commit)
+      const result = await groups.writeShard(partition, (shard) => {
+        const { records, reply } = commit(shard)
+        if (records.length > 0) this.#changedGroups.add(groupId)
+        if (this.#overtakenGroups.has(groupId)) return { records: [], reply: { ...reply, isDone: true } }
+        if (earlier !== undefined && !this.incompleteGroups.has(groupId)) earlier.#overtakenGroups.add(groupId)
+        return { records, reply }
+      })
       isDone = result.isDone
       if (isDone) (result.isSkipped ? this.skippedGroups : this.copiedGroups).add(groupId)
     }

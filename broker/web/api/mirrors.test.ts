@@ -9,7 +9,12 @@ const MIRROR = {
   status: {
     observedGeneration: 1,
     conditions: [{ type: 'Ready', status: 'False', reason: 'Diverged', message: 'secret: cut' }],
-    offsets: { groups: 0, skippedGroups: 2, skippedGroupNames: ['open', 'secret'] },
+    offsets: {
+      groups: 0,
+      skippedGroups: 2,
+      skippedGroupNames: ['open', 'secret'],
+      settledGroups: [{ copiedAt: '', names: ['open', 'secret'] }],
+    },
     topics: ['open', 'secret'].map((name) => ({ name, state: 'Following', partitions: 1 })),
   },
 } as unknown as Mirror
@@ -29,7 +34,12 @@ describe('GET /api/v1/mirrors', () => {
         bootstrapServers: ['k:9093'],
         isCurrent: false,
         problem: { reason: 'Diverged', message: '' },
-        offsets: { groups: 0, skippedGroups: 2, skippedGroupNames: ['open'] },
+        offsets: {
+          groups: 0,
+          skippedGroups: 2,
+          skippedGroupNames: ['open'],
+          settledGroups: [{ copiedAt: '', names: ['open'] }],
+        },
         topics: [{ name: 'open', state: 'Following', partitions: 1 }],
       },
     ])

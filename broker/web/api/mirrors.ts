@@ -41,6 +41,7 @@ export function mirrorsView(mirrors: readonly Mirror[], nowMs: number, access?: 
 
 function mirrorView({ metadata, spec, status = {} }: Mirror, access: Access | undefined): MirrorView {
   const sees = (type: 'Topic' | 'Group', name: string): boolean => access?.sees('Describe', type, name) ?? true
+  const visibleGroups = (names: readonly string[]): string[] => names.filter((name) => sees('Group', name))
   const modes = new Map(spec.promote?.map(({ topic, mode = 'Planned' }) => [topic, mode]))
   const { offsets, conditions, topics = [] } = status
   const visible = topics.filter(({ name }) => sees('Topic', name))
@@ -54,7 +55,13 @@ function mirrorView({ metadata, spec, status = {} }: Mirror, access: Access | un
       problem: { reason: notReady.reason, message: visible.length === topics.length ? notReady.message : '' },
     }),
     ...(offsets && {
-      offsets: { ...offsets, skippedGroupNames: offsets.skippedGroupNames.filter((name) => sees('Group', name)) },
+      offsets: {
+        ...offsets,
+        skippedGroupNames: visibleGroups(offsets.skippedGroupNames),
+        ...(offsets.settledGroups && {
+          settledGroups: offsets.settledGroups.map((each) => ({ ...each, names: visibleGroups(each.names) })),
+        }),
+      },
     }),
     topics: visible.map((topic) => {
       const promotion = modes.get(topic.name)

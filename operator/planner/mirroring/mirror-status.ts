@@ -12,6 +12,9 @@ import { discoveryOf, topicProgress, type CopiedTopic, type MirrorFacts } from '
 
 type Verdict = Pick<Condition, 'status' | 'reason' | 'message'>
 
+/** Of the names of settled groups in one status. */
+const MAX_SETTLED_BYTES = 256 * 1024
+
 const NOT_A_COPY: MirrorProblem = {
   reason: 'TopicNotFound',
   message: 'it is in spec.promote, but this Mirror has not copied it: correct or remove the name',
@@ -67,6 +70,10 @@ function offsetCopyStatus({ reports, offsetPartitionCount }: MirrorFacts): Offse
   const isComplete = new Set(all.flatMap(({ partitions }) => partitions)).size >= offsetPartitionCount
   const [copiedAt] = isComplete && times.length === all.length ? times.sort() : []
   const problem = all.find((each) => each.problem)?.problem
+  let bytes = 0
+  const settledGroups = all
+    .flatMap((each) => each.settledGroups ?? [])
+    .filter((each) => each.names.length > 0 && (bytes += Buffer.byteLength(JSON.stringify(each))) <= MAX_SETTLED_BYTES)
   return {
     groups: all.reduce((sum, { groups }) => sum + groups, 0),
     skippedGroups: all.reduce((sum, { skippedGroups }) => sum + skippedGroups, 0),
@@ -75,6 +82,7 @@ function offsetCopyStatus({ reports, offsetPartitionCount }: MirrorFacts): Offse
       .sort()
       .slice(0, MAX_SKIPPED_GROUP_NAMES),
     ...(copiedAt !== undefined && { copiedAt }),
+    ...(settledGroups.length > 0 && { settledGroups }),
     ...(problem && { problem }),
   }
 }

@@ -2,7 +2,8 @@
  * Commits the offsets that a Mirror read from its source (docs/design/mirroring.md, M10 and M17).
  *
  * Invariants:
- * - A group's offsets in a topic are left alone while a member subscribes to it, or one of them was committed here.
+ * - A group's offsets in a topic are left alone once one of them was committed here, and, unless a consumer is about to
+ *   read them, while a member subscribes to it.
  * - An unchanged offset is written again only to keep it from expiring.
  */
 import { KafkaError } from '../../../protocol/error-codes.ts'
@@ -36,6 +37,7 @@ export function commitMirrored(
   offsets: { readonly committed: GroupOffsets; readonly pending: GroupOffsets<unknown> },
   groupId: string,
   topics: readonly MirroredTopicOffsets[],
+  isAwaited: boolean,
 ): CoordinatorResult<GroupRecord, MirroredCommit> {
   const nowMs = context.clock.wallMs()
   const renewBeforeMs = nowMs - context.config().offsetsRetentionMs / RENEWALS_PER_RETENTION
@@ -48,7 +50,7 @@ export function commitMirrored(
     const committed = offsets.committed.of(groupId).get(name)
     const hasLocalCommit =
       offsets.pending.of(groupId).has(name) || committed?.values().some(({ isMirrored }) => !isMirrored) === true
-    if (hasLocalCommit || (group !== undefined && isInUse(group, name))) {
+    if (hasLocalCommit || (group !== undefined && isInUse(group, name, isAwaited))) {
       isSkipped = true
       continue
     }
@@ -68,12 +70,12 @@ export function commitMirrored(
 }
 
 /** The rule of OffsetDelete, which also protects groups of other protocols. */
-function isInUse(group: Group, topicName: string): boolean {
+function isInUse(group: Group, topicName: string, isAwaited: boolean): boolean {
   try {
     group.validateOffsetDelete()
   } catch (error) {
     if (error instanceof KafkaError) return true
     throw error
   }
-  return group.memberCount > 0 && group.isSubscribedTo(topicName)
+  return !isAwaited && group.memberCount > 0 && group.isSubscribedTo(topicName)
 }

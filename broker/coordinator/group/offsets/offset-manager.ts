@@ -73,12 +73,14 @@ export class OffsetManager {
   commitMirrored(
     groupId: string,
     topics: readonly MirroredTopicOffsets[],
+    isAwaited = false,
   ): CoordinatorResult<GroupRecord, MirroredCommit> {
     return commitMirrored(
       this.#context,
       { committed: this.offsets, pending: this.#pending.byPartition },
       groupId,
       topics,
+      isAwaited,
     )
   }
 
