@@ -26,6 +26,31 @@ describe('the configs of a copy', () => {
     assert.deepEqual(copyConfig({}, described(source)), source)
   })
 
+  const UNLIMITED = '9223372036854775807'
+  const limits = (before: string, after: string) => ({
+    'message.timestamp.before.max.ms': before,
+    'message.timestamp.after.max.ms': after,
+  })
+  const difference = (ms: string) => ({ 'message.timestamp.difference.max.ms': ms })
+  const zstd = { 'compression.type': 'zstd', 'compression.zstd.level': '9' }
+  for (const [what, source, expected] of [
+    ['the unlimited timestamps of Kafka 3.5', difference(UNLIMITED), limits(UNLIMITED, UNLIMITED)],
+    ['the timestamp limit of Kafka 3.5', difference('5000'), limits('5000', '5000')],
+    [
+      'the old and new timestamp limits of Kafka 3.9',
+      { ...difference('5000'), ...limits(UNLIMITED, '7') },
+      limits('5000', '7'),
+    ],
+    ['the timestamp limits of Kafka 4', limits(UNLIMITED, '3600000'), limits(UNLIMITED, '3600000')],
+    ['a segment size that only Kafka 3 allows', { 'segment.bytes': '1024' }, { 'segment.bytes': '1048576' }],
+    ['recompression', { ...zstd, 'compression.gzip.level': '-1' }, zstd],
+    ["the producer's compression", { ...zstd, 'compression.type': 'producer' }, {}],
+  ] as const) {
+    it(`translate ${what}`, () => {
+      assert.deepEqual(copyConfig({}, described({ ...SOURCE, ...source })), { ...SOURCE, ...expected })
+    })
+  }
+
   it('never fall back to the local retention', () => {
     assert.throws(() => copyConfig({}, described({ 'cleanup.policy': 'delete' })), { reason: 'InvalidResponse' })
     assert.throws(() => copyConfig({}, undefined), { reason: 'InvalidResponse' })

@@ -26,6 +26,14 @@ const FOLLOWED = [
   'segment.jitter.ms',
   'segment.ms',
 ]
+/** Followed only if the source recompresses, so that a local choice stands otherwise. */
+const COMPRESSION = ['compression.type', 'compression.gzip.level', 'compression.lz4.level', 'compression.zstd.level']
+/** Until Kafka 4.0, it applies in place of either limit that is unlimited or, before 3.6, does not exist. */
+const TIMESTAMP_DIFFERENCE = 'message.timestamp.difference.max.ms'
+const TIMESTAMP_LIMITS = ['message.timestamp.after.max.ms', 'message.timestamp.before.max.ms']
+const UNLIMITED = '9223372036854775807'
+/** Since Kafka 4.0. */
+const MIN_SEGMENT_BYTES = 1024 * 1024
 const TIERING_CONFIG = /^(remote|local\.retention)\./
 const DESCRIBE_CONFIGS = { ...describeConfigsApi, apiVersion: 4 }
 const TOPIC_RESOURCE = 2
@@ -44,7 +52,7 @@ export async function describeConfigs(
     const resources = [...asked].map((resourceName) => ({
       resourceType: TOPIC_RESOURCE,
       resourceName,
-      configurationKeys: FOLLOWED,
+      configurationKeys: [...FOLLOWED, ...COMPRESSION, TIMESTAMP_DIFFERENCE],
     }))
     const { results } = await source.send(undefined, DESCRIBE_CONFIGS, { resources })
     for (const result of results) if (asked.has(result.resourceName)) described.set(result.resourceName, result)
@@ -57,8 +65,9 @@ export function copyConfig(own: Config, described: DescribedConfig | undefined, 
   if (described !== undefined && described.errorCode !== ErrorCode.NONE)
     throw refusal(described.errorCode, "the topic's configs")
   const followed: Record<string, string> = {}
-  for (const name of FOLLOWED.filter((each) => !Object.hasOwn(overrides, each))) {
-    const value = described?.configs.find((config) => config.name === name)?.value ?? undefined
+  const source = inCurrentTerms(described)
+  for (const name of [...FOLLOWED, ...COMPRESSION].filter((each) => !Object.hasOwn(overrides, each))) {
+    const value = source.get(name)
     if (value !== undefined) followed[name] = checked(name, value)
     else if (REQUIRED.includes(name))
       throw new SourceError('InvalidResponse', `the source did not return ${name}: set it in the Mirror's config`)
@@ -78,6 +87,19 @@ export function keepingAll(own: Config, described: DescribedConfig | undefined):
   const policy = described?.configs.find(({ name }) => name === 'cleanup.policy')?.value
   const isCompacted = policy?.includes('compact') === true
   return { ...own, 'retention.ms': '-1', 'retention.bytes': '-1', ...(!isCompacted && { 'cleanup.policy': 'delete' }) }
+}
+
+/** The values that make a topic here behave as it does on the source, whichever release of Kafka that runs. */
+function inCurrentTerms(described: DescribedConfig | undefined): Map<string, string> {
+  const values = new Map(described?.configs.flatMap(({ name, value }) => (value === null ? [] : [[name, value]])))
+  const difference = values.get(TIMESTAMP_DIFFERENCE)
+  for (const name of TIMESTAMP_LIMITS)
+    if (difference !== undefined && (values.get(name) ?? UNLIMITED) === UNLIMITED) values.set(name, difference)
+  if (Number(values.get('segment.bytes')) < MIN_SEGMENT_BYTES) values.set('segment.bytes', String(MIN_SEGMENT_BYTES))
+  const codec = values.get('compression.type') ?? 'producer'
+  const applicable = codec === 'producer' ? [] : ['compression.type', `compression.${codec}.level`]
+  for (const name of COMPRESSION) if (!applicable.includes(name)) values.delete(name)
+  return values
 }
 
 function checked(name: string, value: string): string {
