@@ -5,7 +5,7 @@ metadata:
   name: brokers.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 3f10a8535f7a7e4a
+    ottla.dev/definition: bfd449828987b1e3
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -229,10 +229,6 @@ spec:
                             caughtUpAt:
                               description: When the copy last had all of the source's records.
                               type: string
-                            lostOffsets:
-                              description: Offsets that the source deleted before they were copied, since the leaders started.
-                              type: integer
-                              format: int64
                             openTransaction:
                               description: One of the transactions that are open on the source.
                               type: object
@@ -253,6 +249,10 @@ spec:
                                   description: Where it starts.
                                   type: integer
                                   format: int64
+                            lostOffsets:
+                              description: The offsets that the source deleted before they were copied, while it has led.
+                              type: integer
+                              format: int64
                             quietPartitions:
                               description: Those that are ready for a planned promotion.
                               type: integer

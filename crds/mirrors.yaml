@@ -5,7 +5,7 @@ metadata:
   name: mirrors.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: b4414e1d8cba4b5d
+    ottla.dev/definition: aefcaa0f5dc11489
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -305,10 +305,6 @@ spec:
                       caughtUpAt:
                         description: When the copy last had all of the source's records.
                         type: string
-                      lostOffsets:
-                        description: Offsets that the source deleted before they were copied, since the leaders started.
-                        type: integer
-                        format: int64
                       openTransaction:
                         description: One of the transactions that are open on the source.
                         type: object
@@ -329,6 +325,10 @@ spec:
                             description: Where it starts.
                             type: integer
                             format: int64
+                      lostOffsets:
+                        description: The offsets that the source deleted before they were copied.
+                        type: integer
+                        format: int64
                       lastKnownLag:
                         description: 'While the lag is unknown: its last value.'
                         type: integer

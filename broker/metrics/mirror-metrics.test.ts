@@ -27,6 +27,20 @@ describe('the metrics of Mirrors', () => {
     ])
   })
 
+  it('name the copies of a deleted Mirror, but not its promoted topics', () => {
+    const partitions = ['following', 'promoted'].map((state) => ({
+      topicName: state,
+      isLeader: true,
+      entry: { mirror: { name: 'gone', state } } as PartitionEntry,
+    }))
+    assert.deepEqual(
+      mirrorMetrics({ mirrors: [], partitions, nowMs: 0 })
+        .join('')
+        .match(/^ottla.*/gm),
+      ['ottla_mirror_problem{mirror="gone",topic="following",reason="MirrorDeleted"} 1'],
+    )
+  })
+
   it('have one series for a fault that several tasks meet', () => {
     const problem = { reason: 'TlsFailed', message: '' } as const
     const offsets = {

@@ -72,14 +72,17 @@ const PROBLEM_FAMILY = gauge<string>(
 
 /** The text as of the call. */
 export function mirrorMetrics({ mirrors, partitions, nowMs }: MirrorMetricSources): readonly string[] {
+  const led = [...partitions].filter(({ isLeader, entry }) => isLeader && entry.mirror !== undefined)
   const stopped = Map.groupBy(
-    Iterator.from(partitions).filter(({ isLeader, entry }) => isLeader && entry.mirror?.stopped !== undefined),
+    led.filter(({ entry }) => entry.mirror?.stopped !== undefined),
     ({ topicName }) => topicName,
   )
   const topicRows: TopicRow[] = []
   const offsetsRows: OffsetsRow[] = []
   const problems = new Set<string>()
+  const names = new Set<string>()
   for (const { name: mirror, report, offsets } of mirrors) {
+    names.add(mirror)
     const addProblem = (topic: string, problem: MirrorProblem | undefined): void => {
       if (problem !== undefined) problems.add(labelText({ mirror, topic, reason: problem.reason }))
     }
@@ -93,6 +96,10 @@ export function mirrorMetrics({ mirrors, partitions, nowMs }: MirrorMetricSource
     addProblem('', report.discovery?.problem)
     addProblem('', report.offsets?.problem)
     offsetsRows.push({ labels: labelText({ mirror }), ageMs: offsets.ageMs, report: report.offsets })
+  }
+  for (const { topicName: topic, entry } of led) {
+    if (entry.mirror?.state === 'following' && !names.has(entry.mirror.name))
+      problems.add(labelText({ mirror: entry.mirror.name, topic, reason: 'MirrorDeleted' }))
   }
   return [
     ...familiesText(TOPIC_FAMILIES, topicRows, labelsOf),

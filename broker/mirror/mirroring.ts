@@ -40,6 +40,14 @@ export class Mirroring {
     return this.#running.values()
   }
 
+  /** The topics that follow a source, or would if their Mirror existed. */
+  get copies(): { topic: string; mirror: string }[] {
+    return [...this.#context.metadata.topics()].flatMap(({ name, partitions }) => {
+      const { mirror } = partitions.get(0) ?? {}
+      return mirror?.state === 'following' ? [{ topic: name, mirror: mirror.name }] : []
+    })
+  }
+
   get statusField(): ReportedField {
     return { name: 'mirrors', value: () => mirrorReports(this.mirrors), pauseMs: REPORT_PAUSE_MS }
   }
@@ -59,10 +67,10 @@ export class Mirroring {
 
   #onMirror(event: WatchEvent<'Mirror'>): void {
     if (event.type === 'put') this.#run(event.object)
-    else if (event.type === 'delete') this.#stop(event.object.metadata.name)
+    else if (event.type === 'delete') this.#deleted(event.object.metadata.name)
     else {
       const names = new Set(event.items.map(({ metadata }) => metadata.name))
-      for (const name of this.#running.keys()) if (!names.has(name)) this.#stop(name)
+      for (const name of this.#running.keys()) if (!names.has(name)) this.#deleted(name)
       for (const mirror of event.items) this.#run(mirror)
     }
   }
@@ -77,6 +85,16 @@ export class Mirroring {
     }
     this.#stop(name)
     this.#running.set(name, new RunningMirror(this.#context, mirror, this.#budget))
+  }
+
+  #deleted(name: string): void {
+    this.#stop(name)
+    const topicCount = this.copies.filter(({ mirror }) => mirror === name).length
+    if (topicCount === 0) return
+    this.#context.logger.warn(
+      { mirror: name, topicCount },
+      'a Mirror was deleted, and its copies stay read-only: create it again to continue or promote them, or delete them',
+    )
   }
 
   #stop(name: string): void {

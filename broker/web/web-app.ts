@@ -77,7 +77,7 @@ function apiRouter(sources: WebSources, startedMs: number): Router {
   get('/v1/replicas', replicaMap)
   get('/v1/mirrors', ({ broker, clock, access }) => {
     const mirrors = Array.from(broker.mirroring?.mirrors ?? [], ({ source }) => source.mirror)
-    return mirrorsView(mirrors, clock.wallMs(), access)
+    return mirrorsView(mirrors, clock.wallMs(), access, broker.mirroring?.copies)
   })
   post('/v1/topics/:topic/records', (request) =>
     produceToLeader(sourcesOf(request), param(request, 'topic'), request.body),

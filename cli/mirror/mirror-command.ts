@@ -7,7 +7,7 @@ import { UsageError } from '../shared/errors.ts'
 import { DEFAULT_HTTP, WebClient, webUrl } from '../shared/web-client.ts'
 import { findMirror, type MirrorTarget } from './mirror-target.ts'
 import { cancelPromotion, promote, type PromoteRequest } from './promote.ts'
-import { linesText, statusText } from './status-text.ts'
+import { linesText, orphansText, statusText } from './status-text.ts'
 import { waitForGroups } from './wait-for-groups.ts'
 
 const DEFAULT_TIMEOUT_SECONDS = 600
@@ -83,11 +83,12 @@ async function statusCommand(args: string[]): Promise<void> {
   const { values, positionals } = parsed(() => parseArgs({ args, options: STATUS_OPTIONS, allowPositionals: true }))
   const [name, extra] = positionals
   if (extra !== undefined) throw usageError(`unexpected '${extra}'`)
-  const view = await withTarget(values, (target) => target.read())
+  const view = await withTarget(values, (target) => target.read({ withOrphans: true }))
+  const orphans = orphansText((view.orphanedCopies ?? []).filter(({ mirror }) => mirror === (name ?? mirror)))
+  if (name !== undefined && orphans !== '') throw new UsageError(orphans.trim())
   const mirrors = name === undefined ? view.mirrors : [findMirror(view, name)]
-  const text =
-    mirrors.map((mirror) => statusText(mirror, view.nowMs)).join('\n') ||
-    'There are no Mirrors. The copies of a deleted one stay read-only: create it again to promote them.\n'
+  const parts = [...mirrors.map((mirror) => statusText(mirror, view.nowMs)), orphans]
+  const text = parts.filter((part) => part !== '').join('\n') || 'There are no Mirrors.\n'
   process.stdout.write(values.json === true ? `${JSON.stringify({ ...view, mirrors }, null, 2)}\n` : text)
 }
 

@@ -7,7 +7,8 @@ export type PromotionChanges = ReadonlyMap<string, Promotion | null>
 
 /** The Mirrors of one cluster. Errors: UsageError, CommandFailure. */
 export interface MirrorTarget {
-  read(): Promise<MirrorsView>
+  /** On Kubernetes, `orphanedCopies` costs a list of all Topics, so it has to be asked for. */
+  read(options?: { readonly withOrphans: boolean }): Promise<MirrorsView>
   changePromotions(mirrorName: string, changes: PromotionChanges): Promise<void>
 }
 

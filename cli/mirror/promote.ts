@@ -4,7 +4,7 @@ import { sleep } from '../../common/timers.ts'
 import type { Promotion } from '../../crds/types/mirror.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { findMirror } from './mirror-target.ts'
-import { problemText, skippedGroupsText } from './status-text.ts'
+import { lossLines, problemText, skippedGroupsText } from './status-text.ts'
 import { POLL_INTERVAL_MS, readWhileWaiting, StepPrinter, type CommandContext } from './waiting.ts'
 
 export interface PromoteRequest {
@@ -40,6 +40,7 @@ export async function promote(context: CommandContext, request: PromoteRequest):
     const loss = mode === 'Forced' && state !== 'Promoting' ? `; offsets not copied: ${lost}` : ''
     print(`${name}: ${mode.toLowerCase()} promotion requested${loss}`)
   }
+  for (const line of open.flatMap(lossLines)) print(line)
   if (hasNoGroups(mirror)) print(NO_GROUPS)
   if (request.timeoutMs === 0) return
   await awaitPromoted(context, request, new Set(open.map(({ name }) => name)))

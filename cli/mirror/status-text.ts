@@ -1,5 +1,5 @@
 /** What `ottla mirror status` prints. */
-import type { MirroredTopicView, MirrorView } from '../../broker/web/api/mirrors.ts'
+import type { MirroredTopicView, MirrorView, OrphanedCopy } from '../../broker/web/api/mirrors.ts'
 import type { OffsetCopyStatus } from '../../crds/types/mirror.ts'
 import { textTable } from '../shared/text-table.ts'
 
@@ -23,9 +23,7 @@ export function statusText(mirror: MirrorView, nowMs: number): string {
   const header = ['topic', 'state', 'partitions', 'lag', 'caught up', 'promotion']
   const notes = topics.flatMap((topic) => [
     ...(topic.problem === undefined ? [] : [`${topic.name}: ${problemText(topic.problem)}`]),
-    ...(topic.lostOffsets
-      ? [`${topic.name}: the source deleted ${topic.lostOffsets} offsets before they were copied`]
-      : []),
+    ...lossLines(topic),
   ])
   const parts = [linesText(lines), rows.length === 0 ? '' : textTable([header, ...rows]), linesText(notes)]
   return parts.filter((part) => part !== '').join('\n')
@@ -33,6 +31,19 @@ export function statusText(mirror: MirrorView, nowMs: number): string {
 
 export function problemText({ reason, message }: NonNullable<MirrorView['problem']>): string {
   return message === '' ? reason : `${reason}: ${message}`
+}
+
+export function lossLines({ name, lostOffsets }: MirroredTopicView): string[] {
+  return lostOffsets ? [`${name}: the source deleted ${lostOffsets} offsets before they were copied`] : []
+}
+
+export function orphansText(orphans: readonly OrphanedCopy[]): string {
+  return linesText(
+    [...Map.groupBy(orphans, ({ mirror }) => mirror)].map(
+      ([mirror, copies]) =>
+        `The Mirror ${mirror} was deleted, and its copies stay read-only: ${copies.map(({ topic }) => topic).join(', ')}. Create it again to continue or promote them, or delete them.`,
+    ),
+  )
 }
 
 export function skippedGroupsText({ skippedGroups, skippedGroupNames }: OffsetCopyStatus): string {

@@ -137,10 +137,11 @@ const problem = (description: string): Schema<MirrorProblem> =>
     message: text('What failed. Empty if many topics have a problem.'),
   })
 
+const lostOffsets = optional(integer('The offsets that the source deleted before they were copied.'))
+
 const progress = {
   lag: optional(integer('The offsets that the copy is behind the source. Absent if unknown.')),
   caughtUpAt: optional(text("When the copy last had all of the source's records.")),
-  lostOffsets: optional(integer('Offsets that the source deleted before they were copied, since the leaders started.')),
   openTransaction: optional(
     object<OpenTransaction>('One of the transactions that are open on the source.', {
       partition: integer('Its partition.'),
@@ -183,6 +184,7 @@ const status = object<MirrorStatus>('The observed state of the Mirror.', {
         state: oneOf('Switch clients once it is Promoted.', MIRRORED_TOPIC_STATES),
         partitions: integer('The number of partitions here.'),
         ...progress,
+        lostOffsets,
         lastKnownLag: optional(integer('While the lag is unknown: its last value.')),
         blockedBy: optional(
           oneOf('What a planned promotion waits for.', Object.keys(PROMOTION_BLOCKERS) as PromotionBlocker[]),
@@ -214,6 +216,8 @@ export const partitionMirror = object<PartitionMirror>('Present if the partition
   stopped: optional(oneOf('Why the copy has ended for good.', ['Diverged', 'Stale'])),
   caughtUpMs: optional(integer("A Unix time at which the copy began, or had all of the source's records.")),
   sourceEpoch: optional(integer('The leader epoch of the source with which the copy was last compared.')),
+  lostOffsets,
+  lossCountedTo: optional(integer('That count covers the offsets below this one.')),
 })
 
 export const mirrorReports = map(
@@ -225,6 +229,9 @@ export const mirrorReports = map(
       object<TopicCopyReport>('', {
         partitions: integer('The partitions that it leads.'),
         ...progress,
+        lostOffsets: optional(
+          integer('The offsets that the source deleted before they were copied, while it has led.'),
+        ),
         quietPartitions: integer('Those that are ready for a planned promotion.'),
         openTransactions: optional(integer('The open transactions in them.')),
         problem: optional(problem('What keeps one from being copied.')),

@@ -140,6 +140,10 @@ export interface PartitionMirror extends MirroredFrom {
   readonly caughtUpMs?: number
   /** For M5: the source's leader epoch whose log begins with the whole copy. Written before anything is fetched in it. */
   readonly sourceEpoch?: number
+  /** For M8: the offsets that the source deleted before they were copied. Written before the copy skips them. */
+  readonly lostOffsets?: number
+  /** That count covers the offsets below this one. */
+  readonly lossCountedTo?: number
 }
 
 /** Whether only the mirror may write to the partition. */
@@ -159,6 +163,7 @@ export type MirrorProblemReason =
   | 'Unsupported'
   | 'SourceGone'
   | 'DiskFull'
+  | 'PartitionOffline'
   | 'TopicNotFound'
   | 'NameConflict'
   | 'InvalidTopic'
@@ -184,7 +189,7 @@ export interface TopicCopyReport {
   readonly openTransactions?: number
   /** The oldest of one partition. */
   readonly openTransaction?: OpenTransaction
-  /** Offsets that the source deleted before they were copied, since this broker started (M8). */
+  /** Offsets that the source deleted before they were copied, while this broker has led (M8). */
   readonly lostOffsets?: number
   readonly problem?: MirrorProblem
 }

@@ -116,6 +116,7 @@ describe('promotion', () => {
     const copied = await ottla.client.untilCopied(kafka.client, topic)
     ottla.mirror()
     await untilEqual('the Mirrors', () => ottla.mirrors(), [])
+    assert.match(await ottla.run('mirror', 'status'), /Mirror kafka was deleted.*read-only: orphaned/)
     await kafka.client.send(topic, numbered('second', 5))
     await assert.rejects(ottla.client.send(topic, numbered('refused', 1)), /PolicyViolation/)
     assert.deepEqual((await ottla.client.read(topic)).slice(0, 5), copied)

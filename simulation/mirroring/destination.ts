@@ -1,6 +1,6 @@
 /** The destination as its user sees it: the Mirror that they apply, and the copies that appear, each with its clients. */
 import assert from 'node:assert/strict'
-import type { MirrorSpec, MirrorStatus, Promotion } from '../../crds/types/mirror.ts'
+import type { MirroredTopicStatus, MirrorSpec, MirrorStatus, Promotion } from '../../crds/types/mirror.ts'
 import type { PartitionEntry, PartitionSlice } from '../../crds/types/partition-slice.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { createIfAbsent } from '../../store/create-if-absent.ts'
@@ -59,7 +59,11 @@ export class Destination {
 
   /** By the Mirror's status. */
   isPromoted(topicName: string): boolean {
-    return this.#status?.topics?.some(({ name, state }) => name === topicName && state === 'Promoted') === true
+    return this.statusOf(topicName)?.state === 'Promoted'
+  }
+
+  statusOf(topicName: string): MirroredTopicStatus | undefined {
+    return this.#status?.topics?.find(({ name }) => name === topicName)
   }
 
   promote(promotion: Promotion): Promise<void> {

@@ -298,6 +298,9 @@ const DRILLS = {
       partition.deleteBefore(6)
     })
     await drill.catchUp(partition)
+    await drill.failOver()
+    await drill.client.sleep(TWO_ROUNDS_MS)
+    assert.equal(drill.destination.statusOf(TOPIC)?.lostOffsets, 4)
   },
 
   /** M10: the source's groups are ahead of the copy, and one of them has moved. */

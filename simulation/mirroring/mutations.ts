@@ -157,6 +157,13 @@ const ROWS = [
     mirroring: 'lostOffsets',
   },
   {
+    name: 'M8: lost offsets are not counted in the entry',
+    file: 'broker/mirror/copy/lost-offsets.ts',
+    find: 'count > 0',
+    replace: 'false',
+    mirroring: 'lostOffsets',
+  },
+  {
     name: 'M10: offsets are not capped',
     file: 'broker/mirror/offsets/offset-round.ts',
     find: 'committedOffset > endOffset',

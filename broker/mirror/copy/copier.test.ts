@@ -16,6 +16,7 @@ import { SourceCluster } from '../source-cluster.ts'
 import { FakeSource, SOURCE_TOPIC_ID } from '../testing/fake-source.ts'
 import { Copier } from './copier.ts'
 import { FetchBudget } from './fetch-budget.ts'
+import { isPurgedByStreams } from './lost-offsets.ts'
 import { seal } from './seal.ts'
 
 const STEP_MS = 200
@@ -236,6 +237,71 @@ describe('the copy of a partition', () => {
     source.logStartOffset = 10
     await run(4000)
     assert.deepEqual([log.logStartOffset, log.lastStableOffset, report()?.lostOffsets], [10, 11, 8])
+  })
+
+  it('keeps the count of lost offsets in the entry, and counts each once through failovers (M8)', async () => {
+    const { source, partition, log, run, failOver } = await start([at(0, 2)])
+    await run()
+    for (const startOffset of [10, 20]) {
+      source.batches = [at(startOffset, 1)]
+      source.logStartOffset = startOffset
+      for (let ms = STEP_MS; log.nextOffset <= startOffset; ms += STEP_MS) {
+        await run(ms)
+        failOver()
+      }
+    }
+    assert.equal(partition.entry.mirror?.lostOffsets, 8 + 9)
+  })
+
+  it('counts a loss although the source was empty when the copy began (M8)', async () => {
+    const { source, partition, run } = await start([])
+    await run()
+    source.batches = [at(10, 1)]
+    source.logStartOffset = 10
+    await run(4000)
+    assert.equal(partition.entry.mirror?.lostOffsets, 10)
+  })
+
+  it('counts no loss at the start, also from a source without leader epochs (M8)', async () => {
+    const { source, partition, log, run } = await start([at(10, 1)])
+    source.logStartOffset = 10
+    source.leaderEpoch = -1
+    await run()
+    assert.deepEqual([log.nextOffset, partition.entry.mirror?.lostOffsets], [11, undefined])
+  })
+
+  it('does not count what Kafka Streams purges from a repartition topic (M8)', () => {
+    const unlimited = { retentionMs: -1, retentionBytes: -1 }
+    assert.equal(isPurgedByStreams('app-counts-repartition', unlimited), true)
+    assert.equal(isPurgedByStreams('app-counts-repartition', { ...unlimited, retentionMs: 1000 }), false)
+    assert.equal(isPurgedByStreams('orders', unlimited), false)
+  })
+
+  it('knows its lag while the source’s quota holds back its fetches, but is not quiet by that (M14)', async () => {
+    const { source, copier, run, report } = await start([at(0, 2)])
+    await run(31_000)
+    source.throttleTimeMs = 60_000
+    await run(STEP_MS)
+    copier.specChanged()
+    for (let i = 0; i < 15; i++) {
+      await run(1000)
+      assert.deepEqual([report()?.lag, report()?.quietPartitions], [0, 0])
+    }
+    source.batches.push(at(2, 5))
+    await run(7000)
+    assert.equal(report()?.lag, 5)
+  })
+
+  it('does not blame the source for a failure of its own volume', async () => {
+    const { log, run, report } = await start([at(0, 2)])
+    log.appendAsFollower = () => ({
+      ok: false,
+      errorCode: ErrorCode.KAFKA_STORAGE_ERROR,
+      message: '',
+      recordErrors: [],
+    })
+    await run()
+    assert.equal(report()?.problem?.reason, 'PartitionOffline')
   })
 
   const damaged = (change: (batch: Buffer) => void) => {

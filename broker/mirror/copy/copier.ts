@@ -8,7 +8,9 @@ import type { TimerHandle } from '../../../common/timers.ts'
 import { TokenBucket } from '../../../common/token-bucket.ts'
 import type { MirrorProblem, TopicCopyReport } from '../../../crds/types/mirror.ts'
 import { SourceError } from '../../peers/source-error.ts'
+import { ErrorCode } from '../../protocol/error-codes.ts'
 import type { Partition } from '../../replication/partition.ts'
+import { LATEST } from '../list-offsets.ts'
 import type { MirrorContext } from '../mirror-context.ts'
 import type { SourceCluster } from '../source-cluster.ts'
 import type { SourceMetadata } from '../source-metadata.ts'
@@ -16,7 +18,7 @@ import { topicReports } from './copy-report.ts'
 import type { FetchBudget } from './fetch-budget.ts'
 import { PartitionCopy } from './partition-copy.ts'
 import { type FetcherOwner, SourceFetcher } from './source-fetcher.ts'
-import { describeLogs } from './source-logs.ts'
+import { describeLogs, listSourceOffsets } from './source-logs.ts'
 
 interface Route {
   readonly copy: PartitionCopy
@@ -39,6 +41,8 @@ const TRANSIENT_FAILURES = 3
 const TRANSIENT_MS = 10_000
 /** A deposed leader that is cut off from its controller goes on answering. */
 const METADATA_INTERVAL_MS = 10_000
+/** Without a fetch for this long, the source is asked where its log ends. */
+const LIST_ENDS_MS = 3000
 
 type CopyContext = Pick<MirrorContext, 'brokerId' | 'replicas' | 'hasSpace' | 'clock' | 'timers' | 'logger'>
 
@@ -53,13 +57,14 @@ export class Copier implements FetcherOwner {
   #throttleTimer: TimerHandle | undefined
   #isDescribing = false
   #describedMs: number
+  #listedMs: number
   #specChangedMs: number
 
   constructor(context: CopyContext, source: SourceCluster, budget: FetchBudget) {
     this.#context = context
     this.#source = source
     this.#budget = budget
-    this.#describedMs = this.#specChangedMs = context.clock.monotonicMs()
+    this.#describedMs = this.#listedMs = this.#specChangedMs = context.clock.monotonicMs()
     for (const partition of context.replicas.partitions()) this.update(partition)
   }
 
@@ -104,6 +109,7 @@ export class Copier implements FetcherOwner {
       if (nodeId === undefined ? retryAtMs <= nowMs && copy.stopped === undefined : isRefresh) due.push(route)
     }
     this.#advance()
+    if (nowMs - this.#listedMs >= LIST_ENDS_MS) this.#listEnds(nowMs)
     if (due.length === 0 || this.#isDescribing) return
     if (isRefresh) this.#describedMs = nowMs
     void this.#route(due)
@@ -153,6 +159,25 @@ export class Copier implements FetcherOwner {
       this.#fetchers.set(nodeId, fetcher)
     }
     for (const fetcher of this.#fetchers.values()) fetcher.advance()
+  }
+
+  /** Keeps the lag known while a throttle or a full disk holds back the fetches (M14). */
+  #listEnds(nowMs: number): void {
+    this.#listedMs = nowMs
+    const unseen = this.#routes
+      .values()
+      .filter(({ isFetching, copy }) => isFetching && nowMs - copy.progress.seenMs >= LIST_ENDS_MS)
+    const list = async (nodeId: number, routes: readonly Route[]): Promise<void> => {
+      const copies = routes.map(({ copy }) => copy)
+      const ends = await listSourceOffsets(this.#source, nodeId, copies, LATEST).catch(asError)
+      // The lag then becomes unknown, and the next fetch names the fault.
+      if (ends instanceof Error) return
+      for (const { copy } of routes.filter((route) => route.isFetching && route.nodeId === nodeId)) {
+        const end = ends.get(copy.partition.key)
+        if (end?.errorCode === ErrorCode.NONE) copy.progress.listed(end.offset, nowMs)
+      }
+    }
+    for (const [nodeId, routes] of Map.groupBy(unseen, (route) => route.nodeId ?? -1)) void list(nodeId, routes)
   }
 
   async #route(routes: readonly Route[]): Promise<void> {

@@ -2,6 +2,7 @@ import { QUIET_MS } from '../../../crds/types/mirror.ts'
 
 /** What was seen of the source before that says nothing about the lag. */
 const MAX_OBSERVATION_AGE_MS = 10_000
+const NOT_LISTED = { offset: -1, atMs: -Infinity }
 
 /** How far the copy of a partition is behind its source. Times are by the monotonic clock. */
 export class CopyProgress {
@@ -10,6 +11,8 @@ export class CopyProgress {
   /** All that the source had at this time is committed here. */
   caughtUpMs: number | undefined
   #observedMs = -Infinity
+  /** The source's high watermark by ListOffsets. It counts only for the lag. */
+  #listed = NOT_LISTED
   #changedMs = 0
   /** Under load a copy is always a little behind, so it catches up with where the source was. */
   #target: { readonly offset: number; readonly atMs: number } | undefined
@@ -30,15 +33,25 @@ export class CopyProgress {
     else this.caughtUpMs = sentMs
   }
 
+  listed(offset: number, sentMs: number): void {
+    this.#listed = { offset, atMs: sentMs }
+  }
+
+  /** When the source's end was last seen. */
+  get seenMs(): number {
+    return Math.max(this.#observedMs, this.#listed.atMs)
+  }
+
   disconnected(): void {
     this.#observedMs = -Infinity
+    this.#listed = NOT_LISTED
   }
 
   /** Undefined if it is unknown. */
   lag(highWatermark: number, nowMs: number): number | undefined {
-    return nowMs - this.#observedMs > MAX_OBSERVATION_AGE_MS
+    return nowMs - this.seenMs > MAX_OBSERVATION_AGE_MS
       ? undefined
-      : Math.max(0, this.sourceEndOffset - highWatermark)
+      : Math.max(0, Math.max(this.sourceEndOffset, this.#listed.offset) - highWatermark)
   }
 
   /** Whether the source was seen, not before `notBeforeMs`, to have stood still for {@link QUIET_MS} (M11). */

@@ -11,12 +11,14 @@ import {
   type StopReason,
 } from '../../../crds/types/mirror.ts'
 import { SourceError } from '../../peers/source-error.ts'
+import { ErrorCode } from '../../protocol/error-codes.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import type { Leadership, Partition } from '../../replication/partition.ts'
 import type { EpochEndOffset } from '../../storage/log/log-types.ts'
 import type { MirrorContext } from '../mirror-context.ts'
 import { CopyProgress } from './copy-progress.ts'
 import { isAnotherBatch, readLastHeader } from './last-batch.ts'
+import { uncountedLoss } from './lost-offsets.ts'
 import { abortAndFill, openTransactions } from './own-batches.ts'
 import { checkBatches, type Continuation, continuation, malformed } from './source-batches.ts'
 
@@ -35,11 +37,12 @@ export class PartitionCopy {
   readonly progress = new CopyProgress()
   /** The highest leader epoch of the source that was seen. */
   sourceLeaderEpoch: number
-  lostOffsets = 0
   readonly #context: Pick<MirrorContext, 'clock' | 'logger'>
   /** The header of the last batch, until the source has confirmed it. */
   #unconfirmed: Buffer | undefined
   #sourceStartOffset = 0
+  /** When this leadership began. */
+  readonly #lostBefore: number
   /** Of the last batch that was fetched in this leadership. */
   #last: Continuation['last']
   /** The source's leader epoch in which the copy has last resumed. */
@@ -55,12 +58,18 @@ export class PartitionCopy {
     this.from = from
     this.sourceLeaderEpoch = this.#recordedEpoch
     this.#stopped = this.partition.entry.mirror?.stopped
+    this.#lostBefore = this.partition.entry.mirror?.lostOffsets ?? 0
     this.#completeMs = this.partition.entry.mirror?.caughtUpMs ?? context.clock.wallMs()
   }
 
   /** Why the copy has ended for good, if it has. */
   get stopped(): MirrorProblem | undefined {
     return this.#stopped && this.#problem(this.#stopped)
+  }
+
+  /** In this leadership. */
+  get lostOffsets(): number {
+    return Math.max(0, (this.partition.entry.mirror?.lostOffsets ?? 0) - this.#lostBefore)
   }
 
   /** The source's leader epoch about whose end {@link resume} has to be told (KIP-320); -1 if none is known. */
@@ -75,6 +84,7 @@ export class PartitionCopy {
     if (this.#recordedEpoch < this.sourceLeaderEpoch) return undefined
     if (this.#unconfirmed !== undefined) return recordBatch.lastOffset(this.#unconfirmed, 0)
     if (this.#sourceStartOffset <= log.nextOffset) return log.nextOffset
+    if (uncountedLoss(this.partition, this.#sourceStartOffset) !== undefined) return undefined
     // Open transactions are about to be aborted, which no reader of their records may see.
     return this.#isEmpty ? this.#sourceStartOffset : undefined
   }
@@ -120,10 +130,8 @@ export class PartitionCopy {
     this.#updateCompleteMs()
     if (next.hasMissingOffsets && this.#mayHaveMissedTombstones) throw this.#stop('Stale')
     const parts = [...(skip?.batches ?? []), ...next.parts]
-    const lostOffsets = skip !== undefined && log.nextOffset > 0 ? fetchOffset - log.nextOffset : 0
     if (parts.length > 0) stats.bytesIn += this.#append(parts)
     stats.recordsIn += next.recordCount
-    this.lostOffsets += lostOffsets
     this.#last = next.last ?? this.#last
     return parts.length > 0
   }
@@ -158,6 +166,7 @@ export class PartitionCopy {
       ...(this.#stopped !== undefined && { stopped: this.#stopped }),
       ...(this.#resumedEpoch > this.#recordedEpoch && { sourceEpoch: this.#resumedEpoch }),
       ...(caughtUpMs !== undefined && { caughtUpMs }),
+      ...(this.progress.sourceEndOffset >= 0 && uncountedLoss(partition, this.#sourceStartOffset)),
     }
     if (Object.keys(changes).length > 0) partition.proposeMirror({ ...mirror, ...changes })
   }
@@ -212,6 +221,10 @@ export class PartitionCopy {
     const { log, leaderEpoch } = this.partition
     const records = parts.length === 1 && parts[0] !== undefined ? parts[0] : Buffer.concat(parts)
     const outcome = log.appendAsFollower(records, leaderEpoch, true)
+    if (!outcome.ok && outcome.errorCode === ErrorCode.KAFKA_STORAGE_ERROR) {
+      const message = `${this.partition.key} cannot be written on this cluster: check its leader's volume and log`
+      throw new SourceError('PartitionOffline', message)
+    }
     if (!outcome.ok || outcome.info.sizeBytes < records.length) {
       throw malformed(`a batch that the log of ${this.partition.key} refuses, at offset ${log.nextOffset}`)
     }

@@ -27,6 +27,13 @@ describe('GET /api/v1/mirrors', () => {
     assert.throws(() => mirrorsView([MIRROR], 0, accessOf(false)), { status: 403 })
   })
 
+  it('lists the copies of a deleted Mirror that the user may describe', () => {
+    const copies = ['old', 'gone'].flatMap((mirror) => ['open', 'secret'].map((topic) => ({ topic, mirror })))
+    assert.deepEqual(mirrorsView([MIRROR], 0, accessOf(true), copies).orphanedCopies, [
+      { topic: 'open', mirror: 'gone' },
+    ])
+  })
+
   it('names no topic or group that the user may not describe', () => {
     assert.deepEqual(mirrorsView([MIRROR], 0, accessOf(true)).mirrors, [
       {

@@ -27,16 +27,38 @@ export interface MirrorView {
   readonly topics: readonly MirroredTopicView[]
 }
 
+/** A topic that is read-only, and whose Mirror does not exist. */
+export interface OrphanedCopy {
+  readonly topic: string
+  readonly mirror: string
+}
+
 export interface MirrorsView {
   /** The broker's time, from which the ages of `caughtUpAt` and `copiedAt` are computed. */
   readonly nowMs: number
   readonly mirrors: readonly MirrorView[]
+  /** Absent if there are none. */
+  readonly orphanedCopies?: readonly OrphanedCopy[]
 }
 
-export function mirrorsView(mirrors: readonly Mirror[], nowMs: number, access?: Access): MirrorsView {
+/** `copies`: the topics that are not promoted, each with the name of its Mirror. */
+export function mirrorsView(
+  mirrors: readonly Mirror[],
+  nowMs: number,
+  access?: Access,
+  copies: readonly OrphanedCopy[] = [],
+): MirrorsView {
   authorize(access, 'Describe', 'Cluster')
   const views = mirrors.map((mirror) => mirrorView(mirror, access))
-  return { nowMs, mirrors: views.sort((a, b) => (a.name < b.name ? -1 : 1)) }
+  const orphanedCopies = copies
+    .filter(({ mirror }) => !views.some(({ name }) => name === mirror))
+    .filter(({ topic }) => access?.sees('Describe', 'Topic', topic) ?? true)
+    .sort((a, b) => (a.topic < b.topic ? -1 : 1))
+  return {
+    nowMs,
+    mirrors: views.sort((a, b) => (a.name < b.name ? -1 : 1)),
+    ...(orphanedCopies.length > 0 && { orphanedCopies }),
+  }
 }
 
 function mirrorView({ metadata, spec, status = {} }: Mirror, access: Access | undefined): MirrorView {

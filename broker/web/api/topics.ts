@@ -1,5 +1,6 @@
 /** GET /api/v1/topics and /api/v1/topics/{name}: topics, their partitions, and the configs that differ from the defaults. */
 import { isUnderReplicated } from '../../../crds/rules/in-sync-replicas.ts'
+import { isReadOnly } from '../../../crds/types/mirror.ts'
 import { NO_LEADER, type PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import { isInternalTopic } from '../../../crds/types/topic.ts'
 import type { TopicImage } from '../../metadata/metadata-cache.ts'
@@ -33,6 +34,8 @@ export interface TopicSummary {
   readonly sizeBytes: number
   /** It has, or has had, tiered storage. */
   readonly isTiered: boolean
+  /** Present while the topic is a read-only copy: the name of its Mirror, which may have been deleted. */
+  readonly mirror?: string
   /** In tiered storage. Recent records count here and in `sizeBytes`. */
   readonly remoteSizeBytes: number
   /** Since the broker's start. */
@@ -142,8 +145,10 @@ function summaryOf(sources: ApiSources, { name, topicId, partitions }: TopicImag
   const sums = { ledHereCount: 0, offlineCount: 0, underReplicatedCount: 0 }
   const led = { records: 0, sizeBytes: 0, remoteSizeBytes: 0, recordsIn: 0, bytesIn: 0, bytesOut: 0 }
   let isTiered = false
+  let mirror: string | undefined
   for (const [index, entry] of partitions) {
     if (entry.tiered === true) isTiered = true
+    if (isReadOnly(entry)) mirror = entry.mirror?.name
     if (entry.leader === NO_LEADER) sums.offlineCount++
     if (isUnderReplicated(entry)) sums.underReplicatedCount++
     const replica = sources.broker.replicas.partition(name, index)
@@ -164,6 +169,7 @@ function summaryOf(sources: ApiSources, { name, topicId, partitions }: TopicImag
     topicId,
     isInternal: isInternalTopic(name),
     isTiered,
+    ...(mirror !== undefined && { mirror }),
     partitionCount: partitions.size,
     ...sums,
     ...led,

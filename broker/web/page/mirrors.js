@@ -65,6 +65,7 @@ export function mirrorsView({ params }) {
   /** @type {string | undefined} */
   let shownNames
   const place = h('div')
+  const orphans = h('p', { class: 'note' })
   const filter = filterBox('Filter topics', params.get('filter') ?? '', (value) => {
     replaceAddress(routeTo(['mirrors'], { filter: value }))
     for (const { table } of sections.values()) table.setFilter(value)
@@ -73,9 +74,14 @@ export function mirrorsView({ params }) {
     page: 'mirrors',
     title: 'Mirrors',
     filter,
-    element: h('section', {}, h('div', { class: 'head' }, h('h1', {}, 'Mirrors'), filter), place),
+    element: h('section', {}, h('div', { class: 'head' }, h('h1', {}, 'Mirrors'), filter), place, orphans),
     refresh: async (signal) => {
-      const { mirrors, nowMs } = await getMirrors(signal)
+      const { mirrors, nowMs, orphanedCopies = [] } = await getMirrors(signal)
+      const copies = orphanedCopies.map(({ topic, mirror }) => `${topic} (${mirror})`).join(', ')
+      setText(
+        orphans,
+        copies && `Read-only copies of deleted Mirrors: ${copies}. Create the Mirror again, or delete them.`,
+      )
       sections = new Map(mirrors.map(({ name }) => [name, sections.get(name) ?? mirrorSection(name, filter.value)]))
       for (const mirror of mirrors) sections.get(mirror.name)?.update(mirror, nowMs)
       // Replacing the elements would drop the focus.

@@ -124,6 +124,19 @@ describe('the Mirror controller', () => {
     assert.equal((await world.topic(NAME))?.spec.mirror, undefined)
   })
 
+  it('shows lost offsets without any report, and after the promotion', async () => {
+    for (const id of [0, 1]) await setMirror(id, { lostOffsets: 25 })
+    assert.equal((await topicStatus()).lostOffsets, 50)
+    for (const id of [0, 1]) await setMirror(id, { state: 'promoted' })
+    assert.partialDeepStrictEqual(await topicStatus(), { state: 'Promoted', lostOffsets: 50 })
+  })
+
+  it('names a partition that has no leader here', async () => {
+    const value = { ...(await world.entry(`${NAME}-1`)), leader: -1, leaderEpoch: 1, partitionEpoch: 1 }
+    await world.store.patch('PartitionSlice', ref('s1'), [{ op: 'add', path: `/spec/entries/${NAME}-1`, value }])
+    assert.equal((await topicStatus()).problem?.reason, 'PartitionOffline')
+  })
+
   it('names an open transaction that blocks a promotion', async () => {
     await edit({ promote: PLANNED })
     await report(0)

@@ -14,7 +14,7 @@ import {
   type PromotionBlocker,
   type TopicCopyReport,
 } from '../../../crds/types/mirror.ts'
-import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
+import { NO_LEADER, type PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import { begunSeal, type Seal } from './partition-states.ts'
 
 export interface CopiedTopic {
@@ -46,7 +46,13 @@ export function dueSeal(topic: CopiedTopic, facts: MirrorFacts): Seal | undefine
 export function topicProgress(topic: CopiedTopic, facts: MirrorFacts): MirroredTopicStatus {
   const { name, entries } = topic
   const discovered = member(discoveryOf(facts)?.problems, name)
-  const common = { name, partitions: entries.length, ...(discovered && { problem: discovered }) }
+  const lostOffsets = lostOffsetsOf(topic, facts)
+  const common = {
+    name,
+    partitions: entries.length,
+    ...(lostOffsets > 0 && { lostOffsets }),
+    ...(discovered && { problem: discovered }),
+  }
   if (entries.length === 0) return { ...common, state: 'NotCopied', blockedBy: 'PartitionsMissing' }
   const seal = begunSeal(entries)
   if (seal === undefined) return { ...common, ...followingProgress(topic, facts, discovered) }
@@ -72,11 +78,10 @@ function followingProgress(
   const sum = (count: (copy: TopicCopyReport) => number | undefined): number =>
     copies.reduce((total, copy) => total + (count(copy) ?? 0), 0)
   const stopped = stopProblem(topic)
-  const problem = stopped ?? copies.find((copy) => copy.problem)?.problem ?? discovered
+  const problem = stopped ?? offlineProblem(topic) ?? copies.find((copy) => copy.problem)?.problem ?? discovered
   const lag = isComplete && copies.every((copy) => copy.lag !== undefined) ? sum((copy) => copy.lag) : undefined
   const times = copies.flatMap((copy) => copy.caughtUpAt ?? [])
   const [caughtUpAt] = isComplete && times.length === copies.length ? times.sort() : []
-  const lostOffsets = sum((copy) => copy.lostOffsets)
   const discovery = discoveryOf(facts)
   const offsetsProblem = [...facts.reports.values()].find(({ offsets }) => offsets?.problem)?.offsets?.problem
   // When it matters, the source is down, and the leaders may have restarted.
@@ -98,7 +103,6 @@ function followingProgress(
     ...(lag !== undefined && { lag }),
     ...(lastKnownLag !== undefined && { lastKnownLag }),
     ...(caughtUpAt !== undefined && { caughtUpAt }),
-    ...(lostOffsets > 0 && { lostOffsets }),
     ...(blockedBy !== undefined && { blockedBy }),
     ...(blockedBy === 'OpenTransactions' && openTransaction && { openTransaction }),
     ...(problem && { problem }),
@@ -119,6 +123,19 @@ function leaderReports(
     isComplete: leaders.every(({ ledCount, copy }) => copy?.partitions === ledCount),
     isCurrent: leaders.every(({ revision }) => revision === revisionOf(mirror)),
   }
+}
+
+/** A leader of release 0.3.0 has its count only in its report. */
+function lostOffsetsOf(topic: CopiedTopic, facts: MirrorFacts): number {
+  const total = (counts: readonly ({ readonly lostOffsets?: number } | undefined)[]): number =>
+    counts.reduce((sum, each) => sum + (each?.lostOffsets ?? 0), 0)
+  return Math.max(total(topic.entries.map(({ mirror }) => mirror)), total(leaderReports(topic, facts).copies))
+}
+
+function offlineProblem({ entries }: CopiedTopic): MirrorProblem | undefined {
+  const count = entries.filter(({ leader }) => leader === NO_LEADER).length
+  const message = `${count} of ${entries.length} partitions have no leader on this cluster, so they are not copied: check the brokers, their volumes and their logs`
+  return count === 0 ? undefined : { reason: 'PartitionOffline', message }
 }
 
 function stopProblem({ entries }: CopiedTopic): MirrorProblem | undefined {
