@@ -8,6 +8,7 @@ const USUAL_DRILLS: readonly MirroringDrill[] = [
   'interruptedSealing',
   'historyAfterFailover',
   'missedMarker',
+  'deletedTransaction',
   'groupOffsets',
   'lostMetadata',
 ]

@@ -303,6 +303,23 @@ const DRILLS = {
     assert.equal(drill.destination.statusOf(TOPIC)?.lostOffsets, 4)
   },
 
+  /** M12: the sealing leader has never seen an open transaction, because it got its log after the source deleted those records. */
+  async deletedTransaction(drill) {
+    const partition = drill.createTopic()
+    partition.write({ producer: FIRST, isTransactional: true, keys: ['a'] })
+    drill.write(partition, 'b', 'c')
+    await drill.catchUp(partition)
+    partition.deleteBefore(2)
+    await drill.until('the log start follows', () => drill.leader?.log.logStartOffset === 2)
+    const next = drill.cluster.brokers[drill.leader?.entry.replicas[1] ?? -1] ?? assert.fail('no follower')
+    next.crash(false)
+    next.loseDisk()
+    next.start()
+    await drill.until('the follower is back', () => next.broker !== undefined && drill.leader?.entry.isr.length === 3)
+    await drill.failOver()
+    await drill.promote({ mode: 'Forced' })
+  },
+
   /** M10: the source's groups are ahead of the copy, and one of them has moved. */
   async groupOffsets(drill) {
     const partition = drill.createTopic()

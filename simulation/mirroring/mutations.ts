@@ -227,6 +227,13 @@ const ROWS = [
     mirroring: 'openTransaction',
   },
   {
+    name: 'M12: a copied transaction without records holds the last stable offset',
+    file: 'broker/storage/log/unified-log.ts',
+    find: 'firstUnstableOffset(logStartOffset)',
+    replace: 'firstUnstableOffset()',
+    mirroring: 'deletedTransaction',
+  },
+  {
     name: 'M12: open transactions are not aborted',
     file: 'broker/mirror/copy/own-batches.ts',
     find: 'const markers = openTransactions(log).map(',

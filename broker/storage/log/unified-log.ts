@@ -203,7 +203,8 @@ export class UnifiedLog {
   get lastStableOffset(): number {
     const { state, parts, logStartOffset, highWatermark } = this.#core
     // A truncation rebuilds the producer state; until it ends, no offset is known to be stable.
-    const firstUnstableOffset = state === 'truncating' ? 0 : (parts.producers.firstUnstableOffset() ?? Infinity)
+    const firstUnstableOffset =
+      state === 'truncating' ? 0 : (parts.producers.firstUnstableOffset(logStartOffset) ?? Infinity)
     return Math.min(Math.max(firstUnstableOffset, logStartOffset), highWatermark)
   }
 

@@ -27,7 +27,7 @@ import {
   snapshotOffsetOf,
 } from './producer-snapshot.ts'
 import type { BatchMetadata, CompletedTxn, ProducerAppendOrigin } from './producer-state.ts'
-import { NO_TXN, ProducerStateEntry } from './producer-state.ts'
+import { FIRST_MIRRORED_PRODUCER_ID, NO_TXN, ProducerStateEntry } from './producer-state.ts'
 import { checkBatch } from './check-batch.ts'
 import { readEndTransactionMarker } from '../../protocol/records/control-record.ts'
 
@@ -203,15 +203,21 @@ export class ProducerStateManager {
   }
 
   /** Start of the earliest transaction that is open, or whose end is not replicated yet. */
-  firstUnstableOffset(): number | undefined {
-    let first = this.firstUndecidedOffset() ?? Infinity
+  firstUnstableOffset(logStartOffset = 0): number | undefined {
+    let first = this.firstUndecidedOffset(logStartOffset) ?? Infinity
     for (const firstOffset of this.#unreplicatedTxns.keys()) first = Math.min(first, firstOffset)
     return first === Infinity ? undefined : first
   }
 
-  /** Start of the earliest open transaction. */
-  firstUndecidedOffset(): number | undefined {
-    for (const firstOffset of this.#ongoingTxns.keys()) return firstOffset
+  /**
+   * Start of the earliest open transaction. A mirrored one whose records are all deleted does not count: it has no coordinator
+   * here, and the leader that would abort it may never have seen it (docs/design/mirroring.md, M12).
+   */
+  firstUndecidedOffset(logStartOffset = 0): number | undefined {
+    for (const { producerId, firstOffset } of this.#ongoingTxns.values()) {
+      if (producerId < FIRST_MIRRORED_PRODUCER_ID || firstOffset >= logStartOffset) return firstOffset
+      if ((this.#producers.get(producerId)?.lastDataOffset ?? Infinity) >= logStartOffset) return firstOffset
+    }
     return undefined
   }
 
