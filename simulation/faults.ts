@@ -1,5 +1,7 @@
 /** What goes wrong in a run, and when: drawn from the seed. */
 import { randomInt, type Random } from '../common/random.ts'
+import { leaseName, VOLUME_SEQUENCE_ANNOTATION } from '../crds/types/lease.ts'
+import { LOCAL_NAMESPACE } from '../crds/types/resource.ts'
 import { NO_STORE_FAULTS } from './faulty-store.ts'
 import type { BrokerNode, World } from './broker-node.ts'
 import type { OperatorNode } from './operator-node.ts'
@@ -11,6 +13,8 @@ export interface FaultTargets {
   readonly hasRestores: boolean
   /** Records count before they are flushed: what takes them from a disk may take acknowledged ones. */
   readonly isFlushRelaxed: boolean
+  /** A disk may also go back to an older copy. */
+  readonly hasOlderDisks: boolean
   /** The metadata goes back to a backup. */
   readonly restoreStore: () => Promise<void>
 }
@@ -214,6 +218,25 @@ function loseDisk({ world, brokers }: FaultTargets, after: After): void {
   startLater(node, after, randomInt(world.random, 100, 10_000))
 }
 
+/** In place of that loss, a disk may go back to a copy, once the broker's Lease shows that it is older (rule R37). */
+function restoreOlderDisk({ world, brokers }: FaultTargets, after: After): void {
+  const node = pick(world.random, brokers)
+  const copy = node.disk.copy()
+  const sequence = Number(copy.peek('/data/ottla-volume-sequence')?.toString() ?? 0)
+  const restore = async (): Promise<void> => {
+    const lease = await world.store.current?.get('Lease', {
+      namespace: LOCAL_NAMESPACE,
+      name: leaseName(node.brokerId),
+    })
+    const published = Number(lease?.metadata.annotations?.[VOLUME_SEQUENCE_ANNOTATION]?.split('/')[1])
+    if (node.process.isFrozen || !(published > sequence)) return
+    node.crash(true)
+    node.restoreDisk(copy)
+    startLater(node, after, randomInt(world.random, 100, 10_000))
+  }
+  after(randomInt(world.random, 8000, 25_000), (isHealed) => void (isHealed || restore()))
+}
+
 /** They may take what was not flushed. */
 const LOSES_UNFLUSHED: ReadonlySet<string> = new Set(['powerLoss', 'powerLossOfAll'])
 
@@ -259,12 +282,15 @@ export class FaultPlan {
 
   start(): void {
     this.#next()
-    const { world, brokers, isFlushRelaxed } = this.#targets
+    const { world, brokers, isFlushRelaxed, hasOlderDisks } = this.#targets
     // What is promised after a restored backup is promised while no disk is lost.
     const isPromised = !isFlushRelaxed && !this.#kinds.includes(FAULTS['restoreStore'] as Fault)
-    if (brokers.length < 3 || !isPromised || world.random.next() < 0.6) return
-    world.network.scheduler.schedule(randomInt(world.random, 0, 50_000), () => {
-      if (!this.#isHealed) loseDisk(this.#targets, this.#after)
+    if (brokers.length < 3 || !isPromised) return
+    const dice = world.random.next()
+    if (dice < (hasOlderDisks ? 0.2 : 0.6)) return
+    const [fault, latestMs] = dice < 0.6 ? [restoreOlderDisk, 30_000] : [loseDisk, 50_000]
+    world.network.scheduler.schedule(randomInt(world.random, 0, latestMs), () => {
+      if (!this.#isHealed) fault(this.#targets, this.#after)
     })
   }
 

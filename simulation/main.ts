@@ -1,11 +1,11 @@
 /**
- * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--shares] [--tiered] [--mirrored] [--trace]`. Several runs are shared out to as many processes as there
+ * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--shares] [--tiered] [--mirrored] [--mixed] [--trace]`. Several runs are shared out to as many processes as there
  * are cores, one seed at a time.
  */
 import { fork } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
-import { simulate, type SimulationResult } from './simulation.ts'
+import type { SimulationResult } from './simulation.ts'
 import { InvariantViolation } from './invariants.ts'
 
 interface Outcome {
@@ -22,17 +22,21 @@ const { values } = parseArgs({
     restores: { type: 'boolean', default: false },
     tiered: { type: 'boolean', default: false },
     mirrored: { type: 'boolean', default: false },
+    mixed: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
   },
 })
 
 async function runSeed(seed: number): Promise<Outcome> {
+  // A process that only shares out seeds need not load a broker.
+  const { simulate } = await import('./simulation.ts')
   const result = await simulate({
     seed,
     hasRestores: values.restores,
     ...(values.shares && { shares: true }),
     ...(values.tiered && { tiering: true }),
     ...(values.mirrored && { mirroring: true }),
+    ...(values.mixed && { isMixed: true }),
     ...(values.trace ? { traceLines: 1_000_000 } : {}),
     ...(values.brokers === undefined ? {} : { brokers: Number(values.brokers) }),
   })
@@ -44,7 +48,7 @@ async function runSeed(seed: number): Promise<Outcome> {
 function report({ seed, violation, summary }: SimulationResult): string {
   const what =
     violation instanceof InvariantViolation ? `${violation.invariant}: ${violation.message}` : violation?.stack
-  const flags = (['tiered', 'shares', 'mirrored', 'restores'] as const)
+  const flags = (['tiered', 'shares', 'mirrored', 'mixed', 'restores'] as const)
     .map((name) => (values[name] ? ` --${name}` : ''))
     .join('')
   return `seed ${seed}: FAILED: ${what ?? ''} (${summary})\nto repeat: npm run simulate -- --seed ${seed}${flags} --trace`

@@ -45,6 +45,8 @@ export interface Mutation extends SourceEdit {
   readonly tiering?: true | TieringDrill
   /** The mirroring drill that has to find it, in place of random faults. */
   readonly mirroring?: MirroringDrill
+  /** Whether the runs have every feature. */
+  readonly isMixed?: boolean
 }
 
 export const MUTATIONS: readonly Mutation[] = [
@@ -55,6 +57,15 @@ export const MUTATIONS: readonly Mutation[] = [
     replace: '',
     brokers: 3,
     seeds: 5,
+  },
+  {
+    name: 'R37: an older copy of a volume stays in the ISR',
+    file: 'broker/lifecycle/older-volume.ts',
+    find: 'await logs.noteLostTails(keys)',
+    replace: '',
+    isMixed: true,
+    brokers: 3,
+    seeds: 20,
   },
   {
     name: 'a lane of the follower takes over a partition that is not flushed',

@@ -9,7 +9,7 @@ import { randomInt, SeededRandom, type Random } from '../common/random.ts'
 import { clusterStateRef } from '../crds/types/cluster-state.ts'
 import { partitionKey } from '../crds/types/partition-slice.ts'
 import { LOCAL_NAMESPACE } from '../crds/types/resource.ts'
-import { GROUP_METADATA_TOPIC } from '../crds/types/topic.ts'
+import { GROUP_METADATA_TOPIC, INTERNAL_TOPICS } from '../crds/types/topic.ts'
 import { Admin } from './admin.ts'
 import { BrokerNode, CLUSTER_ID, type World } from './broker-node.ts'
 import { SimClient } from './client.ts'
@@ -19,14 +19,17 @@ import { NO_STORE_FAULTS } from './faulty-store.ts'
 import { InvariantViolation, Ledger, type KnownRecords } from './invariants.ts'
 import type { MirroringDrill } from './mirroring/drills.ts'
 import { MirroringRun } from './mirroring/mirroring-run.ts'
+import { Mixing } from './mixing.ts'
 import { SimNetwork } from './network.ts'
 import { OperatorNode } from './operator-node.ts'
 import { Probe } from './probe.ts'
 import { Scheduler } from './scheduler.ts'
 import { SHARE_BROKER_CONFIGS } from './share/context.ts'
+import { deadLetterPlan } from './share/dead-letters.ts'
 import type { ShareDrill } from './share/drills.ts'
 import { ShareRun } from './share/share-run.ts'
 import { SimProcess } from './sim-process.ts'
+import { Steps } from './steps.ts'
 import { StoreServer } from './store-server.ts'
 import { SimBucket } from './tiering/bucket.ts'
 import { TIERING_DRILL_CONFIGS } from './tiering/drill-cluster.ts'
@@ -57,6 +60,8 @@ export interface SimulationOptions {
   readonly tiering?: boolean | TieringDrill
   /** Whether a Mirror copies topics; default: with seeds 8 to 11 of every 16. Or a drill to run alone, on three brokers. */
   readonly mirroring?: boolean | MirroringDrill
+  /** Whether all four run, on three brokers or more, with reassignments; default: with every 27th seed, unless one of them is set. */
+  readonly isMixed?: boolean
 }
 
 export interface SimulationResult {
@@ -110,8 +115,10 @@ class Run {
   readonly #tiering: boolean | TieringDrill
   readonly #mirroring: boolean | MirroringDrill
   readonly #isDrill: boolean
+  readonly #isMixed: boolean
   readonly #clients: SimClient[] = []
   #tieringRun: TieringRun | undefined
+  #mixing: Mixing | undefined
   #violation: Error | undefined
 
   constructor(options: SimulationOptions) {
@@ -124,12 +131,16 @@ class Run {
     this.#isDrill = isDrill
     // Atomicity is not promised after a restore.
     const mayTransact = options.hasRestores !== true && !isDrill
-    this.#transactions = options.transactions ?? (options.seed % 3 === 0 && mayTransact)
     const mayTier = !isDrill && options.cut === undefined
+    const isDrawn = (options.transactions ?? options.tiering ?? options.shares ?? options.mirroring) === undefined
+    const isMixed = options.isMixed ?? (options.seed % 27 === 0 && isDrawn && mayTransact && mayTier)
+    this.#isMixed = isMixed
+    this.#transactions = isMixed || (options.transactions ?? (options.seed % 3 === 0 && mayTransact))
     // Only a tiered run draws anything for tiering.
-    this.#tiering = options.tiering ?? (options.seed % 4 === 3 && mayTier)
-    this.#shares = options.shares ?? (options.seed % 16 >= 13 && mayTransact && mayTier)
-    this.#mirroring = options.mirroring ?? (Math.floor(options.seed / 4) % 4 === 2 && mayTransact && mayTier)
+    this.#tiering = isMixed || (options.tiering ?? (options.seed % 4 === 3 && mayTier))
+    this.#shares = isMixed || (options.shares ?? (options.seed % 16 >= 13 && mayTransact && mayTier))
+    this.#mirroring =
+      isMixed || (options.mirroring ?? (Math.floor(options.seed / 4) % 4 === 2 && mayTransact && mayTier))
     const trace = new Trace(this.#scheduler, options.traceLines ?? 200)
     this.#trace = trace
     this.#ledger = new Ledger((violation) => this.fail(violation))
@@ -145,10 +156,10 @@ class Run {
     const isQuiet = random.next() < 0.4 || this.#transactions === true || this.#mirroring === true
     this.#workload = new Workload(this.#ledger, outside, isQuiet ? (this.#shares ? 800 : 4000) : 250)
     const network = new SimNetwork(this.#scheduler, random)
-    const brokerCount = options.brokers ?? [1, 3, 3, 3, 4][randomInt(random, 0, 4)] ?? 3
+    const brokerCount = options.brokers ?? [isMixed ? 4 : 1, 3, 3, 3, 4][randomInt(random, 0, 4)] ?? 3
     this.#ledger.hasCopies = brokerCount > 1
     const hasAdmin = options.cut === undefined
-    this.#hasMoves = hasAdmin && brokerCount > 1 && random.next() < 0.4
+    this.#hasMoves = hasAdmin && brokerCount > 1 && (isMixed || random.next() < 0.4)
     this.#hasDeletions = hasAdmin && random.next() < 0.3
     this.#hasTrims = hasAdmin && random.next() < 0.3
     this.#isFlushRelaxed = !isDrill && random.next() < 0.15
@@ -227,6 +238,7 @@ class Run {
     const transactions = this.#startTransactions(probe, hasFailed)
     const shares = this.#startShares(probe, hasFailed, transactions)
     const mirroring = this.#startMirroring(probe, hasFailed)
+    if (this.#isMixed && transactions && shares && mirroring) this.#startMixing(probe, transactions, shares, mirroring)
     const look = (): void => {
       probe.look()
       tiering?.invariants.look()
@@ -250,6 +262,7 @@ class Run {
       operators: this.#operators,
       hasRestores: this.#options.hasRestores === true,
       isFlushRelaxed: this.#isFlushRelaxed,
+      hasOlderDisks: this.#isMixed,
       restoreStore: async () => {
         const isOpen = store.restore()
         this.#ledger.storeWentBack()
@@ -272,8 +285,13 @@ class Run {
     }
     if (!hasFailed()) await this.#finish(probe)
     if (!hasFailed()) await transactions?.finish()
-    if (!hasFailed()) await shares?.finish()
     if (!hasFailed()) await mirroring?.finish()
+    if (!hasFailed() && this.#mixing !== undefined)
+      await new Steps(this.#scheduler, this.#ledger, hasFailed).complete(
+        'shared topics can be read',
+        this.#mixing.readAll(),
+      )
+    if (!hasFailed()) await shares?.finish()
     if (!hasFailed()) await tiering?.finish()
     const extras = [transactions, tiering, shares, mirroring]
       .map((run) => (run === undefined ? '' : `, ${run.summary}`))
@@ -329,11 +347,22 @@ class Run {
     if (this.#mirroring === true) {
       run.startWorkload((plan) => {
         if (this.#hasMoves) void this.#admin.administer(this.#client(), plan, this.#brokers.length)
+        this.#mixing?.shareCopy(plan.name)
         if (!plan.isCompacted)
           this.#tieringRun?.startWorkload({ ...plan, configs: { 'local.retention.ms': '1' } }, false)
       })
     }
     return run
+  }
+
+  /** Also moves the partitions in which coordinators and share groups keep their state. */
+  #startMixing(probe: Probe, transactions: TransactionRun, shares: ShareRun, mirroring: MirroringRun): void {
+    const cluster = { world: this.#world, brokers: this.#brokers, ledger: this.#ledger, probe }
+    this.#mixing = new Mixing({ ...cluster, newClient: () => this.#client() }, shares, mirroring, transactions.history)
+    const letters = deadLetterPlan(this.#brokers.length)
+    const internal = [...INTERNAL_TOPICS].map((name) => ({ ...letters, name, partitions: COORDINATOR_PARTITIONS }))
+    for (const plan of this.#hasMoves ? [letters, ...internal] : [])
+      void this.#admin.administer(this.#client(), plan, this.#brokers.length)
   }
 
   /** Some runs begin with a cut drill, if no admin moves leaders or pauses producers in them. */

@@ -30,14 +30,14 @@ export class MirroringRun {
   }
 
   get summary(): string {
-    const ends = this.#copies.map(({ mirror }) => {
+    const ends = this.copies.map(({ mirror }) => {
       const mode = mirror.offsetGap === undefined ? 'planned' : 'forced'
       return `${mirror.stopped ?? (mirror.state === 'promoted' ? mode : mirror.state)} at ${mirror.endOffset ?? '?'}`
     })
     return `mirrored: ${ends.join(', ')}`
   }
 
-  get #copies(): Copy[] {
+  get copies(): Copy[] {
     return this.#destination.clients.map(({ copy }) => copy)
   }
 
@@ -86,7 +86,7 @@ export class MirroringRun {
     await steps.until('no promotion leaves a transaction open', () => this.#findUnstable())
     for (const clients of destination.clients)
       await steps.complete('a promoted topic can be read', audit(this.#cluster, clients))
-    for (const { sourceTopic, mirror } of this.#copies) {
+    for (const { sourceTopic, mirror } of this.copies) {
       if (
         mirror.offsetGap !== undefined ||
         destination.copiesOf(sourceTopic.name).length === sourceTopic.partitions.length
@@ -165,7 +165,7 @@ export class MirroringRun {
 
   #promoteAll(): string | undefined {
     const destination = this.#destination
-    const waiting = this.#copies.filter(
+    const waiting = this.copies.filter(
       ({ mirror, sourceTopic }) => mirror.state !== 'promoted' || !destination.isPromoted(sourceTopic.name),
     )
     for (const { sourceTopic, hasEnded, mayLackMarkers } of waiting) {
@@ -181,12 +181,12 @@ export class MirroringRun {
   }
 
   #findUnwritten(): string | undefined {
-    return this.#copies.find((copy) => !copy.hasLocalRecords)?.key
+    return this.copies.find((copy) => !copy.hasLocalRecords)?.key
   }
 
   #findUnstable(): string | undefined {
     const { probe, brokers } = this.#cluster
-    for (const copy of this.#copies) {
+    for (const copy of this.copies) {
       const { sourceTopic, partition, key } = copy
       const [missing] = probe.whatIsMissing([this.#plan(copy)])
       const leader = probe.leader(sourceTopic.name, partition)

@@ -1,7 +1,7 @@
 /** What the share groups, drills and checks of one run have in common. */
 import type { BrokerNode, World } from '../broker-node.ts'
 import type { SimClient } from '../client.ts'
-import type { Ledger } from '../invariants.ts'
+import type { Ledger, TopicPartition } from '../invariants.ts'
 import type { Probe } from '../probe.ts'
 import type { TransactionHistory } from '../transactions/history.ts'
 
@@ -36,4 +36,14 @@ export interface GroupPlan {
   readonly deliveryLimit: number
   /** With it, the topic is transactional and the group reads with `read_committed`. */
   readonly transactions?: TransactionHistory
+  /** Likewise, for a topic that the ledger and the transactions do not know whole. */
+  readonly log?: CommittedLog
+}
+
+export interface CommittedLog {
+  isAborted(at: TopicPartition, value: string): boolean
+  /** The next offset that may have a record. */
+  offsetAfter(at: TopicPartition, offset: number): number
+  /** Of the records that a `read_committed` consumer got at the end. */
+  offsets(at: TopicPartition): Set<number>
 }

@@ -47,12 +47,12 @@ export class SimShareGroup {
 
   /** Returns once every broker has the configs: one that goes by the defaults would skip records, as in Kafka. */
   async configure(): Promise<void> {
-    const { groupId, autoOffsetReset, lockMs, deliveryLimit, transactions } = this.plan
+    const { groupId, autoOffsetReset, lockMs, deliveryLimit, transactions, log } = this.plan
     const configs = Object.entries({
       'share.auto.offset.reset': autoOffsetReset,
       'share.record.lock.duration.ms': lockMs,
       'share.delivery.count.limit': deliveryLimit,
-      'share.isolation.level': transactions === undefined ? 'read_uncommitted' : 'read_committed',
+      'share.isolation.level': (transactions ?? log) === undefined ? 'read_uncommitted' : 'read_committed',
       'errors.deadletterqueue.topic.name': DEAD_LETTERS,
       'errors.deadletterqueue.copy.record.enable': this.#chance(0.5),
     }).map(([name, value]) => ({ name, value: String(value) }))

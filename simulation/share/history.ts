@@ -95,7 +95,8 @@ export class ShareHistory {
   /** The coordinator has this start offset, and no dead letter from `lettersEndOffset` on is committed. */
   startOffsetSeen(at: TopicPartition, startOffset: number, lettersEndOffset: number): void {
     const progress = this.#progressOf(at)
-    for (let offset = Math.max(progress.startOffset, this.#ledger.retainedFrom(at)); offset < startOffset; offset++)
+    const from = Math.max(progress.startOffset, this.#ledger.retainedFrom(at))
+    for (let offset = from; offset < startOffset; offset = this.#plan.log?.offsetAfter(at, offset) ?? offset + 1)
       if (!progress.maybeAccepted.has(offset)) progress.passed.set(offset, lettersEndOffset)
     progress.startOffset = Math.max(progress.startOffset, startOffset)
   }
@@ -133,7 +134,8 @@ export class ShareHistory {
   }
 
   #checkValue(at: TopicPartition, offset: number, value: string): void {
-    const { transactions, topicName: topic } = this.#plan
+    const { transactions, topicName: topic, log } = this.#plan
+    if (log?.isAborted(at, value) === true) this.#ledger.fail('only committed records are read', this.#name(at, offset))
     // The history fails the run unless the record's transaction commits.
     if (transactions === undefined) this.#ledger.read(at, offset, value)
     else
@@ -148,7 +150,8 @@ export class ShareHistory {
 
   /** The offsets of the records that compaction cannot have removed, and that no transaction hides. */
   #deliverable(at: TopicPartition): Set<number> {
-    const { transactions, topicName, isCompacted } = this.#plan
+    const { transactions, topicName, isCompacted, log } = this.#plan
+    if (log !== undefined) return log.offsets(at)
     if (transactions !== undefined) return transactions.committedOffsets(topicName)
     const { acknowledged, read } = this.#ledger.known(at)
     const records = [...acknowledged, ...read].sort(([a], [b]) => a - b)

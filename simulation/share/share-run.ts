@@ -16,7 +16,9 @@ export class ShareRun {
   readonly #context: ShareContext
   readonly #steps: Steps
   readonly #groups: SimShareGroup[] = []
+  #lettersCreated: Promise<void> | undefined
   #letterCount = 0
+  #isHealed = false
 
   constructor(context: ShareContext, hasFailed: () => boolean) {
     this.#context = context
@@ -35,28 +37,21 @@ export class ShareRun {
     isRecreated: boolean,
     transactions: TransactionHistory | undefined,
   ): Promise<void> {
-    const { world, brokers, newClient } = this.#context
-    const { random } = world
-    const planOf = (topicName: string, isCompacted: boolean): GroupPlan => ({
-      groupId: `share-${topicName}`,
-      topicName,
-      isCompacted,
-      autoOffsetReset: random.next() < 0.3 ? 'latest' : 'earliest',
-      lockMs: randomInt(random, 1000, 4000),
-      deliveryLimit: randomInt(random, 2, 6),
-    })
+    const { brokers, newClient } = this.#context
     const plans = [
-      planOf(topic.name, topic.isCompacted),
-      ...(transactions === undefined ? [] : [{ ...planOf(INPUT, false), transactions }]),
+      this.#drawPlan(topic.name, topic.isCompacted),
+      ...(transactions === undefined ? [] : [{ ...this.#drawPlan(INPUT, false), transactions }]),
     ]
-    this.#groups.push(...plans.map((plan) => new SimShareGroup(this.#context, plan)))
-    await new Admin().createTopic(newClient(), deadLetterPlan(brokers.length))
-    for (const group of this.#groups) {
-      await group.configure()
-      world.trace.add('shares', JSON.stringify({ ...group.plan, transactions: undefined }))
-      group.startWorkers(randomInt(random, 2, 4))
-      if (!isRecreated && random.next() < 0.4) void group.resetAtTimes()
-    }
+    const groups = plans.map((plan) => this.#addGroup(plan))
+    await (this.#lettersCreated = new Admin().createTopic(newClient(), deadLetterPlan(brokers.length)))
+    for (const group of groups) await this.#start(group, !isRecreated)
+  }
+
+  /** One more `read_committed` group, after `startWorkload`. */
+  async startGroup(topicName: string, checks: Pick<GroupPlan, 'transactions' | 'log'>): Promise<void> {
+    const group = this.#addGroup({ ...this.#drawPlan(topicName, false), ...checks })
+    await this.#lettersCreated
+    await this.#start(group, true)
   }
 
   /** Afterwards a worker finishes what the drill has left. */
@@ -70,6 +65,7 @@ export class ShareRun {
   }
 
   heal(): void {
+    this.#isHealed = true
     for (const group of this.#groups) group.isCalm = true
   }
 
@@ -85,5 +81,32 @@ export class ShareRun {
         )
     })
     await this.#steps.complete('the dead letters can be read', checked)
+  }
+
+  #drawPlan(topicName: string, isCompacted: boolean): GroupPlan {
+    const { random } = this.#context.world
+    return {
+      groupId: `share-${topicName}`,
+      topicName,
+      isCompacted,
+      autoOffsetReset: random.next() < 0.3 ? 'latest' : 'earliest',
+      lockMs: randomInt(random, 1000, 4000),
+      deliveryLimit: randomInt(random, 2, 6),
+    }
+  }
+
+  #addGroup(plan: GroupPlan): SimShareGroup {
+    const group = new SimShareGroup(this.#context, plan)
+    group.isCalm = this.#isHealed
+    this.#groups.push(group)
+    return group
+  }
+
+  async #start(group: SimShareGroup, mayReset: boolean): Promise<void> {
+    const { trace, random } = this.#context.world
+    await group.configure()
+    trace.add('shares', JSON.stringify({ ...group.plan, transactions: undefined }))
+    group.startWorkers(randomInt(random, 2, 4))
+    if (mayReset && random.next() < 0.4) void group.resetAtTimes()
   }
 }
