@@ -12,6 +12,7 @@ import { BROKER_CONFIG as TIERING_CONFIG } from '../tiering/tiered-topic.ts'
 import { type Client, numbered, READ_COMMITTED, type ReadRecord, until, untilEqual, values } from './client.ts'
 import { connect, defer, newDirectory, sourceKafka } from './hooks.ts'
 import { Ottla } from './ottla.ts'
+import { IS_OLD_KAFKA } from './source-kafka.ts'
 
 const PARTITIONS = 3
 const COMPACTED = { 'cleanup.policy': 'compact', 'segment.ms': 200, 'min.cleanable.dirty.ratio': 0 }
@@ -151,7 +152,8 @@ describe('records', () => {
     await client.send('follow-taken', numbered('local', 1))
     ottla.mirror({ name: 'kafka', source: kafka.login(), topics: ['follow-*'] })
     await client.untilCopied(source, 'follow-a')
-    assert.partialDeepStrictEqual(await client.config('follow-a'), { ...config, 'flush.messages': '1' })
+    const futureLimit = { 'message.timestamp.after.max.ms': IS_OLD_KAFKA ? '9223372036854775807' : '3600000' }
+    assert.partialDeepStrictEqual(await client.config('follow-a'), { ...config, ...futureLimit, 'flush.messages': '1' })
     await assert.rejects(client.send('follow-a', numbered('refused', 1)), /PolicyViolation/)
     await assert.rejects(client.deleteRecords('follow-a', 5), /PolicyViolation/)
     await assert.rejects(client.addPartitions('follow-a', 5), /PolicyViolation/)
