@@ -74,6 +74,7 @@ import {
 import type { ClusterBackup } from './recovery/bucket/cluster-backup.ts'
 import type { Mirroring } from './mirror/mirroring.ts'
 import type { ShareManager } from './share/share-manager.ts'
+import type { UnifiedLog } from './storage/log/unified-log.ts'
 import type { Tiering } from './tiering/tiering.ts'
 import { supportsFullInt64 } from './metadata/int64-support-0.1.ts'
 
@@ -520,6 +521,11 @@ export class Broker {
     return this.#tiering
   }
 
+  /** Any log whose oldest records are only in tiered storage. */
+  get logNeedingBucket(): UnifiedLog | undefined {
+    return [...this.logs.logs()].find((each) => each.logStartOffset < each.localLogStartOffset)
+  }
+
   /** Likewise. */
   get backup(): ClusterBackup | undefined {
     return this.#tiering?.backup
@@ -560,8 +566,9 @@ export class Broker {
   async #startTiering(incarnation: string): Promise<void> {
     const { objectStore } = this.#dependencies
     if (objectStore === undefined) {
-      const log = [...this.logs.logs()].find((each) => each.logStartOffset < each.localLogStartOffset)
-      const message = 'tiered storage is not configured, so the records in the bucket cannot be read'
+      const log = this.logNeedingBucket
+      const message =
+        'tiered storage is not configured, so the records in the bucket cannot be read; restart with the former tieredStorage settings or --tiered-storage-dir'
       if (log) this.#dependencies.logger.error({ partition: log.topicPartition }, message)
       return
     }

@@ -1,4 +1,4 @@
-/** The metrics of tiered storage, per broker and per topic. Imported only by a broker that has it. */
+/** The metrics of tiered storage, per broker and per topic. Imported only by a broker that has or needs it. */
 import type { Clock } from '../../common/clock.ts'
 import type { Broker } from '../broker.ts'
 import type { Tiering } from '../tiering/tiering.ts'
@@ -73,13 +73,15 @@ const TOPIC_FAMILIES: readonly MetricFamily<TopicRow>[] = [
   gauge(`${KAFKA_PREFIX}copylagbytes`, 'Bytes that wait for their upload', (row) => row.pendingBytes),
   gauge(
     'ottla_tiered_upload_lag_seconds',
-    'How long the oldest pending record has waited for its upload; a new leader starts at 0',
+    'How long the oldest pending record has waited for its upload',
     (row) => row.lagMs / 1000,
   ),
 ]
 
-/** The text as of the call. */
-export function tieringMetrics(broker: Broker, { stats, problems }: Tiering, clock: Clock): readonly string[] {
+/** The text as of the call. Without `tiering`, the broker has tiered logs but no bucket. */
+export function tieringMetrics(broker: Broker, tiering: Tiering | undefined, clock: Clock): readonly string[] {
+  if (tiering === undefined) return problemText(['NotConfigured'])
+  const { stats, problems } = tiering
   const savedAtMs = broker.backup?.savedAtMs
   const row: BrokerRow = {
     stats,
@@ -89,9 +91,13 @@ export function tieringMetrics(broker: Broker, { stats, problems }: Tiering, clo
   }
   return [
     ...familiesText(BROKER_FAMILIES, [row], () => ''),
-    ...familiesText([PROBLEM_FAMILY], problems.reasons, (reason) => labelText({ reason })),
+    ...problemText(problems.reasons),
     ...familiesText(TOPIC_FAMILIES, topicRows(broker, clock.monotonicMs()), labelsOf),
   ]
+}
+
+function problemText(reasons: readonly string[]): string[] {
+  return [...familiesText([PROBLEM_FAMILY], reasons, (reason) => labelText({ reason }))]
 }
 
 function topicRows({ replicas }: Broker, nowMs: number): TopicRow[] {

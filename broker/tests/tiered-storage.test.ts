@@ -131,6 +131,7 @@ describe('tiered storage', function () {
     const logger: Logger = { ...silentLogger, error: (_, message) => errors.push(message), child: () => logger }
     cluster = await TestCluster.start({ disk, logger, config: CONFIG })
     assert.match(errors.join(), /tiered storage is not configured/)
+    assert.equal(cluster.broker.logNeedingBucket?.topicPartition, 't-0')
     await until(() => cluster.broker.replicas.partition('t', 0)?.isLeader === true)
     assert.equal((await fetch(0, 0)).errorCode, ErrorCode.KAFKA_STORAGE_ERROR)
   })

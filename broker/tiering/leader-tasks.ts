@@ -43,6 +43,7 @@ export class LeaderTasks {
     } catch (error) {
       this.#knowsManifest = false
       this.#retention.expectGarbage()
+      if (this.writer.isElected) await this.#uploader.notePending()
       throw error
     }
   }
@@ -54,7 +55,6 @@ export class LeaderTasks {
     this.writer.checkElected()
     this.#claimEndOffset ??= partition.log.nextOffset
     if (partition.highWatermark >= this.#claimEndOffset) partition.confirmClaim()
-    this.#uploader.notePending()
     const known = this.#knowsManifest && remote.isManifestRead ? remote.folder.manifest : undefined
     let manifest = known ?? (await remote.refresh())
     this.#knowsManifest = true
@@ -65,10 +65,10 @@ export class LeaderTasks {
     else if (manifest.isClosing === true) manifest = await this.writer.write(manifest, { isClosing: false })
     if (isOff && (await copyBack(partition, remote.folder, this.#context))) return true
     await this.#checkMatch(manifest)
+    await this.#uploader.notePending()
     await remote.followLogStart(manifest)
     await this.#retention.expire(manifest)
     manifest = await this.#retention.dropDeleted(manifest)
-    this.#uploader.notePending()
     if (this.#uploader.isDue) await this.#uploader.upload(manifest)
     await this.#retention.deleteGarbage(remote.folder.manifest ?? manifest)
     return this.#uploader.isDue

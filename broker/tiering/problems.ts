@@ -4,6 +4,10 @@ import type { Logger } from '../../common/logger.ts'
 import type { TieringProblem } from '../../crds/types/broker.ts'
 import { ObjectStoreError } from '../storage/remote/object-store.ts'
 
+const PUT_IT_BACK = '. Restore the object, or see "Faults" in docs/use/tiered-storage.md'
+/** For the failures that do not know their own. */
+const REMEDIES: Readonly<Record<string, string>> = { ObjectMissing: PUT_IT_BACK, ObjectDamaged: PUT_IT_BACK }
+
 export class Problems {
   readonly #logger: Logger
   /** By what has failed, oldest first. */
@@ -34,8 +38,12 @@ export class Problems {
       const error = asError(failure)
       const reason = error instanceof ObjectStoreError ? error.reason : 'Failed'
       const isNew = this.#problems.get(task)?.reason !== reason
-      this.#problems.set(task, { reason, message: error.message })
-      if (isNew) this.#logger.warn({ task, reason, err: error }, 'a task of tiered storage failed; it is tried again')
+      this.#problems.set(task, { reason, message: error.message + (REMEDIES[reason] ?? '') })
+      if (isNew)
+        this.#logger.warn(
+          { task, reason, err: error },
+          'tiered storage failed; retrying. See "Faults" in docs/use/tiered-storage.md',
+        )
     }
   }
 

@@ -3,15 +3,16 @@ import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { LogConfig } from '../storage/log/log-config.ts'
 import { ageMs } from '../storage/log/log-retention.ts'
-import { NO_MANIFEST, revisionOf, type Extent, type Manifest } from '../storage/remote/manifest.ts'
+import { NO_MANIFEST, revisionOf, type Extent, type Manifest, type RemoteObject } from '../storage/remote/manifest.ts'
 import type { RemoteFolder, StoredManifest } from '../storage/remote/remote-folder.ts'
 import type { ManifestWriter } from './manifest-writer.ts'
 import type { TieringContext } from './tiering-context.ts'
 import { lowestLocalStart, needsBucket, startsOfReplicas } from './turn-off.ts'
 
-/** An upload that was given up may still arrive, so sweeps recur: daily with the default delay. */
+/** An upload that was given up may still arrive, so a sweep is repeated: a day later with the default delay. */
 const DELAYS_PER_SWEEP = 144
 const MIN_SWEEP_INTERVAL_MS = 60_000
+const MIN_SWEEP_SPAN_MS = 300_000
 const CONCURRENT_DELETES = 8
 const NO_RETENTION = { retentionMs: -1, retentionBytes: -1 }
 
@@ -23,6 +24,10 @@ export class RemoteRetention {
   /** Names that left the manifest, with when they are to be deleted. The next leader's sweep finds what is left here. */
   readonly #dropped = new Map<string, number>()
   #sweepAtMs = Infinity
+  /** The first sweep after this is the last. */
+  #sweepUntilMs = 0
+  /** Kept, since it may be listed in a page. */
+  #oldest: { readonly manifest: Manifest; readonly object: RemoteObject | undefined } | undefined
 
   constructor(partition: Partition, folder: RemoteFolder, writer: ManifestWriter, context: TieringContext) {
     this.#partition = partition
@@ -35,6 +40,7 @@ export class RemoteRetention {
   /** A write has failed, or another leader's may have. */
   expectGarbage(): void {
     this.#sweepAtMs = Math.min(this.#sweepAtMs, this.#dueMs(1))
+    this.#sweepUntilMs = Math.max(this.#dueMs(DELAYS_PER_SWEEP), this.#context.clock.monotonicMs() + MIN_SWEEP_SPAN_MS)
   }
 
   /** Advances the log start past the objects that are too old or too many. */
@@ -49,13 +55,22 @@ export class RemoteRetention {
     )
     let excessBytes = retentionBytes < 0 ? -1 : manifest.sizeBytes + pendingBytes - retentionBytes
     let startOffset = log.logStartOffset
-    for await (const { endOffset, sizeBytes, maxTimestamp, uploadedMs } of this.#folder.objects(manifest, 0)) {
+    for await (const { endOffset, sizeBytes, maxTimestamp, uploadedMs } of this.#oldestFirst(manifest)) {
       const isTooOld = retentionMs >= 0 && ageMs({ maxTimestamp, lastModifiedMs: uploadedMs }, nowMs) > retentionMs
       if (endOffset > startOffset && !isTooOld && excessBytes < sizeBytes) break
       excessBytes -= sizeBytes
       startOffset = Math.max(startOffset, endOffset)
     }
     if (startOffset > log.logStartOffset && (await this.#isCurrent(config))) await log.deleteRecordsBefore(startOffset)
+  }
+
+  async *#oldestFirst(manifest: Manifest): AsyncGenerator<RemoteObject> {
+    if (this.#oldest?.manifest !== manifest)
+      this.#oldest = { manifest, object: (await this.#folder.objects(manifest, 0).next()).value ?? undefined }
+    const { object } = this.#oldest
+    if (object === undefined) return
+    yield object
+    yield* this.#folder.objects(manifest, object.endOffset)
   }
 
   /** Takes the next step after tiering was turned off: cuts the log, or empties the manifest (B10). */
@@ -138,8 +153,9 @@ export class RemoteRetention {
     }
     // Uploads may be off, and then no other write would decide it.
     if (isUndecided) await this.#writer.write(manifest)
-    const soonestMs = this.#context.clock.monotonicMs() + MIN_SWEEP_INTERVAL_MS
-    this.#sweepAtMs = isUndecided ? this.#dueMs(1) : Math.max(soonestMs, this.#dueMs(DELAYS_PER_SWEEP))
+    const nowMs = this.#context.clock.monotonicMs()
+    const repeatAtMs = Math.max(nowMs + MIN_SWEEP_INTERVAL_MS, this.#dueMs(DELAYS_PER_SWEEP))
+    this.#sweepAtMs = isUndecided ? this.#dueMs(1) : nowMs < this.#sweepUntilMs ? repeatAtMs : Infinity
   }
 
   #dueMs(delays: number): number {

@@ -2,12 +2,13 @@
 import { backoffMs } from '../../common/backoff.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { Partition } from '../replication/partition.ts'
+import type { LogConfig } from '../storage/log/log-config.ts'
 import { RemoteFolder } from '../storage/remote/remote-folder.ts'
 import { RemoteLog, type RemoteLogDependencies } from '../storage/remote/remote-log.ts'
 import { isObjectStoreError, type ObjectStore } from '../storage/remote/object-store.ts'
 import { LeaderTasks } from './leader-tasks.ts'
 import type { Problems } from './problems.ts'
-import { RoleEndedError, type TieringContext } from './tiering-context.ts'
+import { RoleEndedError, stepIntervalMs, type TieringContext } from './tiering-context.ts'
 import { copyBack } from './turn-off.ts'
 
 export interface TieredReplicaDependencies
@@ -20,6 +21,7 @@ export interface TieredReplicaDependencies
 const FIRST_RETRY_MS = 250
 /** While a partition waits for its claim. */
 const CLAIM_INTERVAL_MS = 1000
+const MAX_POLL_INTERVALS = 64
 
 export class TieredReplica {
   readonly #partition: Partition
@@ -31,6 +33,8 @@ export class TieredReplica {
   #role = 0
   #failures = 0
   #timer: TimerHandle | undefined
+  /** A follower's reads of the manifest since its log or config last changed. */
+  #polls: { readonly nextOffset: number; readonly config: LogConfig; count: number; dueMs: number } | undefined
 
   constructor(partition: Partition, prefix: string, dependencies: TieredReplicaDependencies) {
     const { bucket, cache, problems } = dependencies
@@ -80,7 +84,7 @@ export class TieredReplica {
   }
 
   get #intervalMs(): number {
-    const intervalMs = this.#dependencies.config().get('remote.log.manager.task.interval.ms')
+    const intervalMs = stepIntervalMs(this.#dependencies.config())
     return Math.min(intervalMs, this.#leader?.isClaiming === true ? CLAIM_INTERVAL_MS : 2 ** 30)
   }
 
@@ -120,11 +124,24 @@ export class TieredReplica {
     const isUploading = log.config.tiering === 'uploading'
     // A follower needs the manifest only to drop a segment.
     const awaitsUpload = Math.max(remote.safeEndOffset, log.localLogStartOffset) < log.activeBaseOffset
-    if (followedLeader !== undefined && isUploading && awaitsUpload) await remote.loadEndOffset()
+    if (followedLeader !== undefined && isUploading && awaitsUpload) await this.#pollManifest()
     if (isUploading) await log.deleteOldSegments()
     else if (followedLeader !== undefined && log.config.tiering === 'deleting')
       return await copyBack(this.#partition, remote.folder, this.#dependencies)
     return isDue
+  }
+
+  /** Ever less often while the partition is idle: the leader rolls at other offsets, and may upload an interval later. */
+  async #pollManifest(): Promise<void> {
+    const { nextOffset, config } = this.#partition.log
+    const { clock } = this.#dependencies
+    if (this.#polls?.nextOffset !== nextOffset || this.#polls.config !== config)
+      this.#polls = { nextOffset, config, count: 0, dueMs: 0 }
+    const polls = this.#polls
+    if (clock.monotonicMs() < polls.dueMs) return
+    await this.#remote.loadEndOffset()
+    polls.dueMs =
+      clock.monotonicMs() + backoffMs(polls.count++, this.#intervalMs, MAX_POLL_INTERVALS * this.#intervalMs)
   }
 
   #reportReads(): void {

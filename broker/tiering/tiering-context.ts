@@ -30,6 +30,14 @@ export interface TieringContext {
   readonly isCurrent: (partition: Partition) => Promise<boolean>
 }
 
+const MIN_STEP_INTERVAL_MS = 1000
+
+/** Between the steps of a replica: short enough to keep the upload interval (B11). */
+export function stepIntervalMs(config: BrokerConfig): number {
+  const longestMs = Math.max(config.get('ottla.remote.upload.interval.ms') / 4, MIN_STEP_INTERVAL_MS)
+  return Math.min(config.get('remote.log.manager.task.interval.ms'), longestMs)
+}
+
 /** The role in which a task began has ended. That is no failure. */
 export class RoleEndedError extends Error {
   override readonly name = 'RoleEndedError'

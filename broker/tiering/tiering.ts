@@ -205,7 +205,10 @@ export class Tiering {
       )
     } catch (error) {
       if (!(error instanceof StoreError)) throw error
-      logger.warn({ partition: key, err: error }, 'retention in the bucket waits for the metadata store')
+      logger.warn(
+        { partition: key, err: error },
+        'the metadata store is unreachable, so no tiered records are deleted; retrying',
+      )
       return false
     }
   }

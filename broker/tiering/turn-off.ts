@@ -63,7 +63,7 @@ export async function copyBack(partition: Partition, folder: RemoteFolder, conte
     )
   const { value: object } = await folder.objects(await folder.refresh(), endOffset - 1).next()
   if (object === undefined || object.baseOffset >= endOffset) {
-    const message = `the bucket lacks offset ${endOffset - 1} of ${key}; move this replica to another broker, or give up those records with kafka-delete-records`
+    const message = `the bucket lacks offset ${endOffset - 1} of ${key}, which this replica must copy back because tiering is off`
     throw new ObjectStoreError('ObjectMissing', message)
   }
   const { aborts } = await folder.trailer(object)

@@ -6,8 +6,9 @@ import { extentName, type Manifest, type RemoteObject } from '../storage/remote/
 import { MAX_OBJECT_BYTES, ObjectBuilder } from '../storage/remote/object-builder.ts'
 import type { StoredManifest } from '../storage/remote/remote-folder.ts'
 import type { RemoteLog } from '../storage/remote/remote-log.ts'
+import { Backlog } from './backlog.ts'
 import type { ManifestWriter } from './manifest-writer.ts'
-import { RoleEndedError, type TieringContext } from './tiering-context.ts'
+import { RoleEndedError, stepIntervalMs, type TieringContext } from './tiering-context.ts'
 
 /** A manifest lists twice as many objects at most. */
 const PAGE_OBJECTS = 128
@@ -17,32 +18,35 @@ export class Uploader {
   readonly #remote: RemoteLog
   readonly #writer: ManifestWriter
   readonly #context: TieringContext
-  /** Records from `offset` on were committed after `atMs`. It dates a backlog that never empties. */
-  #mark: { readonly offset: number; readonly atMs: number } | undefined
+  readonly #backlog: Backlog
 
   constructor(log: UnifiedLog, remote: RemoteLog, writer: ManifestWriter, context: TieringContext) {
     this.#log = log
     this.#remote = remote
     this.#writer = writer
     this.#context = context
+    this.#backlog = new Backlog(log, context.clock)
   }
 
-  /** Starts or stops the clock of the records that wait. */
-  notePending(): void {
+  /** Dates the records that wait. */
+  async notePending(): Promise<void> {
     const remote = this.#remote
-    const isPending = this.#log.config.tiering === 'uploading' && remote.pendingOffset < this.#log.highWatermark
-    if (!isPending) this.#mark = undefined
-    remote.pendingSinceMs = isPending ? (remote.pendingSinceMs ?? this.#context.clock.monotonicMs()) : undefined
+    const isUploading = this.#log.config.tiering === 'uploading'
+    if (!isUploading) this.#backlog.pause()
+    const sinceMs = isUploading ? await this.#backlog.update(remote.pendingOffset) : undefined
+    if (this.#writer.isElected) remote.pendingSinceMs = sinceMs
   }
 
   get isDue(): boolean {
     const { pendingOffset, pendingBytes, pendingSinceMs } = this.#remote
-    const { clock, config } = this.#context
+    const config = this.#context.config()
     if (pendingSinceMs === undefined || pendingOffset >= this.#log.lastStableOffset) return false
+    const nextStepMs = this.#context.clock.monotonicMs() + stepIntervalMs(config)
     return (
       pendingOffset < this.#log.activeBaseOffset ||
       pendingBytes >= MAX_OBJECT_BYTES ||
-      clock.monotonicMs() - pendingSinceMs >= config().get('ottla.remote.upload.interval.ms')
+      this.#backlog.isInherited(pendingOffset) ||
+      nextStepMs - pendingSinceMs >= config.get('ottla.remote.upload.interval.ms')
     )
   }
 
@@ -56,7 +60,6 @@ export class Uploader {
     const baseOffset = Math.max(base.endOffset, base.logStartOffset)
     const name = extentName(baseOffset, base.revision, randomUuid(random), 'log')
     const builder = new ObjectBuilder(log, baseOffset, await this.#remote.lastTrailer(base))
-    const mark = (this.#mark ??= { offset: log.highWatermark, atMs: clock.monotonicMs() })
     await checkWritable()
     try {
       await uploadSlots(() => {
@@ -82,12 +85,7 @@ export class Uploader {
       objectCount: base.objectCount + 1,
     })
     this.#remote.noteUploaded(written, cutCount)
-    // What is left arrived during the upload, unless the object was full.
-    if (!builder.isFull || endOffset >= mark.offset) {
-      this.#remote.pendingSinceMs = builder.isFull ? mark.atMs : undefined
-      this.#mark = undefined
-    }
-    this.notePending()
+    await this.notePending()
   }
 
   async #listWith(base: Manifest, object: RemoteObject): Promise<Pick<Manifest, 'pages' | 'objects'>> {

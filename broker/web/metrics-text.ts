@@ -31,7 +31,8 @@ export class MetricsText {
     const maxSeries = configs.current.get('ottla.metrics.group.series.max')
     await broker.ends.refresh(topicsOf(groups))
     const byTier =
-      broker.tiering && (await import('../metrics/tiering-metrics.ts')).tieringMetrics(broker, broker.tiering, clock)
+      (broker.tiering ?? broker.logNeedingBucket) &&
+      (await import('../metrics/tiering-metrics.ts')).tieringMetrics(broker, broker.tiering, clock)
     const byShare = broker.shares && (await import('../metrics/share-metrics.ts')).shareMetrics(broker.shares)
     const byMirror =
       broker.mirroring &&

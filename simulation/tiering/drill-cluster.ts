@@ -61,12 +61,12 @@ export class DrillCluster {
     this.invariants.plans.set(TOPIC, { ...plan, configs: { ...plan.configs, [name]: value } })
   }
 
-  async setTaskInterval(ms: number): Promise<void> {
-    const operation = {
-      op: 'add',
-      path: '/spec/config/remote.log.manager.task.interval.ms',
-      value: String(ms),
-    } as const
+  setTaskInterval(ms: number): Promise<void> {
+    return this.setBrokerConfig('remote.log.manager.task.interval.ms', ms)
+  }
+
+  async setBrokerConfig(name: string, value: number): Promise<void> {
+    const operation = { op: 'add', path: `/spec/config/${name}`, value: String(value) } as const
     await this.world.store.current?.patch('ClusterState', clusterStateRef(LOCAL_NAMESPACE), [operation])
   }
 

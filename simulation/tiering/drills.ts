@@ -38,6 +38,9 @@ const DRILLS = {
   turnedOffWithShortLeader,
   turnedOffAndOn,
   turnedOffUnheard,
+  restartsWithinInterval,
+  lagInOutage,
+  idlePartition,
 }
 export type TieringDrill = keyof typeof DRILLS
 export const TIERING_DRILLS = Object.keys(DRILLS) as TieringDrill[]
@@ -552,4 +555,64 @@ async function turnedOffUnheard(cluster: DrillCluster): Promise<void> {
   cluster.node(1).storeLink.silentKind = undefined
   await untilNoObjects(cluster)
   assert.equal((await cluster.leader()).log.logStartOffset, 0)
+}
+
+/** B11: a record is uploaded within the interval, whether its leader stays or changes more often than that. */
+async function restartsWithinInterval(cluster: DrillCluster): Promise<void> {
+  await cluster.setBrokerConfig('ottla.remote.upload.interval.ms', 8000)
+  await cluster.setTaskInterval(30_000)
+  await cluster.createTopic([0, 1, 2], { 'segment.ms': '600000', 'local.retention.ms': '-2' })
+  await cluster.sleep(5000)
+  await cluster.write(1)
+  await cluster.sleep(8000)
+  assert.equal(await cluster.remoteEnd(), 1)
+  await cluster.write(1)
+  await cluster.sleep(3000)
+  const node = cluster.node((await cluster.leader()).entry.leader)
+  await new Promise<void>((stopped) => node.stop(stopped))
+  await cluster.sleep(4000)
+  assert.equal(await cluster.remoteEnd(), 2)
+}
+
+/** B11: the lag is the age of the oldest record that waits, behind an open transaction and after a failover. */
+async function lagInOutage(cluster: DrillCluster): Promise<void> {
+  const assertLag = async (sinceMs: number): Promise<void> => {
+    const { entry, log } = await cluster.leader()
+    const lagMs = cluster.node(entry.leader).process.monotonicMs() - (log.remote?.pendingSinceMs ?? NaN)
+    const ageMs = cluster.client.process.wallMs() - sinceMs
+    assert.ok(Math.abs(lagMs - ageMs) < 1500, `the lag is ${lagMs} ms, not ${ageMs}`)
+  }
+  await cluster.createTopic([0, 1, 2], { 'segment.ms': '600000', 'local.retention.ms': '-2' })
+  const commit = await cluster.beginTransaction('commit')
+  const abort = await cluster.beginTransaction('abort')
+  const sinceMs = cluster.client.process.wallMs()
+  await cluster.sleep(4000)
+  await commit()
+  await cluster.untilUploaded()
+  await assertLag(sinceMs)
+  await cluster.fail(0)
+  await cluster.sleep(1000)
+  await assertLag(sinceMs)
+  await abort()
+}
+
+/** B12: also where followers wait for an upload that is not due. */
+async function idlePartition(cluster: DrillCluster): Promise<void> {
+  await cluster.setBrokerConfig('ottla.remote.delete.delay.ms', 600_000)
+  await cluster.createTopic([0, 1, 2])
+  const { topicId } = await cluster.leader()
+  let requests = 0
+  cluster.bucket.requestListeners.add(({ key }) => void (requests += Number(key.includes(topicId))))
+  const countRequests = async (): Promise<number> => {
+    await cluster.sleep(4000)
+    requests = 0
+    await cluster.sleep(8000)
+    return requests
+  }
+  await cluster.write()
+  await cluster.untilOffloaded()
+  assert.equal(await countRequests(), 0)
+  const commit = await cluster.beginTransaction('commit')
+  assert.ok((await countRequests()) <= 4, `${requests} requests`)
+  await commit()
 }

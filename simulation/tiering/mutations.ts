@@ -183,6 +183,34 @@ const ROWS = [
     replace: '',
     tiering: 'turnedOffAndOn',
   },
+  {
+    name: 'B11: a new leader waits a whole interval',
+    file: 'broker/tiering/backlog.ts',
+    find: 'offset: log.nextOffset',
+    replace: 'offset: 0',
+    tiering: 'restartsWithinInterval',
+  },
+  {
+    name: 'B11: the task interval exceeds the upload interval',
+    file: 'broker/tiering/tiering-context.ts',
+    find: ', longestMs)',
+    replace: ')',
+    tiering: 'restartsWithinInterval',
+  },
+  {
+    name: "B11: a new leader's lag starts at zero",
+    file: 'broker/tiering/backlog.ts',
+    find: ' - (nowMs - wallMs)',
+    replace: '',
+    tiering: 'lagInOutage',
+  },
+  {
+    name: 'B12: an idle follower keeps reading the manifest',
+    file: 'broker/tiering/tiered-replica.ts',
+    find: 'if (clock.monotonicMs() < polls.dueMs) return',
+    replace: '',
+    tiering: 'idlePartition',
+  },
 ] as const
 
 export const TIERING_MUTATIONS = ROWS.map((row) => ({ ...row, brokers: 3, seeds: 5 }))

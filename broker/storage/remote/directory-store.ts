@@ -220,7 +220,10 @@ export class DirectoryStore implements ObjectStore {
   async #requireRoot(): Promise<void> {
     await this.#disk.list(this.#root).catch((error: unknown) => {
       if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
-      throw new ObjectStoreError('BucketNotFound', `the directory ${this.#root} does not exist`)
+      throw new ObjectStoreError(
+        'BucketNotFound',
+        `the directory ${this.#root} does not exist; check that its volume is mounted`,
+      )
     })
   }
 

@@ -18,7 +18,8 @@ export function decodeDocument(bytes: Buffer, key: string): unknown {
     throw new ObjectStoreError('ObjectDamaged', `${key} has a wrong checksum`)
   }
   const { version, content } = JSON.parse(json.toString()) as { version: unknown; content: unknown }
-  if (version !== VERSION) throw new ObjectStoreError('ObjectDamaged', `${key} was written by a later release`)
+  if (version !== VERSION)
+    throw new ObjectStoreError('ObjectDamaged', `${key} was written by a later release of Ottla; upgrade this broker`)
   return content
 }
 

@@ -23,8 +23,6 @@ export class ObjectBuilder {
   maxTimestamp = -1
   lastEpoch = -1
   fingerprint: Fingerprint = null
-  /** Whether stable records were left for the next object. */
-  isFull = false
   readonly #log: UnifiedLog
   readonly #baseOffset: number
   readonly #producers: ProducerStateManager
@@ -61,13 +59,14 @@ export class ObjectBuilder {
         releaseAll(result.blocks)
       }
     }
-    this.isFull = this.endOffset < upperBoundOffset
     const trailer = encodeDocument(await this.#trailer())
     // The log forgets the epochs and aborts of deleted records, and the next leader may not know of the deletion.
     if (log.cutCount !== cutCount || log.logStartOffset > this.#baseOffset || this.sizeBytes === 0)
-      throw new Error(`${log.topicPartition} changed during an upload`)
+      throw new Error(`${log.topicPartition} was truncated, or records were deleted, during an upload; it is repeated`)
     if (trailer.length > MAX_DOCUMENT_BYTES)
-      throw new Error(`${log.topicPartition} has too many producers to be tiered`)
+      throw new Error(
+        `${log.topicPartition} has too many producers to be tiered; reuse producers, or lower producer.id.expiration.ms`,
+      )
     this.trailerBytes = trailer.length
     yield trailer
   }
@@ -75,7 +74,7 @@ export class ObjectBuilder {
   #add(buffer: Buffer, position: number): void {
     if (!recordBatch.isValid(buffer, position)) {
       throw new Error(
-        `${this.#log.topicPartition} has a damaged batch on this broker's volume at offset ${this.endOffset}`,
+        `${this.#log.topicPartition} has a damaged batch on this broker's volume at offset ${this.endOffset}; move the partition's leadership to another replica, and rebuild this one`,
       )
     }
     const txn = this.#producers.apply(buffer, position)

@@ -146,7 +146,7 @@ export class RemoteLog implements RemoteTier {
       }
       return historyOf(manifest, trailer)
     })
-    if (history === undefined) throw new Error('a later leader has written the manifest')
+    if (history === undefined) throw new Error('the partition has a newer leader, which has written to the bucket')
     return history
   }
 

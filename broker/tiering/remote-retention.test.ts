@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict'
+import { ManualTime } from '../../common/testing/manual-time.ts'
+import type { Partition } from '../replication/partition.ts'
+import { encodeDocument } from '../storage/remote/document.ts'
+import { DownloadCache } from '../storage/remote/download-cache.ts'
+import { NO_MANIFEST } from '../storage/remote/manifest.ts'
+import { RemoteFolder } from '../storage/remote/remote-folder.ts'
+import { MemoryObjectStore } from '../storage/remote/testing/memory-object-store.ts'
+import type { ManifestWriter } from './manifest-writer.ts'
+import { RemoteRetention } from './remote-retention.ts'
+import type { TieringContext } from './tiering-context.ts'
+
+const HOUR_MS = 3600_000
+
+describe('retention in the bucket', () => {
+  it('sweeps twice after an election, and then makes no request for an idle partition', async () => {
+    const time = new ManualTime()
+    const store = new MemoryObjectStore()
+    const cache = new DownloadCache(1 << 20, time)
+    const extent = { name: 'page', baseOffset: 0, endOffset: 1, maxTimestamp: time.wallMs() }
+    store.objects.set('p/page', encodeDocument([{ ...extent, name: 'object', sizeBytes: 1 }]))
+    const manifest = { ...NO_MANIFEST, endOffset: 1, pages: [extent], storeVersion: undefined }
+    const config = { cleanupPolicy: { delete: true }, retentionMs: 1000 * HOUR_MS, retentionBytes: -1 }
+    const retention = new RemoteRetention(
+      { log: { config, logStartOffset: 0, estimateBytesBetween: () => 0 } } as unknown as Partition,
+      new RemoteFolder(store, 'p/', cache),
+      { checkElected: () => undefined } as ManifestWriter,
+      {
+        clock: time,
+        config: () => ({ get: () => 600_000 }),
+        sweepSlots: (work: () => Promise<void>) => work(),
+      } as unknown as TieringContext,
+    )
+    const requests: string[] = []
+    for (let hour = 1; hour <= 7 * 24; hour++) {
+      store.before = (call) => void requests.push(`${hour} ${call}`)
+      await time.advance(HOUR_MS)
+      cache.trim()
+      await retention.expire(manifest)
+      await retention.deleteGarbage(manifest)
+    }
+    assert.deepEqual(requests, ['1 get', '1 list', '25 get', '25 list'])
+  })
+})
