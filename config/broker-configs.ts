@@ -868,7 +868,8 @@ export const BROKER_CONFIGS = {
     importance: 'medium',
     validator: atLeast(1),
     update: 'cluster-wide',
-    documentation: 'How often tiered partitions are checked for uploads and retention.',
+    documentation:
+      'How often tiered partitions are checked for uploads and retention; more often if the upload interval needs it.',
   },
   'replica.alter.log.dirs.io.max.bytes.per.second': {
     type: 'long',

@@ -24,7 +24,7 @@ describe('retention in the bucket', () => {
     const retention = new RemoteRetention(
       { log: { config, logStartOffset: 0, estimateBytesBetween: () => 0 } } as unknown as Partition,
       new RemoteFolder(store, 'p/', cache),
-      { checkElected: () => undefined } as ManifestWriter,
+      { checkElected: () => undefined } as unknown as ManifestWriter,
       {
         clock: time,
         config: () => ({ get: () => 600_000 }),
