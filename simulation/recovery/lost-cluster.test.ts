@@ -1,4 +1,5 @@
 import { runBucketDrill, type BucketDrill } from './bucket-drills.ts'
+import { COPY_DRILLS } from './copy-drills.ts'
 
 const CASES: Record<Exclude<BucketDrill, 'crashes'>, string> = {
   lossOfEverything: 'brings back records and configs, and group offsets once, lowered to the restored records',
@@ -34,5 +35,7 @@ describe('restore from the bucket', function () {
 
   for (let seed = 1; seed <= Number(process.env['OTTLA_RESTORE_SEEDS'] ?? 2); seed++) {
     it(`survives crashes during the restore, seed ${seed}`, () => runBucketDrill('crashes', seed))
+    for (const drill of seed > 2 ? Object.keys(COPY_DRILLS) : [])
+      it(`${drill}, seed ${seed}`, () => runBucketDrill(drill as BucketDrill, seed))
   }
 })

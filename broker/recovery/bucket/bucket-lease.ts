@@ -92,6 +92,7 @@ export class BucketLease {
     const renewTimes = new Map<string, string>()
     this.#known = await readLeaseFile(disk, folder, timelineOf(state))
     let before: string | undefined
+    let foreignRenewals = 0
     for (let reads = 0, silentReads = 0; reads < 2 * SILENT_READS; reads++) {
       const { value: owner, version } = await this.#read()
       const next = succeed(owner, state)
@@ -106,7 +107,8 @@ export class BucketLease {
         this.#term = lease.term
         return
       }
-      if (lease !== undefined && isRenewed && !isRegistered) {
+      // One may be the late write of a process that has ended.
+      if (lease !== undefined && isRenewed && !isRegistered && ++foreignRenewals > 1) {
         if (!this.#hasSeenRival) await this.#remember([], lease)
         throw fenced(state, 'another running cluster has this id, and one of the two is a copy')
       }

@@ -1,0 +1,68 @@
+import assert from 'node:assert/strict'
+import { ManualTime } from '../../../common/testing/manual-time.ts'
+import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
+import type { ClusterState, Ownership } from '../../../crds/types/cluster-state.ts'
+import type { ResourceStore } from '../../../store/resource-store.ts'
+import { MemoryObjectStore } from '../../storage/remote/testing/memory-object-store.ts'
+import { encodeObject } from './backup-objects.ts'
+import { BucketLease } from './bucket-lease.ts'
+
+describe('the lease on a bucket', () => {
+  let time: ManualTime
+  let bucket: MemoryObjectStore
+  let disk: MemoryDisk
+
+  beforeEach(() => {
+    ;[time, bucket, disk] = [new ManualTime(), new MemoryObjectStore(), new MemoryDisk({ folders: ['/data'] })]
+  })
+
+  /** The only broker of its cluster. */
+  function start(incarnation: string, uid = 'uid', ownership: Ownership = { id: 'uid' }): BucketLease {
+    const state = { metadata: { uid }, spec: { clusterId: 'c', nextProducerId: 0, ownership } } as ClusterState
+    const store = { get: () => Promise.resolve({ status: { incarnation } }) } as unknown as ResourceStore
+    const options = { brokerId: 0, folder: '/data', timers: time, intervalMs: () => 1000 }
+    return new BucketLease({ ...options, incarnation, state, bucket, store, disk })
+  }
+
+  async function isTakenWithin(lease: BucketLease, ms: number): Promise<boolean> {
+    const outcome = Promise.allSettled([lease.check()])
+    for (let passedMs = 0; passedMs < ms; passedMs += 250) {
+      await new Promise(setImmediate)
+      await time.advance(250)
+    }
+    await Promise.race([outcome, new Promise(setImmediate)])
+    return lease.isHeld
+  }
+
+  it('is taken at once from 0.3.0, and after four intervals from a dead process', async () => {
+    bucket.objects.set('c/owner', encodeObject('', { id: 'uid', nextProducerId: 0, timelines: ['uid'] }))
+    await start('first').check()
+    const second = start('second')
+    assert.equal(await isTakenWithin(second, 3500), false)
+    assert.equal(await isTakenWithin(second, 1000), true)
+  })
+
+  it('goes to one of two restores that race', async () => {
+    await start('old').check()
+    const restores = ['a', 'b'].map((id) => start(id, id, { id, replaces: 'uid' }))
+    await Promise.all(restores.map((lease) => isTakenWithin(lease, 1000)))
+    assert.deepEqual(restores.map(({ isHeld }) => isHeld).sort(), [false, true])
+  })
+
+  it("does not take a dead process's late renewal for a rival", async () => {
+    const first = start('first')
+    await first.check()
+    await first.renew()
+    const second = start('second')
+    assert.equal(await isTakenWithin(second, 1000), false)
+    await first.renew()
+    assert.equal(await isTakenWithin(second, 6000), true)
+  })
+
+  it('is taken on a full disk, and again after a restart', async () => {
+    await start('first').check()
+    disk.setFault(({ operation }) => (operation === 'writev' ? 'ENOSPC' : undefined))
+    assert.equal(await isTakenWithin(start('second'), 5000), true)
+    assert.equal(await isTakenWithin(start('third'), 5000), true)
+  })
+})
