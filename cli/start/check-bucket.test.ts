@@ -45,7 +45,7 @@ describe('the check of the bucket at a start', () => {
     }
     const leaseTo = (term: string): unknown =>
       bucket.objects.set('id/owner', encodeObject('', { id: 'uid', timelines: ['uid'], lease: { term, renewals: 1 } }))
-    await writeLeaseFile(disk, '/broker', { timeline: 'uid', terms: ['first'], renewals: 1 })
+    await writeLeaseFile(disk, '/broker', { timeline: 'uid', terms: [{ term: 'first', renewals: 1 }] })
     leaseTo('first')
     await assert.doesNotReject(start('uid'))
     leaseTo('second')

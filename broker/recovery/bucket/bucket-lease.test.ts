@@ -59,6 +59,15 @@ describe('the lease on a bucket', () => {
     assert.equal(await isTakenWithin(second, 6000), true)
   })
 
+  it('is taken again after a start with another bucket', async () => {
+    const [right, first] = [bucket, start('first')]
+    for (let i = 0; i < 200; i++) await first.renew()
+    bucket = new MemoryObjectStore()
+    await start('second').check()
+    bucket = right
+    assert.equal(await isTakenWithin(start('third'), 5000), true)
+  })
+
   it('is taken on a full disk, and again after a restart', async () => {
     await start('first').check()
     disk.setFault(({ operation }) => (operation === 'writev' ? 'ENOSPC' : undefined))

@@ -8,7 +8,15 @@ import { leaseName } from '../../../crds/types/lease.ts'
 import type { ResourceStore } from '../../../store/resource-store.ts'
 import type { ObjectStore } from '../../storage/remote/object-store.ts'
 import { getObject, ownerKey, trySwap, type Stored } from './backup-objects.ts'
-import { isOutdated, readLeaseFile, RENEWALS_PER_WRITE, writeLeaseFile, type KnownLease } from './lease-file.ts'
+import {
+  isOutdated,
+  readLeaseFile,
+  RENEWALS_PER_WRITE,
+  renewalsSince,
+  writeLeaseFile,
+  type KnownLease,
+  type KnownTerm,
+} from './lease-file.ts'
 import { fenced, isOwner, succeed, type Owner, type OwnerLease } from './owner.ts'
 
 export interface BucketLeaseOptions {
@@ -28,7 +36,7 @@ export interface BucketLeaseOptions {
 const READS_PER_INTERVAL = 4
 /** Renewals are up to two intervals apart. */
 const SILENT_READS = 4 * READS_PER_INTERVAL
-const MAX_TERMS = 10
+const MAX_TERMS = 100
 
 export class BucketLease {
   readonly #options: BucketLeaseOptions
@@ -62,7 +70,7 @@ export class BucketLease {
     const { value: owner, version } = await this.#read()
     const lease = owner?.lease
     if (owner === undefined || lease === undefined || lease.term !== this.#term) return
-    if (lease.renewals >= (this.#known?.renewals ?? 0) + RENEWALS_PER_WRITE) await this.#remember([lease.term], lease)
+    if (renewalsSince(this.#known, lease) >= RENEWALS_PER_WRITE) await this.#remember(lease)
     const isDue = lease.renewals === this.#renewals
     this.#renewals = lease.renewals
     if (isDue) await this.#write(owner, version, lease.term)
@@ -103,13 +111,13 @@ export class BucketLease {
       before = version
       const isRegistered = lease !== undefined && next === owner && (await this.#isRegistered(lease))
       if (isRegistered && (await this.#runsHere(lease, renewTimes))) {
-        await this.#remember([lease.term], lease)
+        await this.#remember(lease)
         this.#term = lease.term
         return
       }
       // One may be the late write of a process that has ended.
       if (lease !== undefined && isRenewed && !isRegistered && ++foreignRenewals > 1) {
-        if (!this.#hasSeenRival) await this.#remember([], lease)
+        if (!this.#hasSeenRival) await this.#writeTerms([])
         throw fenced(state, 'another running cluster has this id, and one of the two is a copy')
       }
       const mayTake = silentReads >= SILENT_READS && !this.#hasSeenRival
@@ -143,8 +151,8 @@ export class BucketLease {
   /** The volume learns the new term first, since the write may take effect without a reply. */
   async #take(owner: Owner, version: string | undefined, expired: OwnerLease | undefined): Promise<boolean> {
     const { incarnation } = this.#options
-    const terms = new Set([incarnation, ...(expired ? [expired.term] : []), ...(this.#known?.terms ?? [])])
-    await this.#remember([...terms].slice(0, MAX_TERMS), expired)
+    if (expired !== undefined) await this.#remember(expired)
+    await this.#remember({ term: incarnation, renewals: expired?.renewals ?? 0 })
     const isTaken = await this.#write({ ...owner, ...(expired && { lease: expired }) }, version, incarnation)
     if (isTaken) this.#term = incarnation
     return isTaken
@@ -156,9 +164,14 @@ export class BucketLease {
     return trySwap(bucket, ownerKey(state.spec.clusterId), { ...owner, lease } satisfies Owner, version)
   }
 
-  async #remember(terms: readonly string[], lease: OwnerLease | undefined): Promise<void> {
+  #remember({ term, renewals }: KnownTerm): Promise<void> {
+    const others = this.#known?.terms.filter((each) => each.term !== term) ?? []
+    return this.#writeTerms([{ term, renewals }, ...others].slice(0, MAX_TERMS))
+  }
+
+  async #writeTerms(terms: readonly KnownTerm[]): Promise<void> {
     const { disk, folder, state } = this.#options
-    const known = { timeline: timelineOf(state), terms, renewals: lease?.renewals ?? 0 }
+    const known = { timeline: timelineOf(state), terms }
     await writeLeaseFile(disk, folder, known)
     this.#known = known
   }

@@ -4,11 +4,12 @@ import { ObjectStoreError } from '../../storage/remote/object-store.ts'
 import { decodeDocument, encodeDocument } from '../../storage/remote/document.ts'
 import type { OwnerLease } from './owner.ts'
 
+export type KnownTerm = Pick<OwnerLease, 'term' | 'renewals'>
+
 export interface KnownLease {
   readonly timeline: string
-  /** The term that the broker joined last, after any that it has tried to begin. Empty once it has seen a rival. */
-  readonly terms: readonly string[]
-  readonly renewals: number
+  /** Those that the broker has joined or tried to begin, newest first, perhaps in several buckets. Empty once it has seen a rival. */
+  readonly terms: readonly KnownTerm[]
 }
 
 const LEASE_FILE = 'ottla-bucket-lease'
@@ -39,6 +40,10 @@ export async function writeLeaseFile(disk: Disk, folder: string, known: KnownLea
 }
 
 /** Whether the lease has gone on without this volume. */
-export function isOutdated(known: KnownLease | undefined, { term, renewals }: OwnerLease): boolean {
-  return known !== undefined && (!known.terms.includes(term) || renewals > known.renewals + 2 * RENEWALS_PER_WRITE)
+export function isOutdated(known: KnownLease | undefined, lease: KnownTerm): boolean {
+  return known !== undefined && renewalsSince(known, lease) > 2 * RENEWALS_PER_WRITE
+}
+
+export function renewalsSince(known: KnownLease | undefined, { term, renewals }: KnownTerm): number {
+  return renewals - (known?.terms.find((each) => each.term === term)?.renewals ?? -Infinity)
 }
