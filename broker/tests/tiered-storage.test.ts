@@ -177,6 +177,18 @@ describe('tiered storage', function () {
     assert.equal(await offsetFor(0), 8)
   })
 
+  it('finds the largest timestamp among the remote records that were not deleted', async () => {
+    await start()
+    for (const timestamp of [900, 700, 800, 600, 500, 400, 300]) await produce(1, 300_000, TIMESTAMP + timestamp)
+    await whenOffloaded()
+    const found = []
+    for (let offset = 0; offset <= 7; offset++) {
+      await log.deleteRecordsBefore(offset)
+      found.push(await offsetFor(-3))
+    }
+    assert.deepEqual(found, [0, 2, 2, 3, 4, 5, 6, -1])
+  })
+
   it('hides a transaction whose abort is in a later object, and uploads no open one', async () => {
     await start()
     write(log, 1, 'aborted')

@@ -34,7 +34,7 @@ export interface RemoteTier {
   isLoaded(offset: number): boolean
   /** The first record from the log start to `endOffset` whose timestamp is `timestamp` or later. */
   offsetForTimestamp(timestamp: Int64, endOffset: number): Promise<TimestampAndOffset | undefined>
-  /** The largest timestamp in the objects, which reach at least `endOffset`. */
+  /** The largest timestamp from the log start on in the objects, which reach at least `endOffset`. */
   maxTimestamp(endOffset: number): Promise<number>
   /** Reads the bucket, for a follower of `leaderEpoch`. Throws unless it has records from `offset` on. */
   historyFrom(offset: number, leaderEpoch: number): Promise<RemoteHistory>

@@ -4,7 +4,7 @@ import { RecordCursor } from '../../protocol/records/record.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type { TimestampAndOffset } from './log-types.ts'
 import type { RemoteTier } from './remote-tier.ts'
-import { scanSegment } from '../segment/segment-scan.ts'
+import { scanSegment, type ScanOptions } from '../segment/segment-scan.ts'
 import type { Int64 } from '../../protocol/wire/int64.ts'
 
 export interface TimeSearchRange {
@@ -30,11 +30,15 @@ export async function findByTimestamp(
   const rounded = Number(timestamp)
   for (const segment of range.segments) {
     if ((segment.maxTimestamp ?? Infinity) < rounded) continue
-    const { offsetIndex, timeIndex } = await segment.loadIndexes(range.indexIntervalBytes)
+    const { timeIndex } = await segment.loadIndexes(range.indexIntervalBytes)
     range.onIndexUse(segment)
     if ((segment.maxTimestamp ?? Infinity) < rounded) continue
     const from = Math.max(timeIndex.lookup(rounded), range.logStartOffset)
-    const found = await findInSegment(segment, offsetIndex.lookup(from), range, timestamp)
+    let found: TimestampAndOffset | undefined
+    await scanFrom(segment, from, range, (buffer, position) => {
+      found = findInBatch(buffer, position, range.logStartOffset, timestamp)
+      return found === undefined
+    })
     if (found !== undefined) return found
   }
   return undefined
@@ -43,12 +47,13 @@ export async function findByTimestamp(
 /** The first record that has the largest timestamp in the range (KIP-734). */
 export async function findMaxTimestamp(range: TimeSearchRange): Promise<TimestampAndOffset | undefined> {
   let largest = (await range.remote?.maxTimestamp(range.logStartOffset)) ?? -1
-  for (const segment of range.segments) {
+  // Newest first, so that the segment with the log start is read only if it may have the largest.
+  for (const segment of range.segments.toReversed()) {
     if (segment.maxTimestamp === undefined) {
       await segment.loadIndexes(range.indexIntervalBytes)
       range.onIndexUse(segment)
     }
-    largest = Math.max(largest, segment.maxTimestamp ?? -1)
+    if ((segment.maxTimestamp ?? -1) > largest) largest = Math.max(largest, await maxTimestampOfSegment(segment, range))
   }
   if (largest < 0) return undefined
   if (Number.isSafeInteger(largest)) return await findByTimestamp(range, largest)
@@ -60,26 +65,44 @@ export async function findMaxTimestamp(range: TimeSearchRange): Promise<Timestam
   return found
 }
 
-async function findInSegment(
+/** A segment's own largest timestamp may be that of a deleted record. */
+async function maxTimestampOfSegment(segment: LogSegment, range: TimeSearchRange): Promise<number> {
+  const { baseOffset, maxTimestamp = -1 } = segment
+  const { logStartOffset } = range
+  if (baseOffset >= logStartOffset) return maxTimestamp
+  const alone = { ...range, segments: [segment], remote: undefined }
+  if ((await findByTimestamp(alone, maxTimestamp)) !== undefined) return maxTimestamp
+  let largest = -1
+  await scanFrom(segment, logStartOffset, range, (buffer, position) => {
+    largest = Math.max(largest, maxTimestampOfBatch(buffer, position, logStartOffset))
+    return true
+  })
+  return largest
+}
+
+/** Visits the batches from the index entry for `offset` on. */
+async function scanFrom(
   segment: LogSegment,
-  fromPosition: number,
+  offset: number,
   range: TimeSearchRange,
-  timestamp: Int64,
-): Promise<TimestampAndOffset | undefined> {
-  let found: TimestampAndOffset | undefined
+  visit: ScanOptions['visit'],
+): Promise<void> {
+  const fromPosition = (await segment.loadIndexes(range.indexIntervalBytes)).offsetIndex.lookup(offset)
   if (segment.writtenBytes < segment.sizeBytes) await range.whenWritten()
   await segment.withFile((file) =>
-    scanSegment(file, {
-      fromPosition,
-      endPosition: segment.writtenBytes,
-      verifyCrc: false,
-      visit: (buffer, position) => {
-        found = findInBatch(buffer, position, range.logStartOffset, timestamp)
-        return found === undefined
-      },
-    }),
+    scanSegment(file, { fromPosition, endPosition: segment.writtenBytes, verifyCrc: false, visit }),
   )
-  return found
+}
+
+/** Of the batch's records from `logStartOffset` on; -1 if there are none. */
+export function maxTimestampOfBatch(buffer: Buffer, position: number, logStartOffset: number): number {
+  if (recordBatch.baseOffset(buffer, position) >= logStartOffset) return recordBatch.maxTimestamp(buffer, position)
+  if (recordBatch.lastOffset(buffer, position) < logStartOffset) return -1
+  let largest = -1
+  for (const cursor = RecordCursor.of(buffer, position); cursor.next();) {
+    if (cursor.offset >= logStartOffset) largest = Math.max(largest, Number(cursor.exactTimestamp))
+  }
+  return largest
 }
 
 export function findInBatch(

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { randomInt, SeededRandom } from '../../../common/random.ts'
 import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
+import { encodeBatch } from '../../protocol/records/encode-batch.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { decodeRecords } from '../../protocol/records/record.ts'
 import type { LogConfig } from './log-config.ts'
@@ -241,6 +242,22 @@ describe('UnifiedLog: reads', () => {
     const largest = Math.max(...records.map((record) => record.timestamp))
     const latest = await log.offsetOfMaxTimestamp()
     assert.equal(latest?.offset, records.find((record) => record.timestamp === largest)?.offset)
+  })
+
+  it('finds the largest timestamp among the records that were not deleted', async () => {
+    const { log } = await fresh({ segmentBytes: 300 })
+    const timestamps = Array.from({ length: 24 }, (_, offset) => 1000 - 10 * offset + (offset % 5 === 2 ? 35 : 0))
+    for (let offset = 0; offset < timestamps.length; offset += 3) {
+      const records = timestamps.slice(offset, offset + 3).map((timestamp) => ({ timestamp, key: null, value: 'v' }))
+      append(log, encodeBatch({ records, compression: offset % 2 === 0 ? 'none' : 'gzip' }))
+    }
+    await log.flush()
+    log.updateHighWatermark(timestamps.length)
+    for (let start = 0; start <= timestamps.length; start++) {
+      await log.deleteRecordsBefore(start)
+      const expected = timestamps.indexOf(Math.max(...timestamps.slice(start)), start)
+      assert.equal((await log.offsetOfMaxTimestamp())?.offset ?? -1, expected, `from offset ${start}`)
+    }
   })
 
   it('builds a lost or wrong index anew', async () => {

@@ -5,7 +5,7 @@ import { ErrorCode } from '../../protocol/error-codes.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import type { Int64 } from '../../protocol/wire/int64.ts'
 import type { ReadOptions, ReadResult, TimestampAndOffset } from '../log/log-types.ts'
-import { findInBatch } from '../log/time-search.ts'
+import { findInBatch, maxTimestampOfBatch } from '../log/time-search.ts'
 import type { UnifiedLog } from '../log/unified-log.ts'
 import type { AbortedTxn } from '../segment/transaction-index.ts'
 import { DownloadedBytes } from './downloaded-bytes.ts'
@@ -132,7 +132,10 @@ export class RemoteReader {
       let { baseOffset } = object
       for (const [rangeEnd, , maxTimestamp] of (await this.#folder.trailer(object)).ranges) {
         if (rangeEnd > startOffset && isWanted({ baseOffset, maxTimestamp })) {
-          const found = await this.#findInRange(Math.max(baseOffset, startOffset), startOffset, timestamp)
+          let found: TimestampAndOffset | undefined
+          await this.#scan(Math.max(baseOffset, startOffset), (bytes, position) => {
+            found ??= findInBatch(bytes, position, startOffset, timestamp)
+          })
           if (found !== undefined) return found
         }
         baseOffset = rangeEnd
@@ -151,23 +154,30 @@ export class RemoteReader {
       if (!isPartlyDeleted(extent)) largest = Math.max(largest, extent.maxTimestamp)
       return isPartlyDeleted(extent)
     }
+    let partial = -1
     for await (const object of this.#folder.objects(manifest, startOffset, noteWhole)) {
-      for (const [rangeEnd, , maxTimestamp] of (await this.#folder.trailer(object)).ranges) {
-        if (rangeEnd > startOffset) largest = Math.max(largest, maxTimestamp)
-      }
+      const [first, ...rest] = (await this.#folder.trailer(object)).ranges.filter(
+        ([rangeEnd]) => rangeEnd > startOffset,
+      )
+      partial = first?.[2] ?? -1
+      for (const [, , maxTimestamp] of rest) largest = Math.max(largest, maxTimestamp)
+    }
+    // The largest timestamp of the range with the log start may be that of a deleted record.
+    if (partial > largest) {
+      await this.#scan(startOffset, (bytes, position) => {
+        largest = Math.max(largest, maxTimestampOfBatch(bytes, position, startOffset))
+      })
     }
     return largest
   }
 
-  async #findInRange(offset: number, startOffset: number, timestamp: Int64): Promise<TimestampAndOffset | undefined> {
+  /** Visits the batches of the span that holds `offset`. */
+  async #scan(offset: number, visit: (bytes: Buffer, position: number) => void): Promise<void> {
     let span = this.#cached(offset)
     for (; span === undefined; span = this.#cached(offset)) await this.#load(offset)
     const { bytes } = span.batches
-    let found: TimestampAndOffset | undefined
-    for (const position of recordBatch.batchPositions(bytes))
-      found ??= findInBatch(bytes, position, startOffset, timestamp)
+    for (const position of recordBatch.batchPositions(bytes)) visit(bytes, position)
     this.#dependencies.cache.touch(span.key, 0, true)
-    return found
   }
 
   #spanAt(offset: number): Span | undefined {
