@@ -6,6 +6,7 @@ import type { InstalledClients } from '../interop/install-clients.ts'
 import { LongProcess } from '../../common/testing/process.ts'
 import { fetchPositions } from './coordinator.ts'
 import type { OffsetLedger, Position } from './offset-ledger.ts'
+import { Programs } from './programs.ts'
 
 /** Commits are about this topic, which holds no records. */
 export const positionsTopic = { topic: 'crash-positions', partitions: 4, config: {} } as const
@@ -23,7 +24,7 @@ const committers = [
 export class Committers {
   readonly #ledger: OffsetLedger
   readonly #address: Address
-  readonly #running: { name: string; process: LongProcess }[] = []
+  readonly #programs = new Programs()
   readonly #pongs = new Map<string, () => void>()
   /** Groups being deleted: whether they must have been there. */
   readonly #deleting = new Map<string, boolean>()
@@ -40,14 +41,12 @@ export class Committers {
         env: { OTTLA_E2E_CLIENTS: clients.npmFolder },
         onLine: (line) => this.#read(name, line),
       })
-      this.#running.push({ name: `the committer ${name}`, process })
+      this.#programs.running.set(`the committer ${name}`, process)
     }
   }
 
-  /** A sentence about a program that has ended although nobody told it to. */
   findDead(): string | undefined {
-    const dead = this.#running.find(({ process }) => process.exited !== undefined)
-    return dead && `${dead.name} has ended: ${JSON.stringify(dead.process.exited)}\n${dead.process.recentErrors()}`
+    return this.#programs.findDead()
   }
 
   /** Asks the broker for all positions, and compares them with what was acknowledged. */
@@ -60,26 +59,18 @@ export class Committers {
 
   /** Ends after the commits under way, and compares for the last time. */
   async finish(timeoutMs: number): Promise<void> {
-    await Promise.all(
-      this.#running.map(async ({ name, process }) => {
-        process.closeInput()
-        const timer = setTimeout(() => process.signal('SIGKILL'), timeoutMs)
-        const exit = await process.exit
-        clearTimeout(timer)
-        if (exit.code !== 0) throw new Error(`${name} ended with ${JSON.stringify(exit)}\n${process.recentErrors()}`)
-      }),
-    )
+    await this.#programs.finish(timeoutMs)
     await this.check()
   }
 
   killAll(): void {
-    for (const { process } of this.#running) process.signal('SIGKILL')
+    this.#programs.killAll()
   }
 
   /** Waits until all lines have been read that programs have printed by now. */
   async #hearAll(): Promise<void> {
     await Promise.all(
-      this.#running.map(async ({ process }) => {
+      this.#programs.running.values().map(async (process) => {
         if (process.exited !== undefined) return
         const ping = String(this.#pings++)
         const heard = new Promise<void>((resolve) => this.#pongs.set(ping, resolve))

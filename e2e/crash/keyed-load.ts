@@ -8,6 +8,8 @@ import type { BrokerProcess } from '../lib/broker.ts'
 import { LongProcess } from '../../common/testing/process.ts'
 import { waitFor } from '../../common/testing/wait.ts'
 import type { KeptRecord, KeyedLedger, KeyedProducer } from './keyed-ledger.ts'
+import { mayReorder } from './load.ts'
+import { Programs } from './programs.ts'
 
 /** Every second there is something to compact, and tombstones go soon. */
 export const compactedTopic = {
@@ -44,11 +46,11 @@ export class KeyedLoad {
   readonly #ledger: KeyedLedger
   readonly #admin: InteropClient
   readonly #dataFolder: string
-  readonly #running: { name: string; process: LongProcess }[] = []
+  readonly #programs = new Programs()
 
   constructor(
     clients: InstalledClients,
-    broker: BrokerProcess,
+    broker: Pick<BrokerProcess, 'bootstrap' | 'dataFolder'>,
     admin: InteropClient,
     ledger: KeyedLedger,
     seed: number,
@@ -57,20 +59,19 @@ export class KeyedLoad {
     this.#admin = admin
     this.#dataFolder = broker.dataFolder
     for (const [index, { name, isIdempotent, codec, perSecond }] of producers.entries()) {
+      if (mayReorder('librdkafka', isIdempotent, broker.bootstrap)) continue
       const { topic, partitions } = compactedTopic
       const args = [broker.bootstrap, name, isIdempotent, codec, perSecond, seed + index, topic, partitions].map(String)
       const process = new LongProcess(clients.nativeNode, [join(import.meta.dirname, 'keyed-producer.mjs'), ...args], {
         env: { OTTLA_E2E_CLIENTS: clients.npmFolder },
         onLine: (line) => readLine(ledger, { name, isIdempotent }, line),
       })
-      this.#running.push({ name, process })
+      this.#programs.running.set(name, process)
     }
   }
 
-  /** A sentence about a program that has ended although nobody told it to. */
   findDead(): string | undefined {
-    const dead = this.#running.find(({ process }) => process.exited !== undefined)
-    return dead && `${dead.name} has ended: ${JSON.stringify(dead.process.exited)}\n${dead.process.recentErrors()}`
+    return this.#programs.findDead()
   }
 
   /**
@@ -91,15 +92,7 @@ export class KeyedLoad {
 
   /** Lets the producers deliver what they have, and compares for the last time. */
   async finish(timeoutMs: number): Promise<void> {
-    await Promise.all(
-      this.#running.map(async ({ name, process }) => {
-        process.closeInput()
-        const timer = setTimeout(() => process.signal('SIGKILL'), timeoutMs)
-        const exit = await process.exit
-        clearTimeout(timer)
-        if (exit.code !== 0) throw new Error(`${name} ended with ${JSON.stringify(exit)}\n${process.recentErrors()}`)
-      }),
-    )
+    await this.#programs.finish(timeoutMs)
     await this.check()
     if (this.counts.left >= this.#ledger.acknowledgedCount) {
       this.#ledger.violations.push(`nothing of ${compactedTopic.topic} was compacted`)
@@ -107,7 +100,7 @@ export class KeyedLoad {
   }
 
   killAll(): void {
-    for (const { process } of this.#running) process.signal('SIGKILL')
+    this.#programs.killAll()
   }
 
   /** Waits until the broker says that it has compacted all that is there now. */

@@ -5,6 +5,7 @@ import type { InstalledClients } from '../interop/install-clients.ts'
 import type { KafkaTools } from '../kafka/tools.ts'
 import { LongProcess } from '../../common/testing/process.ts'
 import { type Ledger, partitionName } from './ledger.ts'
+import { Programs } from './programs.ts'
 import { verifiableProducer } from './value.ts'
 
 export interface CrashTopic {
@@ -46,85 +47,94 @@ const producers = [
   { name: 'librdkafka-plain', program: 'librdkafka', isIdempotent: false, codec: 'snappy', perSecond: 100 },
 ] as const
 
-export class Load {
-  readonly #running: { name: string; process: LongProcess }[] = []
-  readonly #follower: LongProcess
-  readonly #verifiable: LongProcess
+interface Producer {
+  readonly name: string
+  readonly program: 'java' | 'librdkafka'
+  readonly isIdempotent: boolean
+  readonly codec: string
+  readonly perSecond: number
+}
 
-  constructor(tools: KafkaTools, clients: InstalledClients, bootstrap: string, ledger: Ledger) {
-    const hasManyBrokers = bootstrap.includes(',')
-    for (const { name, program, isIdempotent, codec, perSecond } of producers) {
-      // When a partition gets another leader, librdkafka may send that what is new before what the old one has not answered: its
-      // limit of one request in flight is that of a connection (librdkafka's issues 1092 and 1969).
-      const mayReorder = program === 'librdkafka' && !isIdempotent && hasManyBrokers
-      ledger.addProducer({ name, isIdempotent, isPersistent: true, mayReorder })
-      const args = [bootstrap, name, String(isIdempotent), codec, String(perSecond), ...topicArgs(crashTopics)]
-      const onLine = (line: string): void => readProducerLine(ledger, name, line)
-      const process =
-        program === 'java'
-          ? tools.start('crash-producer', args, onLine)
-          : new LongProcess(clients.nativeNode, [join(import.meta.dirname, 'librdkafka-producer.mjs'), ...args], {
-              env: { OTTLA_E2E_CLIENTS: clients.npmFolder },
-              onLine,
-            })
-      this.#running.push({ name, process })
+export interface LoadTarget {
+  readonly tools: KafkaTools
+  readonly clients: InstalledClients
+  readonly bootstrap: string
+  readonly ledger: Ledger
+}
+
+/**
+ * When a partition gets another leader, librdkafka may send that what is new before what the old one has not answered: its
+ * limit of one request in flight is that of a connection (librdkafka's issues 1092 and 1969).
+ */
+export function mayReorder(program: Producer['program'], isIdempotent: boolean, bootstrap: string): boolean {
+  return program === 'librdkafka' && !isIdempotent && bootstrap.includes(',')
+}
+
+/** One that never gives up, and reports to the ledger. */
+export function startProducer(
+  { tools, clients, bootstrap, ledger }: LoadTarget,
+  { name, program, isIdempotent, codec, perSecond }: Producer,
+  topics: readonly Pick<CrashTopic, 'topic' | 'partitions'>[],
+): LongProcess {
+  ledger.addProducer({
+    name,
+    isIdempotent,
+    isPersistent: true,
+    mayReorder: mayReorder(program, isIdempotent, bootstrap),
+  })
+  const args = [bootstrap, name, String(isIdempotent), codec, String(perSecond), ...topicArgs(topics)]
+  const onLine = (line: string): void => readProducerLine(ledger, name, line)
+  if (program === 'java') return tools.start('crash-producer', args, onLine)
+  return new LongProcess(clients.nativeNode, [join(import.meta.dirname, 'librdkafka-producer.mjs'), ...args], {
+    env: { OTTLA_E2E_CLIENTS: clients.npmFolder },
+    onLine,
+  })
+}
+
+export class Load {
+  readonly #producers = new Programs()
+  readonly #others = new Programs()
+
+  /** `pace` scales all rates. */
+  constructor(target: LoadTarget, pace = 1) {
+    const { tools, bootstrap, ledger } = target
+    for (const producer of producers) {
+      const paced = { ...producer, perSecond: producer.perSecond * pace }
+      this.#producers.running.set(producer.name, startProducer(target, paced, crashTopics))
     }
     // It never tries again, so it is as good as idempotent; but what it was not told may be missing.
     ledger.addProducer({ name: verifiableProducer, isIdempotent: true, isPersistent: false })
-    this.#verifiable = tools.start(
+    const verifiable = tools.start(
       'kafka-verifiable-producer',
       [
         ...['--bootstrap-server', bootstrap, '--topic', verifiableTopic.topic, '--max-messages', '-1'],
         // Keys spread the records over the partitions.
-        ...['--throughput', '100', '--acks', '-1', '--repeating-keys', '20'],
+        ...['--throughput', String(100 * pace), '--acks', '-1', '--repeating-keys', '20'],
       ],
       (line) => readVerifiableLine(ledger, line),
     )
-    this.#follower = tools.start('log-reader', [bootstrap, 'follow', ...topicArgs(allTopics)], (line) => {
+    const follower = tools.start('log-reader', [bootstrap, 'follow', ...topicArgs(allTopics)], (line) => {
       const [kind, topic, partition, offset, crc] = line.split(' ')
       if (kind === 'r') ledger.see(partitionName(topic ?? '', partition ?? ''), Number(offset), Number(crc))
     })
+    this.#others.running.set('VerifiableProducer', verifiable).set('the follower', follower)
   }
 
-  /** A sentence about a program that has ended although nobody told it to. */
   findDead(): string | undefined {
-    const all = [
-      ...this.#running,
-      { name: 'VerifiableProducer', process: this.#verifiable },
-      { name: 'follower', process: this.#follower },
-    ]
-    const dead = all.find(({ process }) => process.exited !== undefined)
-    return dead && `${dead.name} has ended: ${JSON.stringify(dead.process.exited)}\n${dead.process.recentErrors()}`
+    return this.#producers.findDead() ?? this.#others.findDead()
   }
 
   /** Lets the producers deliver what they have, and ends everything. */
   async finish(timeoutMs: number): Promise<void> {
-    const stuck: string[] = []
-    await Promise.all(
-      this.#running.map(async ({ name, process }) => {
-        process.closeInput()
-        const timer = setTimeout(() => {
-          stuck.push(name)
-          process.signal('SIGKILL')
-        }, timeoutMs)
-        const exit = await process.exit
-        clearTimeout(timer)
-        if (stuck.includes(name)) console.error(`${name} is stuck: ${process.recentErrors()}`)
-        else if (exit.code !== 0) {
-          throw new Error(`${name} ended with ${JSON.stringify(exit)}\n${process.recentErrors()}`)
-        }
-      }),
-    )
-    await this.#verifiable.stop(10_000)
-    this.#follower.closeInput()
-    await this.#follower.exit
-    if (stuck.length > 0) throw new Error(`${stuck.join()} could not deliver what they had within ${timeoutMs} ms`)
+    await this.#producers.finish(timeoutMs)
+    await this.#others.running.get('VerifiableProducer')?.stop(10_000)
+    this.#others.running.delete('VerifiableProducer')
+    await this.#others.finish(timeoutMs)
   }
 
   killAll(): void {
-    for (const { process } of this.#running) process.signal('SIGKILL')
-    this.#verifiable.signal('SIGKILL')
-    this.#follower.signal('SIGKILL')
+    this.#producers.killAll()
+    this.#others.killAll()
   }
 }
 

@@ -39,7 +39,7 @@ export class Loads {
     admin: InteropClient,
     seed: number,
   ) {
-    this.#producers = new Load(tools, clients, broker.bootstrap, this.ledger)
+    this.#producers = new Load({ tools, clients, bootstrap: broker.bootstrap, ledger: this.ledger })
     this.#committers = new Committers(clients, broker, this.#offsets, seed + 2)
     this.#keyed = new KeyedLoad(clients, broker, admin, this.#keys, seed + 10)
     this.#churn = new TopicChurn(admin, new SeededRandom(seed + 1))

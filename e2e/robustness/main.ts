@@ -50,7 +50,7 @@ async function run(options: SuiteOptions, folder: string): Promise<string[]> {
   let transfers: Transfers | undefined
   try {
     for (const topic of topics) await admin.call('createTopic', { ...topic, replicationFactor: BROKER_COUNT })
-    load = new Load(tools, clients, cluster.bootstrap, ledger)
+    load = new Load({ tools, clients, bootstrap: cluster.bootstrap, ledger })
     transfers = new Transfers(await openJavaClients(tools), cluster.bootstrap, options.seed)
     await progress(ledger, load)
     await transfers.waitForCommits()
