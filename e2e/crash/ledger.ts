@@ -29,7 +29,7 @@ export interface LedgerProducer {
   readonly mayReorder?: boolean
 }
 
-interface LoggedRecord {
+export interface LoggedRecord {
   readonly crc: number
   readonly producer: string
   readonly sequence: number
@@ -40,6 +40,7 @@ export class Ledger {
   readonly #sent = new Map<PartitionName, Map<string, Sent>>()
   readonly #seen = new Map<PartitionName, Map<number, number>>()
   readonly #lastSeen = new Map<PartitionName, number>()
+  readonly #gaps = new Map<PartitionName, readonly [from: number, to: number]>()
   /** What is wrong, in the order in which it was found. */
   readonly violations: string[] = []
   #acknowledgedCount = 0
@@ -75,6 +76,11 @@ export class Ledger {
 
   finish(producer: string, partition: PartitionName, count: number): void {
     this.#sentBy(producer, partition).count = count
+  }
+
+  /** A forced promotion has skipped these offsets, without `to`. */
+  allowGap(partition: PartitionName, from: number, to: number): void {
+    this.#gaps.set(partition, [from, to])
   }
 
   /** A consumer that follows the log has got a record. */
@@ -126,8 +132,9 @@ export class Ledger {
   }
 
   #checkOffsets(partition: PartitionName, start: number, end: number, log: ReadonlyMap<number, LoggedRecord>): void {
+    const [gapFrom, gapTo] = this.#gaps.get(partition) ?? [0, 0]
     for (let offset = start; offset < end; offset++) {
-      if (!log.has(offset)) {
+      if (!log.has(offset) && (offset < gapFrom || offset >= gapTo)) {
         this.violations.push(`${partition} has no record at offset ${offset} (log ${start} to ${end})`)
         return
       }

@@ -15,7 +15,7 @@ import { openJavaClients } from '../kafka/java-clients.ts'
 import { KafkaTools } from '../kafka/tools.ts'
 import { type BrokerProcess, chosenBrokerKind } from '../lib/broker.ts'
 import { createBroker } from '../lib/create-broker.ts'
-import { dumpLogFiles } from '../lib/dump-log.ts'
+import { dumpLogFiles, withoutCompactionGaps } from '../lib/dump-log.ts'
 import { sleep, waitFor } from '../../common/testing/wait.ts'
 import { positionsTopic } from './committers.ts'
 import { findCoordinator } from './coordinator.ts'
@@ -78,7 +78,7 @@ async function crashUnderLoad(
     const files = [...dumped.counts].map(([ending, count]) => `${count} ${ending}`).join(', ')
     console.log(loads.describe())
     console.log(`files judged: ${files}`)
-    return [...loads.violations, ...left, ...dumped.complaints.filter(isDefect)]
+    return [...loads.violations, ...left, ...withoutCompactionGaps(dumped.complaints, compactedTopics)]
   } catch (error) {
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error)
     await loads.killAll()
@@ -178,12 +178,6 @@ function foldersOfDeletedTopics(dataFolder: string, deleted: ReadonlySet<string>
   return readdirSync(dataFolder)
     .filter((name) => deleted.has(name.replace(/-\d+$/, '')))
     .map((name) => `the folder ${name} of a deleted topic is still there`)
-}
-
-/** The tool remarks on the gaps that compaction makes, in Kafka's files as well. */
-function isDefect(complaint: string): boolean {
-  const isCompacted = compactedTopics.some((topic) => complaint.includes(`/${topic}-`))
-  return !isCompacted || !/Non-consecutive|is followed by/.test(complaint)
 }
 
 process.exitCode = await runSuite({

@@ -1,6 +1,6 @@
 import type { KafkaTools } from '../kafka/tools.ts'
 import type { LongProcess } from '../../common/testing/process.ts'
-import { type Ledger, partitionName } from './ledger.ts'
+import { type Ledger, type LoggedRecord, partitionName } from './ledger.ts'
 import { allTopics, topicArgs, type CrashTopic } from './load.ts'
 
 /** Starts the tool `log-reader` with these arguments, behind the one that says where the brokers are. */
@@ -21,6 +21,7 @@ export async function readBack(tools: KafkaTools, bootstrap: string, ledger: Led
 export interface ComparedLogs {
   readonly recordCount: number
   readonly bounds: ReadonlyMap<string, readonly [start: number, end: number]>
+  readonly logs: ReadonlyMap<string, ReadonlyMap<number, LoggedRecord>>
 }
 
 /** Reads what the topics hold and compares it with the ledger, which notes what is wrong. */
@@ -30,7 +31,7 @@ export async function compareLogs(
   ledger: Ledger,
 ): Promise<ComparedLogs> {
   const bounds = new Map<string, [start: number, end: number]>()
-  const logs = new Map<string, Map<number, { crc: number; producer: string; sequence: number }>>()
+  const logs = new Map<string, Map<number, LoggedRecord>>()
   const reader = startReader(['all', ...topicArgs(topics)], (line) => {
     const [kind, topic = '', partition = '', first, second, producer = '', sequence] = line.split(' ')
     const name = partitionName(topic, partition)
@@ -54,5 +55,5 @@ export async function compareLogs(
       ledger.check(name, start, end, log)
     }
   }
-  return { recordCount, bounds }
+  return { recordCount, bounds, logs }
 }

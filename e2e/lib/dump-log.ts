@@ -62,6 +62,14 @@ export async function dumpLogFiles(tools: KafkaTools, dataFolder: string): Promi
   return { counts, codecs, complaints }
 }
 
+/** The tool remarks on the gaps that compaction makes, in Kafka's files as well. */
+export function withoutCompactionGaps(complaints: readonly string[], compactedTopics: readonly string[]): string[] {
+  return complaints.filter(
+    (line) =>
+      !compactedTopics.some((topic) => line.includes(`/${topic}-`)) || !/Non-consecutive|is followed by/.test(line),
+  )
+}
+
 /** What the tool prints about each file. It ends at the first file that it can't read, so then the others are tried apart. */
 async function dumpFiles(
   tools: KafkaTools,

@@ -1,7 +1,8 @@
 /**
  * A process that is one broker on a served store:
  * `broker-main.ts BROKER-ID FOLDER PORT HTTP-PORT ADVERTISED-PORT STORE-PORT CONFIG-JSON`. Prints `ready`; ends in order on
- * SIGTERM; its disk is full from one SIGUSR2 to the next. It takes OTTLA_TIERED_STORAGE as `ottla broker` does.
+ * SIGTERM; its disk is full from one SIGUSR2 to the next. It takes OTTLA_TIERED_STORAGE as `ottla broker` does,
+ * or a directory as its bucket in OTTLA_E2E_BUCKET.
  */
 import { systemClock } from '../../common/clock.ts'
 import { NodeDisk } from '../../common/disk-node.ts'
@@ -39,8 +40,8 @@ const disk = fillable(new NodeDisk())
 process.on('SIGUSR2', () => (disk.isFull = !disk.isFull))
 
 const timers = new TimingWheel(systemClock)
-const { OTTLA_TIERED_STORAGE: tieredStorage } = process.env
-const tiering = tieredStorage ? await import('../../cli/shared/tiered-storage.ts') : undefined
+const { OTTLA_TIERED_STORAGE: tieredStorage, OTTLA_E2E_BUCKET: directory } = process.env
+const tiering = tieredStorage || directory ? await import('../../cli/shared/tiered-storage.ts') : undefined
 
 const server = new BrokerServer(
   {
@@ -62,7 +63,11 @@ const server = new BrokerServer(
     random: systemRandom,
     logger,
     store,
-    objectStore: tiering?.openObjectStore(tiering.parseTieredStorageVariable(tieredStorage ?? ''), disk, timers),
+    objectStore: tiering?.openObjectStore(
+      directory ? { directory } : tiering.parseTieredStorageVariable(tieredStorage ?? ''),
+      new NodeDisk(),
+      timers,
+    ),
     probe: new DiskCanary(folder),
   },
 )

@@ -1,4 +1,5 @@
 /** Three brokers, an operator and the store, each a process of its own, with a link to each broker. */
+import { appendFileSync, mkdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { entryPoint } from '../lib/entry-point.ts'
 import { freePort } from '../../common/testing/net.ts'
@@ -10,15 +11,17 @@ import { Link } from './link.ts'
 export const BROKER_COUNT = 3
 const START_TIMEOUT_MS = 60_000
 
-/** A process that is started again and again with the same arguments. */
+/** A process that is started again and again with the same arguments. Its log goes to `NAME.txt` in the cluster's folder. */
 class Member {
   readonly name: string
   readonly #args: readonly string[]
+  readonly #logFile: string
   readonly #output: string[] = []
   #process: LongProcess | undefined
   isFrozen = false
 
-  constructor(name: string, args: readonly string[]) {
+  constructor(name: string, folder: string, args: readonly string[]) {
+    this.#logFile = join(folder, `${name.replace(' ', '-')}.txt`)
     this.name = name
     this.#args = args
   }
@@ -39,6 +42,7 @@ class Member {
     const started = new LongProcess(process.execPath, this.#args, {
       // As cli/main.ts has it.
       env: { UV_THREADPOOL_SIZE: '16' },
+      onErrorLine: (line) => appendFileSync(this.#logFile, `${line}\n`),
       onLine: (line) => {
         if (line === 'ready') isReady = true
         this.#output.push(line)
@@ -120,6 +124,7 @@ export class Cluster {
     checkout = rootFolder,
     checkoutByBroker: Readonly<Record<number, string>> = {},
   ): Promise<Cluster> {
+    mkdirSync(folder, { recursive: true })
     const first = await freePort(1 + 3 * BROKER_COUNT)
     const main = (name: string, root = checkout): string => entryPoint(root, `e2e/robustness/${name}-main`)
     const configText = JSON.stringify(config)
@@ -130,7 +135,7 @@ export class Cluster {
     const brokers = ids.map((brokerId) => {
       const port = first + 1 + BROKER_COUNT + brokerId
       const ports = [port, port + BROKER_COUNT, advertised[brokerId], storePort].map(String)
-      return new Member(`broker ${brokerId}`, [
+      return new Member(`broker ${brokerId}`, folder, [
         main('broker', checkoutByBroker[brokerId]),
         String(brokerId),
         folders[brokerId] ?? '',
@@ -141,8 +146,8 @@ export class Cluster {
     const links = await Promise.all(
       (hasLinks ? ids : []).map((brokerId) => Link.open(first + 1 + brokerId, first + 1 + BROKER_COUNT + brokerId)),
     )
-    const store = new Member('store', [main('store'), join(folder, 'metadata'), String(storePort)])
-    const operator = new Member('operator', [main('operator'), String(storePort), configText])
+    const store = new Member('store', folder, [main('store'), join(folder, 'metadata'), String(storePort)])
+    const operator = new Member('operator', folder, [main('operator'), String(storePort), configText])
     const bootstrap = advertised.map((port) => `127.0.0.1:${port}`).join(',')
     const cluster = new Cluster(store, operator, brokers, links, bootstrap, folders, storePort)
     await store.start()

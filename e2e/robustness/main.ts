@@ -1,135 +1,154 @@
 /**
- * The robustness suite: three broker processes, an operator and a store, under producers with acks=all and a consumer, while
- * processes are killed and frozen and links are cut, as a seed draws it. In the end every promise made is compared with what
- * the logs hold (e2e/crash/ledger.ts), and the replicas with one another.
+ * The robustness suite: three broker processes, an operator and a store, with every feature in use (loads.ts), while processes are
+ * killed and frozen, links are cut (faults.ts) and the cluster is administered (operations.ts), as a seed draws it. In the end every
+ * promise made is compared with what the logs hold, and the replicas with one another.
  */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { asError } from '../../common/as-error.ts'
 import { SeededRandom } from '../../common/random.ts'
+import { freePort } from '../../common/testing/net.ts'
+import { sleep } from '../../common/testing/wait.ts'
+import { parsePartitionKey } from '../../crds/types/partition-slice.ts'
 import { Ledger } from '../crash/ledger.ts'
-import { allTopics, Load } from '../crash/load.ts'
-import { readBack } from '../crash/read-back.ts'
-import { Transfers, transfersTopic } from '../crash/transfers.ts'
+import { allTopics } from '../crash/load.ts'
 import { WorkerClient } from '../interop/client.ts'
 import { findClients } from '../interop/install-clients.ts'
 import { clientTraits } from '../interop/world.ts'
 import { openJavaClients } from '../kafka/java-clients.ts'
 import { KafkaTools } from '../kafka/tools.ts'
-import { dumpLogFiles } from '../lib/dump-log.ts'
-import { sleep, waitFor } from '../../common/testing/wait.ts'
+import { dumpLogFiles, withoutCompactionGaps } from '../lib/dump-log.ts'
+import { OttlaBroker } from '../lib/ottla-broker.ts'
+import { runSuite, type SuiteOptions } from '../lib/seeded-suite.ts'
+import { PROMPT_MEMBERSHIP } from '../queues/topics.ts'
+import { Administrator } from './administrator.ts'
 import { BROKER_COUNT, Cluster } from './cluster.ts'
 import { drawBroker, drawFault } from './faults.ts'
-import { runSuite, type SuiteOptions } from '../lib/seeded-suite.ts'
+import { Loads } from './loads.ts'
+import { operations, restoreReplicas } from './operations.ts'
 import { compareReplicas } from './replicas.ts'
+import { COMPACTED_TOPICS, topics } from './topics.ts'
 
-const topics = [...allTopics, transfersTopic]
-const internalTopics = ['__consumer_offsets', '__transaction_state'].map((topic) => ({
-  topic,
-  partitions: BROKER_COUNT,
-}))
-/** How long after all is well again producers may take to get an acknowledgement, and replicas to be in sync. */
-const recoveryTimeoutMs = 60_000
+const BROKER_CONFIG = {
+  'default.replication.factor': String(BROKER_COUNT),
+  'min.insync.replicas': '2',
+  'log.retention.check.interval.ms': '1000',
+  'log.segment.delete.delay.ms': '1000',
+  'log.cleaner.backoff.ms': '1000',
+  'broker.heartbeat.interval.ms': '500',
+  'broker.session.timeout.ms': '3000',
+  'replica.lag.time.max.ms': '5000',
+  'offsets.topic.num.partitions': String(BROKER_COUNT),
+  'offsets.topic.segment.bytes': '1048576',
+  'transaction.state.log.num.partitions': String(BROKER_COUNT),
+  'transaction.state.log.segment.bytes': '1048576',
+  'remote.log.manager.task.interval.ms': '1000',
+  'ottla.remote.upload.interval.ms': '3000',
+  'ottla.remote.delete.delay.ms': '2000',
+  ...PROMPT_MEMBERSHIP,
+}
 
 /** @returns what is wrong; nothing when all promises were kept */
 async function run(options: SuiteOptions, folder: string): Promise<string[]> {
-  const clients = findClients()
-  const tools = await KafkaTools.open()
-  const cluster = await Cluster.start(folder, {
-    'default.replication.factor': String(BROKER_COUNT),
-    'min.insync.replicas': '2',
-    'log.retention.check.interval.ms': '1000',
-    'log.segment.delete.delay.ms': '1000',
-    'broker.heartbeat.interval.ms': '500',
-    'broker.session.timeout.ms': '3000',
-    'replica.lag.time.max.ms': '5000',
-    'offsets.topic.num.partitions': String(BROKER_COUNT),
-    'transaction.state.log.num.partitions': String(BROKER_COUNT),
-    ...options.settings,
-  })
+  const { seed } = options
+  const [clients, tools] = [findClients(), await KafkaTools.open()]
+  const javaClients = await openJavaClients(tools)
+  await using cleanup = new AsyncDisposableStack()
+  const bucket = join(folder, 'bucket')
+  mkdirSync(bucket)
+  process.env['OTTLA_E2E_BUCKET'] = bucket
+  const cluster = await Cluster.start(folder, { ...BROKER_CONFIG, ...options.settings })
+  cleanup.defer(() => cluster.abandon())
+  const { bootstrap, folders } = cluster
+  const admin = cleanup.adopt(new Administrator(cluster), (each) => each.close())
+  const java = new WorkerClient(clientTraits.java, 'java', tools.javaArgs('client-worker', [bootstrap]))
+  cleanup.defer(() => java.close())
+  for (const topic of topics) await java.call('createTopic', { ...topic, replicationFactor: BROKER_COUNT })
+  const peer = cleanup.adopt(await startPeer(join(folder, 'peer'), bootstrap), (each) => each.kill())
   const ledger = new Ledger()
-  const admin = new WorkerClient(clientTraits.java, 'java', tools.javaArgs('client-worker', [cluster.bootstrap]))
-  let load: Load | undefined
-  let transfers: Transfers | undefined
+  // The logs of all brokers are the same, so Kafka's judgement of one is that of all; whose indexes it sees is drawn.
+  const dataFolder = folders[seed % BROKER_COUNT] ?? ''
+  const loads = new Loads({ tools, clients, javaClients, java, admin, peer, bootstrap, dataFolder, ledger, seed })
+  cleanup.defer(() => loads.killAll())
   try {
-    for (const topic of topics) await admin.call('createTopic', { ...topic, replicationFactor: BROKER_COUNT })
-    load = new Load({ tools, clients, bootstrap: cluster.bootstrap, ledger })
-    transfers = new Transfers(await openJavaClients(tools), cluster.bootstrap, options.seed)
-    await progress(ledger, load)
-    await transfers.waitForCommits()
-    await goWrong(cluster, ledger, load, transfers, options)
-    await Promise.all([load.finish(120_000), transfers.finish()])
-    await waitFor('all replicas to be in sync', recoveryTimeoutMs, async () => {
-      const { stdout } = await tools.run('kafka-topics', [
-        ...['--bootstrap-server', cluster.bootstrap, '--describe', '--under-replicated-partitions'],
-      ])
-      return stdout.trim() === '' ? true : undefined
+    await loads.migrations.start()
+    await loads.untilAcknowledged()
+    await loads.untilCommitted()
+    await goWrong(cluster, admin, loads, ledger, options)
+    await timed('ending the clients', async () => {
+      await restoreReplicas(admin)
+      await loads.finish()
     })
-    await readBack(tools, cluster.bootstrap, ledger)
-    await admin.close()
+    await timed('reading back', () => loads.check())
+    await admin.untilInSync()
+    const keys = [...(await admin.entries()).keys()]
     await cluster.stop()
-    const differences = [...topics, ...internalTopics].flatMap(({ topic, partitions }) =>
-      Array.from({ length: partitions }, (_, index) => compareReplicas(`${topic}-${index}`, cluster.folders)).flat(),
-    )
-    // The logs of all brokers are the same, so Kafka's judgement of one is that of all; whose indexes it sees is drawn.
-    const judged = cluster.folders[options.seed % BROKER_COUNT] ?? ''
-    const { complaints, counts } = await dumpLogFiles(tools, judged)
+    const isCompacted = (key: string): boolean => COMPACTED_TOPICS.includes(parsePartitionKey(key)?.topicName ?? '')
+    const differences = keys.flatMap((key) => compareReplicas(key, folders, isCompacted(key)))
+    const { complaints, counts } = await timed('DumpLogSegments', () => dumpLogFiles(tools, dataFolder))
     console.log(`files judged: ${[...counts].map(([ending, count]) => `${count} ${ending}`).join(', ')}`)
-    console.log(`acknowledged: ${ledger.acknowledgedCount} records; seen by the follower: ${ledger.seenCount}`)
-    console.log(transfers.describe())
-    return [...ledger.violations, ...transfers.violations, ...differences, ...complaints]
+    return [...loads.violations, ...differences, ...withoutCompactionGaps(complaints, COMPACTED_TOPICS)]
   } catch (error) {
-    console.error(cluster.describe())
-    const text = error instanceof Error ? (error.stack ?? error.message) : String(error)
-    return [...ledger.violations, `the run could not go on: ${text}`]
-  } finally {
-    load?.killAll()
-    transfers?.killAll()
-    await admin.close()
-    await cluster.abandon()
+    return [...loads.violations, `the run could not go on: ${asError(error).stack ?? ''}`]
   }
 }
 
-/** Draws faults until the time is over. */
+/** A single broker without faults, which mirrors the cluster. */
+async function startPeer(folder: string, bootstrap: string): Promise<OttlaBroker> {
+  const port = await freePort(2)
+  const peer = new OttlaBroker({ folder }, port, port + 1)
+  const source = { bootstrapServers: bootstrap.split(','), tls: false }
+  const file = join(folder, 'ottla.yaml')
+  writeFileSync(
+    file,
+    JSON.stringify({ mirrors: [{ name: 'main', source, topics: allTopics.map(({ topic }) => topic) }] }),
+  )
+  await peer.start({ args: ['--config', file] })
+  return peer
+}
+
+/** Draws faults until the time is over. Every second round is an operation, each in its turn, so that a short run has them all. */
 async function goWrong(
   cluster: Cluster,
+  admin: Administrator,
+  loads: Loads,
   ledger: Ledger,
-  load: Load,
-  transfers: Transfers,
   { seed, length: seconds }: SuiteOptions,
 ): Promise<void> {
   const random = new SeededRandom(seed)
+  const inTurn = operations(admin, loads)
   const endMs = performance.now() + seconds * 1000
   for (let count = 1; performance.now() < endMs; count++) {
-    const fault = drawFault(random)
+    const operation = count % 2 === 1 ? inTurn[(seed + (count >> 1)) % inTurn.length] : undefined
+    const fault = operation ?? drawFault(random)
     const brokerId = drawBroker(random)
     // Some come two at once: another broker, or the store or the operator beside a broker.
-    const second = random.next() < 0.25 ? drawFault(random) : undefined
+    const second = random.next() < (operation === undefined ? 0.25 : 0.6) ? drawFault(random) : undefined
     const otherId = (brokerId + 1) % BROKER_COUNT
     const acknowledgedBefore = ledger.acknowledgedCount
     const isApart =
       second !== undefined && second !== fault && !second.name.startsWith('all') && !fault.name.startsWith('all')
+    const names = `${fault.name} (${brokerId})${isApart ? ` and ${second.name} (${otherId})` : ''}`
+    console.log(`${count}, at ${new Date().toISOString().slice(11, 19)}: ${names}`)
     await Promise.all([
       fault.run(cluster, random, brokerId),
       isApart ? second.run(cluster, random, otherId) : undefined,
     ])
     await cluster.heal()
     const healedMs = performance.now()
-    await progress(ledger, load)
-    const names = isApart
-      ? `${fault.name} (${brokerId}) and ${second.name} (${otherId})`
-      : `${fault.name} (${brokerId})`
+    await loads.untilAcknowledged()
     console.log(
-      `${count}: ${names}; ${ledger.acknowledgedCount - acknowledgedBefore} acknowledged; on ${(performance.now() - healedMs).toFixed(0)} ms after its end; ${ledger.violations.length} violations`,
+      `  ${ledger.acknowledgedCount - acknowledgedBefore} acknowledged; on ${(performance.now() - healedMs).toFixed(0)} ms after its end; ${loads.violations.length} violations`,
     )
-    await Promise.all([sleep(random.next() * 3000), transfers.waitForCommits()])
+    await Promise.all([sleep(random.next() * 3000), loads.untilCommitted()])
   }
 }
 
-async function progress(ledger: Ledger, load: Load): Promise<void> {
-  const before = ledger.acknowledgedCount
-  await waitFor('producers to get acknowledgements again', recoveryTimeoutMs, () => {
-    const dead = load.findDead()
-    if (dead !== undefined) throw new Error(dead)
-    return ledger.acknowledgedCount > before ? true : undefined
-  })
+async function timed<T>(what: string, step: () => Promise<T>): Promise<T> {
+  const startMs = performance.now()
+  const result = await step()
+  console.log(`${what} took ${((performance.now() - startMs) / 1000).toFixed(0)} s`)
+  return result
 }
 
 process.exitCode = await runSuite({ name: 'robustness', unit: 'seconds', defaultLength: 1800, run })

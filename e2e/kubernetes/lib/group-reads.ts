@@ -8,26 +8,28 @@ export class GroupReads {
   readonly #committed = new Map<string, number>()
   readonly violations: string[] = []
 
-  constructor(group: string, lines: readonly string[]) {
+  constructor(group: string, lines: readonly string[] = []) {
     this.#group = group
-    for (const line of lines) {
-      const [kind, topic = '', partition = '', from, to] = line.split(' ')
-      if (kind === 'c') this.#commit(partitionName(topic, partition), Number(from))
-      else if (kind === 'r') this.#take(partitionName(topic, partition), Number(from), Number(to))
-    }
+    for (const line of lines) this.add(line)
+  }
+
+  add(line: string): void {
+    const [kind, topic = '', partition = '', from, to] = line.split(' ')
+    if (kind === 'c') this.#committed.set(partitionName(topic, partition), Number(from))
+    else if (kind === 'r') this.#take(partitionName(topic, partition), Number(from), Number(to))
+  }
+
+  committed(partition: string): number {
+    return this.#committed.get(partition) ?? 0
   }
 
   /** Records may come again after a rebalance, as far as they were not committed; none may be left out. */
   #take(partition: string, from: number, to: number): void {
     const read = this.#read.get(partition) ?? 0
-    const committed = this.#committed.get(partition) ?? 0
+    const committed = this.committed(partition)
     if (from > read) this.#note(`was not given the records ${read} to ${from - 1} of ${partition}`)
     if (from < committed) this.#note(`had committed offset ${committed} of ${partition}, and was sent back to ${from}`)
     this.#read.set(partition, Math.max(read, to))
-  }
-
-  #commit(partition: string, offset: number): void {
-    this.#committed.set(partition, offset)
   }
 
   #note(text: string): void {
