@@ -111,8 +111,7 @@ export class LogManager {
     this.#logStartOffsets = new Coalesced(() => this.#writeCheckpoint('logStartOffset'))
     this.#highWatermarks = new Coalesced(async () => {
       await this.#writeCheckpoint('highWatermark')
-      if (this.#state !== 'new')
-        await this.sequence.advance(this.#logs.values().reduce((sum, log) => sum + log.nextOffset, 0))
+      await this.#sequence?.advance(this.#logs.values().reduce((sum, log) => sum + log.nextOffset, 0))
     })
     this.#cleanerCheckpoints = new Coalesced(() => this.#writeCheckpoint('cleanerCheckpoint'))
     this.#cleaner = new LogCleaner(

@@ -12,6 +12,8 @@ export class VolumeSequence {
   readonly #directoryId: string
   #durable: number
   #logEnds = 0
+  /** Until then the number stands still: an older copy must not catch up with the Lease by waiting for the store. */
+  #isCompared = false
 
   private constructor(disk: Disk, path: string, directoryId: string, durable: number) {
     this.#disk = disk
@@ -33,17 +35,19 @@ export class VolumeSequence {
 
   /** Raises the number unless `logEnds`, the sum of all log end offsets, is as it was. Calls must not overlap. */
   async advance(logEnds: number): Promise<void> {
-    if (logEnds === this.#logEnds) return
+    if (!this.#isCompared || logEnds === this.#logEnds) return
     await this.#write(this.#durable + 1)
     this.#logEnds = logEnds
   }
 
-  /** If `published` is a later {@link text} of this volume, waits for `onOlder`, and then continues from there. */
+  /** Continues above the `published` {@link text}. If that is a later one of this directory, it first waits for `onOlder`. */
   async compare(published: string | undefined, onOlder: () => Promise<void>): Promise<void> {
     const [directoryId, sequence] = published?.split('/') ?? []
-    if (directoryId !== this.#directoryId || parse(sequence) <= this.#durable) return
-    await onOlder()
-    await this.#write(parse(sequence) + 1)
+    if (parse(sequence) > this.#durable) {
+      if (directoryId === this.#directoryId) await onOlder()
+      await this.#write(parse(sequence) + 1)
+    }
+    this.#isCompared = true
   }
 
   async #write(sequence: number): Promise<void> {
