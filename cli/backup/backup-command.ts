@@ -1,5 +1,6 @@
-import { checkNothingLost, checkTarget, MAX_BACKUP_MIB, writeBackup } from './backup-file.ts'
+import { checkTarget, MAX_BACKUP_MIB, readFormer, writeBackup } from './backup-file.ts'
 import { collectObjects } from './collect-objects.ts'
+import { completeBackup } from './complete-backup.ts'
 import { withKubernetes } from '../shared/kubernetes-session.ts'
 import { parseFileArgs } from './file-args.ts'
 
@@ -11,7 +12,7 @@ FILE holds passwords and private keys, but no records. Only its owner can read i
 
   --namespace NAME  only the Cluster in this namespace
   --no-volumes      do not record the brokers' PersistentVolumes, which takes cluster-wide access
-  --overwrite       replace FILE if it exists
+  --overwrite       replace FILE if it exists, once the new backup has been read back and verified
   --help            this text
 `
 
@@ -29,8 +30,8 @@ export async function backupCommand(args: readonly string[]): Promise<number> {
   await checkTarget(path, values.overwrite === true)
   const createdAt = new Date().toISOString()
   const scope = { namespace: values.namespace, hasVolumes: values['no-volumes'] !== true }
-  const { objects, warnings, missing } = await withKubernetes('backup', (api) => collectObjects(api, scope))
-  await checkNothingLost(path, missing)
+  const collection = await withKubernetes('backup', (api) => collectObjects(api, scope))
+  const { objects, warnings } = completeBackup(collection, path, await readFormer(path))
   await writeBackup(path, { createdAt, objects })
   const counts = [...Map.groupBy(objects, ({ kind }) => kind)].map(([kind, { length }]) => `${kind} ${length}`)
   process.stderr.write([...warnings.map((each) => `Warning: ${each}`), `Saved ${counts.join(', ')}\n`].join('\n'))

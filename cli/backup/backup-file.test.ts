@@ -3,15 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } 
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { gzipSync } from 'node:zlib'
-import {
-  checkNothingLost,
-  checkTarget,
-  formatBackup,
-  parseBackup,
-  readBackup,
-  writeBackup,
-  type Backup,
-} from './backup-file.ts'
+import { checkTarget, formatBackup, parseBackup, readBackup, writeBackup, type Backup } from './backup-file.ts'
 
 const BACKUP: Backup = {
   createdAt: '2026-01-01T00:00:00.000Z',
@@ -82,13 +74,18 @@ describe('a backup file', () => {
     assert.deepEqual(readdirSync(directory), ['file', 'occupied'])
   })
 
-  it('is not replaced while it has a Secret that the cluster has lost', async () => {
+  it('does not replace a file with one that a restore would refuse', async () => {
     using cleanup = new DisposableStack()
     const directory = cleanup.adopt(mkdtempSync(join(tmpdir(), 'backup-')), (path) => rmSync(path, { recursive: true }))
     const file = join(directory, 'file')
-    await checkNothingLost(file, new Set(['Secret kafka/a']))
     await writeBackup(file, BACKUP)
-    await checkNothingLost(file, new Set(['Secret kafka/never-existed']))
-    await assert.rejects(checkNothingLost(file, new Set(['Secret kafka/a'])), /has Secret kafka\/a, which the cluster/)
+    const spoiled = { ...BACKUP, objects: [{ kind: 'Status', metadata: {} }] } as unknown as Backup
+    for (const path of [file, '-']) await assert.rejects(writeBackup(path, spoiled), /the new backup is damaged/)
+    assert.deepEqual([readdirSync(directory), await readBackup(file)], [['file'], BACKUP])
+  })
+
+  it('is read although 0.3.0 saved a list for a Secret', () => {
+    const objects = [{ apiVersion: 'v1', kind: 'SecretList', metadata: {} }, ...BACKUP.objects]
+    assert.deepEqual(parse(formatBackup({ ...BACKUP, objects } as Backup)), BACKUP)
   })
 })

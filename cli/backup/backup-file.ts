@@ -1,14 +1,14 @@
 /** The backup file: JSON with a format name, a version and a checksum of its content. `-` names standard input or output. */
 import { createHash, randomUUID } from 'node:crypto'
 import { createReadStream } from 'node:fs'
-import { lstat, open, rename, rm } from 'node:fs/promises'
+import { lstat, open, readFile, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { asError } from '../../common/as-error.ts'
 import { canonicalText } from '../../operator/resources/hash.ts'
 import { decodeText } from '../shared/decode-text.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { isMap } from '../shared/yaml-file.ts'
-import { nameOf, SAVED_KINDS, type SavedObject } from './saved-object.ts'
+import { SAVED_KINDS, type SavedObject } from './saved-object.ts'
 
 export interface Backup {
   /** RFC 3339. */
@@ -18,8 +18,11 @@ export interface Backup {
 
 const FORMAT = 'ottla-backup'
 const VERSION = 1
+const NEW_BACKUP = 'the new backup'
 export const MAX_BACKUP_MIB = 256
 const MAX_BYTES = MAX_BACKUP_MIB * 2 ** 20
+/** Leaves room for the header. */
+export const MAX_OBJECTS_BYTES = MAX_BYTES - 1024
 
 /** One object per line. Errors: UsageError. */
 export function formatBackup({ createdAt, objects }: Backup): string {
@@ -57,13 +60,13 @@ export function parseBackup(source: string, bytes: Buffer): Backup {
     version !== VERSION ||
     typeof createdAt !== 'string' ||
     !Array.isArray(objects) ||
-    !objects.every(isSavedObject)
+    !objects.every((each) => isSavedObject(each) || isSecretList(each))
   ) {
     return refuse('is damaged: a field is missing or malformed. Use another copy')
   }
-  if (!hasChecksum({ createdAt, objects }, sha256))
+  if (!hasChecksum(createdAt, objects, sha256))
     return refuse('was damaged or edited: its checksum does not match. Use an unedited copy')
-  return { createdAt, objects }
+  return { createdAt, objects: objects.filter(isSavedObject) }
 }
 
 /** Errors: UsageError. */
@@ -92,22 +95,18 @@ export async function checkTarget(path: string, mayOverwrite: boolean): Promise<
   if (!mayOverwrite) throw new UsageError(`${path} exists. Choose another name, or pass --overwrite`)
 }
 
-/** The file at `path` may have the only copy of a Secret that is `missing` from the cluster. Errors: CommandFailure. */
-export async function checkNothingLost(path: string, missing: ReadonlySet<string>): Promise<void> {
-  if (path === '-' || missing.size === 0) return
+/** The objects of the backup that a new one would replace. */
+export async function readFormer(path: string): Promise<readonly SavedObject[]> {
   // Without a readable backup there is nothing to lose.
-  const former = await readBackup(path).catch(() => undefined)
-  const lost = former?.objects.map(nameOf).find((name) => missing.has(name))
-  if (lost === undefined) return
-  throw new CommandFailure(
-    `${path} has ${lost}, which the cluster has lost. Restore that Secret, or back up to another file`,
-  )
+  const former = path === '-' ? undefined : await readBackup(path).catch(() => undefined)
+  return former?.objects ?? []
 }
 
-/** The file appears whole or not at all, and only its owner can read it. Errors: UsageError, CommandFailure. */
+/** The file appears only once a restore is known to accept it, and only its owner can read it. Errors: UsageError, CommandFailure. */
 export async function writeBackup(path: string, backup: Backup): Promise<void> {
   const text = formatBackup(backup)
   try {
+    if (path === '-') parseBackup(NEW_BACKUP, Buffer.from(text))
     await (path === '-' ? writeOutput(text) : replaceFile(path, text))
   } catch (error) {
     throw new CommandFailure(`cannot write ${path}: ${asError(error).message}`, { cause: error })
@@ -126,6 +125,7 @@ async function replaceFile(path: string, text: string): Promise<void> {
     await using file = await open(temporary, 'wx', 0o600)
     await file.writeFile(text)
     await file.sync()
+    parseBackup(NEW_BACKUP, await readFile(temporary))
     await rename(temporary, path)
   } finally {
     await rm(temporary, { force: true })
@@ -135,13 +135,13 @@ async function replaceFile(path: string, text: string): Promise<void> {
 }
 
 /** Independent of white space and the order of fields. */
-function checksum(createdAt: string, objects: readonly SavedObject[]): string {
+function checksum(createdAt: string, objects: readonly unknown[]): string {
   return createHash('sha256')
     .update(canonicalText([createdAt, objects]))
     .digest('hex')
 }
 
-function hasChecksum({ createdAt, objects }: Backup, expected: unknown): boolean {
+function hasChecksum(createdAt: string, objects: readonly unknown[], expected: unknown): boolean {
   try {
     return checksum(createdAt, objects) === expected
   } catch (error) {
@@ -149,6 +149,11 @@ function hasChecksum({ createdAt, objects }: Backup, expected: unknown): boolean
     if (error instanceof RangeError) return false
     throw error
   }
+}
+
+/** 0.3.0 saved one where a pod template named the Secret `.`. The rest of such a file is sound. */
+function isSecretList(value: unknown): boolean {
+  return isMap(value) && value['kind'] === 'SecretList'
 }
 
 function isSavedObject(value: unknown): value is SavedObject {

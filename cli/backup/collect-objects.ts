@@ -1,4 +1,5 @@
 /** Reads what a backup holds. ACLs and passwords set with Kafka's tools are Users and verifiers like any other. */
+import { jsonBytes } from '../../common/largest-over.ts'
 import type { Cluster } from '../../crds/types/cluster.ts'
 import { CLUSTER } from '../../operator/kubernetes/api.ts'
 import { overflowSecretNames } from '../../operator/kubernetes/security/issued-credentials.ts'
@@ -6,8 +7,18 @@ import type { ApiClient } from '../../store/kubernetes/api-client.ts'
 import { ApiError } from '../../store/kubernetes/api-error.ts'
 import { verifierSecretName } from '../../store/verifiers/secret-verifier-store.ts'
 import { UsageError } from '../shared/errors.ts'
-import { apiKind, nameOf, refTo, toSaved, type SavedKind, type SavedObject, type StoredObject } from './saved-object.ts'
-import { secretsOf } from './secret-references.ts'
+import { MAX_OBJECTS_BYTES } from './backup-file.ts'
+import {
+  apiKind,
+  nameOf,
+  namespacesOf,
+  refTo,
+  toSaved,
+  type SavedKind,
+  type SavedObject,
+  type StoredObject,
+} from './saved-object.ts'
+import { isSecretName, secretsOf } from './secret-references.ts'
 import { boundVolumes } from './volumes.ts'
 
 export interface BackupScope {
@@ -34,6 +45,10 @@ const RESOURCE_KINDS = [
   'Mirror',
   'User',
 ] as const
+/** In one namespace. Each costs a request, and a pod template can name any number. */
+const MAX_MISSING_SECRETS = 1000
+/** Kubernetes stores pod templates that are nested too deeply for `JSON.stringify`. */
+const MAX_DEPTH = 200
 
 /** Errors: UsageError, StoreError. */
 export async function collectObjects(api: ApiClient, { namespace, hasVolumes }: BackupScope): Promise<Collection> {
@@ -55,10 +70,14 @@ export async function collectObjects(api: ApiClient, { namespace, hasVolumes }: 
   for (const kind of RESOURCE_KINDS) {
     for (const { metadata } of namespaces) {
       const items = await listKind(api, kind, metadata.name, warnings)
-      resources = resources.concat(items.filter(isLive).toSorted(byAge))
+      resources = resources.concat(items.filter((item) => isLive(item) && isSavable(item, warnings)).toSorted(byAge))
     }
   }
-  const { secrets, missing } = await readSecrets(api, resources, warnings)
+  let secrets: StoredObject[] = []
+  const missing = new Set<string>()
+  for (const ofNamespace of Map.groupBy(resources, ({ metadata }) => metadata.namespace).values()) {
+    secrets = secrets.concat(await readSecrets(api, ofNamespace, missing, warnings))
+  }
   return { objects: [...namespaces, ...volumes, ...secrets, ...resources].map(toSaved), warnings, missing }
 }
 
@@ -78,32 +97,53 @@ async function listKind(
   }
 }
 
+/** `resources`: of one namespace. Adds to `missing` and `warnings`. */
 async function readSecrets(
   api: ApiClient,
   resources: readonly StoredObject[],
+  missing: Set<string>,
   warnings: string[],
-): Promise<{ secrets: StoredObject[]; missing: Set<string> }> {
-  const secrets = new Map<string, StoredObject>()
-  const missing = new Set<string>()
+): Promise<StoredObject[]> {
+  const secrets = new Map<string, StoredObject | undefined>()
+  let [missingCount, sizeBytes] = [0, 0]
   for (const resource of resources) {
-    const names = secretsOf(resource)
+    const named = [...secretsOf(resource)]
+    const invalid = named.find((name) => !isSecretName(name))
+    if (invalid !== undefined)
+      warnings.push(
+        `${nameOf(resource)} names the Secret ${JSON.stringify(invalid.slice(0, 100))}, which is not a valid name`,
+      )
+    const names = new Set(named.filter(isSecretName))
     for (const name of names) {
       const ref = refTo({ ...resource.metadata, name })
       const key = nameOf({ kind: 'Secret', metadata: ref })
-      const secret = secrets.get(key) ?? (await api.get(apiKind('Secret'), ref))
-      if (secret === undefined) {
-        warnings.push(`${key} of ${nameOf(resource)} does not exist`)
-        missing.add(key)
-      } else secrets.set(key, secret)
+      // Beyond that size the namespace cannot be saved anyway.
+      if (!secrets.has(name) && missingCount < MAX_MISSING_SECRETS && sizeBytes <= MAX_OBJECTS_BYTES) {
+        const found = await api.get(apiKind('Secret'), ref)
+        if (found === undefined) warnings.push(`${key} of ${nameOf(resource)} does not exist`)
+        const secret = found && isSavable(found, warnings) ? found : undefined
+        secrets.set(name, secret)
+        if (secret !== undefined) sizeBytes += jsonBytes(toSaved(secret))
+        else if (++missingCount === MAX_MISSING_SECRETS)
+          warnings.push(`${ref.namespace} lacks ${MAX_MISSING_SECRETS} Secrets, so its other Secrets are not read`)
+      }
+      const secret = secrets.get(name)
+      if (secret === undefined) missing.add(key)
       if (resource.kind !== 'Cluster' || name !== verifierSecretName(resource.metadata.name)) continue
       for (const more of overflowSecretNames(resource as Cluster, secret?.metadata.annotations)) names.add(more)
     }
   }
-  return { secrets: [...secrets.values()], missing }
+  return [...secrets.values()].filter((secret) => secret !== undefined)
 }
 
-function namespacesOf({ metadata, spec }: Cluster): string[] {
-  return [metadata.namespace, ...(spec.topicNamespaces ?? []).map(({ namespace }) => namespace)]
+function isSavable(object: StoredObject, warnings: string[]): boolean {
+  const fits = (value: unknown, depth: number): boolean =>
+    typeof value !== 'object' ||
+    value === null ||
+    (depth > 0 && Object.values(value).every((each) => fits(each, depth - 1)))
+  if (fits(object, MAX_DEPTH)) return true
+  warnings.push(`${nameOf(object)} is not saved: it is nested more than ${MAX_DEPTH} levels deep`)
+  return false
 }
 
 function isLive({ metadata }: { readonly metadata: { readonly deletionTimestamp?: string } }): boolean {

@@ -1,13 +1,15 @@
 import type { ObjectRef } from '../../crds/types/resource.ts'
 import type { ApiClient } from '../../store/kubernetes/api-client.ts'
+import { ApiError } from '../../store/kubernetes/api-error.ts'
 import { StoreError } from '../../store/resource-store.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { readBackup } from './backup-file.ts'
 import { withKubernetes } from '../shared/kubernetes-session.ts'
 import { parseFileArgs } from './file-args.ts'
-import { planRestore, planVolumesOnly, withRestoreFrom, type RestoreOptions } from './restore-plan.ts'
+import { planRestore, planVolumesOnly, type RestoreOptions } from './restore-plan.ts'
 import type { RestoreStep } from './restore-step.ts'
-import { apiKind, nameOf, refTo } from './saved-object.ts'
+import { apiKind, grantedNamespaceOf, nameOf, refTo } from './saved-object.ts'
+import { clusterIdToRestore, selectCluster } from './select-cluster.ts'
 
 const USAGE = `Usage: ottla restore FILE [options]
        ottla restore --volumes-only NAMESPACE/CLUSTER [--dry-run]
@@ -17,7 +19,9 @@ Objects that exist are kept, so the command can be repeated. Run it after instal
 - is standard input.
 
   --dry-run          print the steps, and change nothing
-  --from-bucket ID   restore topics, records and group offsets of cluster ID from tiered storage; implies --no-volumes
+  --from-bucket ID   restore topics, records and group offsets of cluster ID from tiered storage; implies --no-volumes;
+                     'saved' stands for the id in FILE
+  --namespace NAME   only the Cluster in this namespace
   --no-volumes       reattach no volumes; brokers without a PVC start empty
   --overwrite-users  also reset Users and their Secrets that differ from the backup
   --volumes-only     without a backup: only recreate the namespace and the PVCs of a Cluster's released volumes
@@ -33,49 +37,74 @@ export async function restoreCommand(args: readonly string[]): Promise<number> {
   const { path, values } = parseFileArgs('restore', args, {
     'dry-run': { type: 'boolean' },
     'from-bucket': { type: 'string' },
+    namespace: { type: 'string', short: 'n' },
     'no-volumes': { type: 'boolean' },
     'overwrite-users': { type: 'boolean' },
     'volumes-only': { type: 'boolean' },
   })
-  const clusterId = values['from-bucket']
+  const { namespace, 'from-bucket': fromBucket } = values
   const options = {
-    hasVolumes: values['no-volumes'] !== true && clusterId === undefined,
+    hasVolumes: values['no-volumes'] !== true && fromBucket === undefined,
     overwritesUsers: values['overwrite-users'] === true,
   }
-  let source = values['volumes-only'] === true ? parseClusterRef(path, options) : await readBackup(path)
-  if (typeof clusterId === 'string' && 'createdAt' in source) source = withRestoreFrom(source, clusterId)
+  let source = values['volumes-only'] === true ? parseClusterRef(path, options, namespace) : await readBackup(path)
+  if (namespace !== undefined && 'createdAt' in source) source = selectCluster(source, namespace)
+  const restoreFrom =
+    fromBucket !== undefined && 'createdAt' in source ? clusterIdToRestore(source, fromBucket) : undefined
   const print = (line: string): void => void process.stdout.write(`${line}\n`)
   await withKubernetes('restore', async (api) => {
     if ('createdAt' in source) print(`Backup of ${source.createdAt}`)
-    const steps = await ('createdAt' in source ? planRestore(api, source, options) : planVolumesOnly(api, source))
+    const steps = await ('createdAt' in source
+      ? planRestore(api, source, { ...options, restoreFrom })
+      : planVolumesOnly(api, source))
     await runSteps(api, steps, values['dry-run'] === true, print)
   })
   return 0
 }
 
-function parseClusterRef(text: string, { hasVolumes, overwritesUsers }: RestoreOptions): ObjectRef {
+function parseClusterRef(
+  text: string,
+  { hasVolumes, overwritesUsers }: RestoreOptions,
+  only: string | undefined,
+): ObjectRef {
   const [, namespace, name] = /^([a-z0-9][-a-z0-9]*)\/([a-z0-9][-a-z0-9]*)$/.exec(text) ?? []
-  if (namespace !== undefined && name !== undefined && hasVolumes && !overwritesUsers) return { namespace, name }
+  if (namespace !== undefined && name !== undefined && hasVolumes && !overwritesUsers && only === undefined)
+    return { namespace, name }
   throw new UsageError('--volumes-only takes NAMESPACE/CLUSTER, such as kafka/ottla, and no option but --dry-run')
 }
 
-/** Stops at the first failure, since later steps depend on earlier ones. Errors: CommandFailure. */
+/**
+ * Stops at the first failure, since later steps depend on earlier ones. A refusal in a granted namespace ends only the steps of
+ * that namespace, on which no other depends. Errors: CommandFailure.
+ */
 export async function runSteps(
   api: ApiClient,
   steps: readonly RestoreStep[],
   isDryRun: boolean,
   print: (line: string) => void,
 ): Promise<void> {
+  const grantOf = grantedNamespaceOf(steps.map(({ object }) => object))
+  const refusals = new Map<string | undefined, string>()
   for (const step of steps) {
+    const grant = grantOf(step.object)
+    if (refusals.has(grant)) continue
     try {
       if (!isDryRun) await carryOut(api, step)
     } catch (error) {
       if (!(error instanceof StoreError)) throw error
-      const message = `cannot ${step.action} ${nameOf(step.object)}: ${error.message}. Repeat the command to continue`
-      throw new CommandFailure(message, { cause: error })
+      const message = `cannot ${step.action} ${nameOf(step.object)}: ${error.message}`
+      if (grant === undefined || !(error instanceof ApiError) || error.status === undefined)
+        throw new CommandFailure(`${message}. Repeat the command to continue`, { cause: error })
+      refusals.set(grant, message)
+      continue
     }
     const detail = step.detail === undefined ? '' : ` (${step.detail})`
     if (step.action !== 'unchanged') print(`${step.action.padEnd(7)} ${nameOf(step.object)}${detail}`)
+  }
+  if (refusals.size > 0) {
+    throw new CommandFailure(
+      `${[...refusals.values()].join('\n')}\nAll but ${[...refusals.keys()].join(', ')} is restored, so you can install the chart. Fix the cause, and repeat the command`,
+    )
   }
   const count = (...actions: RestoreStep['action'][]): number =>
     steps.filter(({ action }) => actions.includes(action)).length
@@ -86,7 +115,7 @@ export async function runSteps(
 }
 
 async function carryOut(api: ApiClient, step: RestoreStep): Promise<void> {
-  const { object } = step
+  const { status, ...object } = step.object
   const [kind, ref] = [apiKind(object.kind), refTo(object.metadata)]
   if (step.action === 'update') await api.patch(kind, ref, step.patch)
   if (step.action !== 'create') return

@@ -1,9 +1,8 @@
 /** Compares a backup with what exists, by reads only. A restore creates what is missing, and so can be repeated. */
 import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
 import type { Cluster } from '../../crds/types/cluster.ts'
-import { CLUSTER_ID_PATTERN, clusterStateRef } from '../../crds/types/cluster-state.ts'
+import { clusterStateRef } from '../../crds/types/cluster-state.ts'
 import type { ObjectRef } from '../../crds/types/resource.ts'
-import type { TopicSpec } from '../../crds/types/topic.ts'
 import type { UserSpec } from '../../crds/types/user.ts'
 import { CLUSTER, CLUSTER_STATE } from '../../operator/kubernetes/api.ts'
 import {
@@ -23,6 +22,7 @@ import type { Backup } from './backup-file.ts'
 import type { RestoreStep } from './restore-step.ts'
 import {
   apiKind,
+  homeOf,
   nameOf,
   refTo,
   SAVED_KINDS,
@@ -31,18 +31,21 @@ import {
   type SavedObject,
   type StoredObject,
 } from './saved-object.ts'
+import { refuseTerminating } from './terminating.ts'
 import { listClaims, planVolumes } from './volumes.ts'
 
 export interface RestoreOptions {
   readonly hasVolumes: boolean
   readonly overwritesUsers: boolean
+  /** The cluster id that the backup's only Cluster is to restore from its bucket. */
+  readonly restoreFrom?: string | undefined
 }
 
 /** What decides a step besides the object itself. Objects are identified by {@link nameOf}. */
 interface Situation extends RestoreOptions {
   readonly live: ReadonlyMap<string, StoredObject>
-  /** The namespaces of the Clusters that may yet rebuild their metadata from volumes or from a bucket. */
-  readonly recovering: ReadonlySet<string>
+  /** By namespace: what a Cluster may yet rebuild its metadata from. */
+  readonly recovering: ReadonlyMap<string, string>
   /** With their overflow Secrets. */
   readonly verifierSecrets: ReadonlySet<string>
   /** By Secret. */
@@ -59,21 +62,27 @@ export async function planRestore(api: ApiClient, backup: Backup, options: Resto
   const live = new Map<string, StoredObject>()
   await forEachConcurrently(objects, CONCURRENT_READS, async (object) => {
     const found = await api.get(apiKind(object.kind), refTo(object.metadata))
-    if (found !== undefined) live.set(nameOf(object), notTerminating(found))
+    if (found !== undefined) live.set(nameOf(object), found)
   })
+  refuseTerminating(live.values())
   const volumeSteps: RestoreStep[] = []
-  const recovering = new Set<string>()
+  const recovering = new Map<string, string>()
   const verifierSecrets = new Set<string>()
   for (const saved of objects.filter(({ kind }) => kind === 'Cluster')) {
     const cluster = saved as Cluster
     const { namespace, name } = cluster.metadata
     if (!live.has(nameOf(saved))) refuseReplacedCa(backup, cluster, live)
-    const claims = (await listClaims(api, cluster)).map(notTerminating)
+    if (options.restoreFrom !== undefined)
+      await refuseOtherMetadata(api, namespace, options.restoreFrom, live.has(nameOf(saved)))
+    const claims = await listClaims(api, cluster)
+    refuseTerminating(claims)
     // A Cluster that exists has created any PVC that it lacked.
     const steps = options.hasVolumes && !live.has(nameOf(saved)) ? await planVolumes(api, backup, cluster, claims) : []
     volumeSteps.push(...steps, ...claims.flatMap((claim) => replacedVolume(backup, claim)))
-    const hasSource = claims.length + steps.length > 0 || cluster.spec.tieredStorage?.restoreFrom !== undefined
-    if (hasSource && !(await isServing(api, cluster))) recovering.add(namespace)
+    const hasBucket = (options.restoreFrom ?? cluster.spec.tieredStorage?.restoreFrom) !== undefined
+    const hasVolumes = options.restoreFrom === undefined && claims.length + steps.length > 0
+    if ((hasVolumes || hasBucket) && !(await isServing(api, cluster)))
+      recovering.set(namespace, hasVolumes ? 'the volumes' : 'the bucket')
     const verifiers = secretName({ namespace, name: verifierSecretName(name) })
     const { annotations } = objects.find((each) => nameOf(each) === verifiers)?.metadata ?? {}
     verifierSecrets.add(verifiers)
@@ -88,25 +97,13 @@ export async function planRestore(api: ApiClient, backup: Backup, options: Resto
   return [...volumeSteps, ...objects.map((object) => stepFor(object, situation))].sort((a, b) => rank(a) - rank(b))
 }
 
-/** The backup, with its tiered Cluster set to restore `clusterId` from its bucket. Errors: UsageError. */
-export function withRestoreFrom(backup: Backup, clusterId: string): Backup {
-  const clusters = backup.objects.filter(({ kind }) => kind === 'Cluster') as Cluster[]
-  const [cluster] = clusters
-  if (!CLUSTER_ID_PATTERN.test(clusterId)) throw new UsageError('--from-bucket takes the id of the lost cluster')
-  if (clusters.length !== 1 || cluster?.spec.tieredStorage === undefined) {
-    throw new UsageError('--from-bucket needs a backup of one Cluster, with spec.tieredStorage')
-  }
-  const spec = { ...cluster.spec, tieredStorage: { ...cluster.spec.tieredStorage, restoreFrom: clusterId } }
-  return { ...backup, objects: backup.objects.map((each) => (each.kind === 'Cluster' ? { ...each, spec } : each)) }
-}
-
 /** For a Cluster of which only released volumes are left. Errors: UsageError, CommandFailure, StoreError. */
 export async function planVolumesOnly(api: ApiClient, ref: ObjectRef): Promise<RestoreStep[]> {
   const cluster = { metadata: ref }
   const object = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: ref.namespace } } as const
   const namespace = await api.get(apiKind('Namespace'), refTo(object.metadata))
-  if (namespace !== undefined) notTerminating(namespace)
-  const claims = (await listClaims(api, cluster)).map(notTerminating)
+  const claims = await listClaims(api, cluster)
+  refuseTerminating([...(namespace ? [namespace] : []), ...claims])
   const steps = await planVolumes(api, { createdAt: new Date(0).toISOString(), objects: [] }, cluster, claims)
   if (steps.length + claims.length === 0)
     throw new UsageError(
@@ -123,16 +120,46 @@ async function isServing(api: ApiClient, { metadata }: Cluster): Promise<boolean
   return isReady && state !== undefined && state.spec.recovery === undefined
 }
 
+/** A Cluster that finds a ClusterState without a pending recovery never reads the bucket. */
+async function refuseOtherMetadata(
+  api: ApiClient,
+  namespace: string,
+  clusterId: string,
+  isLive: boolean,
+): Promise<void> {
+  const { spec } = (await api.get(CLUSTER_STATE, clusterStateRef(namespace))) ?? {}
+  if (spec === undefined || spec.recovery !== undefined) return
+  const isRestored = spec.clusterId === clusterId && spec.ownership?.replaces !== undefined
+  if (isRestored && isLive) return
+  throw new CommandFailure(
+    `${namespace} still has the metadata of cluster ${spec.clusterId}, so the bucket would not be read. ` +
+      'If its volumes are lost, first discard the old data: see "Delete a Cluster" in docs/operate/deleting.md. Nothing was changed',
+  )
+}
+
+/** A backup from before tiered storage does not name the bucket, so Helm must create that Cluster. */
+function bucketStep(object: SavedObject, live: StoredObject | undefined, restoreFrom: string): RestoreStep {
+  const { spec } = (live ?? object) as Cluster
+  const detail = `restoreFrom: ${restoreFrom}`
+  if (spec.tieredStorage === undefined)
+    return { action: 'skip', object, detail: `it has no tieredStorage: set that in the Helm values, with ${detail}` }
+  if (live === undefined) {
+    const tieredStorage = { ...spec.tieredStorage, restoreFrom }
+    return { action: 'create', object: { ...object, spec: { ...spec, tieredStorage } }, detail }
+  }
+  if (spec.tieredStorage.restoreFrom === restoreFrom) return { action: 'unchanged', object }
+  const patch = [{ op: 'add', path: '/spec/tieredStorage/restoreFrom', value: restoreFrom }] as const
+  return { action: 'update', object, patch, detail }
+}
+
 function stepFor(object: SavedObject, situation: Situation): RestoreStep {
-  const { kind, metadata, spec } = object
+  const { kind, spec } = object
   const name = nameOf(object)
   const live = situation.live.get(name)
+  if (kind === 'Cluster' && situation.restoreFrom !== undefined) return bucketStep(object, live, situation.restoreFrom)
   if (live === undefined) {
-    const home = (spec as TopicSpec | undefined)?.clusterNamespace ?? metadata.namespace ?? ''
-    const isRecovered = RECOVERED_KINDS.includes(kind) && situation.recovering.has(home)
-    return isRecovered
-      ? { action: 'skip', object, detail: 'the volumes may have a newer copy' }
-      : { action: 'create', object }
+    const source = RECOVERED_KINDS.includes(kind) ? situation.recovering.get(homeOf(object)) : undefined
+    return source ? { action: 'skip', object, detail: `${source} may have a newer copy` } : { action: 'create', object }
   }
   if (situation.verifierSecrets.has(name)) return mergeVerifiers(object, live)
   const isSame = contentOf(object) === contentOf(toSaved(live))
@@ -193,13 +220,6 @@ function replacedVolume({ objects }: Backup, claim: StoredObject): RestoreStep[]
       ? [{ action: 'differs', object: claim, detail: `its volume was ${name}` }]
       : []
   })
-}
-
-function notTerminating(object: StoredObject): StoredObject {
-  if (object.metadata.deletionTimestamp === undefined) return object
-  throw new CommandFailure(
-    `${nameOf(object)} is being deleted. Repeat the command when it is gone. Nothing was changed`,
-  )
 }
 
 /** A namespace's labels decide what the NetworkPolicy admits. */

@@ -4,11 +4,13 @@ import type { ObjectRef } from '../../crds/types/resource.ts'
 import { CLUSTER_STATE } from '../../operator/kubernetes/api.ts'
 import { FakeApi } from '../../operator/kubernetes/testing/fake-api.ts'
 import { ApiError } from '../../store/kubernetes/api-error.ts'
-import type { Backup } from './backup-file.ts'
+import { formatBackup, parseBackup, type Backup } from './backup-file.ts'
 import { collectObjects } from './collect-objects.ts'
+import { completeBackup } from './complete-backup.ts'
 import { runSteps } from './restore-command.ts'
-import { planRestore, planVolumesOnly, withRestoreFrom, type RestoreOptions } from './restore-plan.ts'
+import { planRestore, planVolumesOnly, type RestoreOptions } from './restore-plan.ts'
 import { apiKind, nameOf, type SavedKind, type StoredObject } from './saved-object.ts'
+import { clusterIdToRestore, selectCluster } from './select-cluster.ts'
 
 const CREATED_AT = '2026-06-01T00:00:00Z'
 const MANAGERS = [{ manager: 'helm' }]
@@ -62,6 +64,18 @@ describe('backup and restore', () => {
     backup = { createdAt: CREATED_AT, objects: collected.objects }
     warnings = collected.warnings
   }
+  /** As `ottla backup --overwrite` does. Returns the names of the saved objects. */
+  const overwrite = async (maxBytes?: number): Promise<string[]> => {
+    const collected = await collectObjects(api, { namespace: undefined, hasVolumes: true })
+    const completed = completeBackup(collected, 'FILE', backup.objects, maxBytes)
+    backup = parseBackup('FILE', Buffer.from(formatBackup({ createdAt: CREATED_AT, objects: completed.objects })))
+    warnings = completed.warnings
+    return backup.objects.map(nameOf).sort()
+  }
+  const putWorkers = (spec: object): void => put('ConnectCluster', 'shop/main', { spec: { template: { spec } } })
+  const mounting = (names: readonly string[]): object => ({
+    volumes: names.map((secretName) => ({ secret: { secretName } })),
+  })
   const restore = async (options: Partial<RestoreOptions> = {}, isDryRun = false): Promise<string[]> => {
     const lines: string[] = []
     const steps = await planRestore(api, backup, { hasVolumes: true, overwritesUsers: false, ...options })
@@ -148,6 +162,84 @@ describe('backup and restore', () => {
     )
   })
 
+  it('asks for no Secret by an invalid name, and for a limited number of missing ones', async () => {
+    const asked: string[] = []
+    const get = api.get.bind(api)
+    api.get = (kind, ref) => {
+      if (kind.kind === 'Secret' && ref.namespace === 'shop') asked.push(ref.name)
+      return get(kind, ref)
+    }
+    const before = await overwrite()
+    const invalid = ['.', '..', 'kafka/ottla-ca', 'a/', '%2e', 'a'.repeat(254)]
+    putWorkers(mounting([...invalid, ...Array.from({ length: 1500 }, (_, index) => `absent-${index}`)]))
+    asked.length = 0
+    assert.deepEqual(await overwrite(), [...before, 'ConnectCluster shop/main'].sort())
+    assert.deepEqual([asked.length, asked.filter((name) => invalid.includes(name))], [1000, []])
+    assert.ok(warnings.includes('ConnectCluster shop/main names the Secret ".", which is not a valid name'))
+  })
+
+  it('leaves out a resource that is nested too deeply', async () => {
+    const before = await overwrite()
+    const list = api.list.bind(api)
+    const spec: unknown = JSON.parse(`${'{"a":'.repeat(9000)}1${'}'.repeat(9000)}`)
+    const items = [{ kind: 'ConnectCluster', metadata: refOf('shop/deep'), spec }] as never[]
+    api.list = (kind, selection) =>
+      kind.kind === 'ConnectCluster' && selection?.namespace === 'shop'
+        ? Promise.resolve({ items, resourceVersion: '1' })
+        : list(kind, selection)
+    assert.deepEqual(await overwrite(), before)
+    assert.match(warnings.join(), /ConnectCluster shop\/deep is not saved/)
+  })
+
+  it("keeps the saved copy of an application's lost Secret, and replaces no file that has one of the Cluster's", async () => {
+    const before = await overwrite()
+    api.remove(apiKind('Secret'), refOf('shop/app-kafka-user'))
+    assert.deepEqual(await overwrite(), before)
+    assert.match(warnings.join(), /FILE has Secret shop\/app-kafka-user, which the cluster has lost. That copy is kept/)
+    api.remove(apiKind('Secret'), refOf('kafka/ottla-ca'))
+    await assert.rejects(overwrite(), /FILE has Secret kafka\/ottla-ca, which the cluster has lost/)
+  })
+
+  it('saves the rest if a granted namespace is too large, with the earlier copy of that', async () => {
+    const before = await overwrite()
+    putWorkers(mounting(['large']))
+    put('Secret', 'shop/large', { data: { a: 'A'.repeat(20_000) } })
+    put('Topic', 'kafka/new', { spec: {} })
+    assert.deepEqual(await overwrite(20_000), [...before, 'Topic kafka/new'].sort())
+    assert.match(warnings.at(-1) ?? '', /namespace shop is not saved.*earlier copy in FILE is kept/)
+    backup = { ...backup, objects: [] }
+    assert.deepEqual(
+      await overwrite(20_000),
+      [...before.filter((name) => !name.includes(' shop/')), 'Topic kafka/new'].sort(),
+    )
+  })
+
+  it('restores the Cluster although a granted namespace refuses an object, and no more of that namespace', async () => {
+    api = new FakeApi()
+    const create = api.create.bind(api)
+    api.create = (kind, object) =>
+      object.metadata.name === 'app-kafka-user'
+        ? Promise.reject(new ApiError('Invalid', 'quota', 422))
+        : create(kind, object)
+    await assert.rejects(restore(), /cannot create Secret shop\/app-kafka-user: quota\nAll but shop is restored/)
+    await get('Cluster', 'kafka/ottla')
+    api.create = create
+    assert.deepEqual((await restore()).slice(0, 2), ['create Secret shop/app-kafka-user', 'create User shop/app'])
+  })
+
+  it('names the commands that finish a deletion for which no operator is left', async () => {
+    const deleted = { deletionTimestamp: CREATED_AT }
+    const release = /kubectl get topics.ottla.dev -n shop -o name \| xargs -r kubectl patch -n shop .*"finalizers":null/
+    put('Topic', 'shop/orders', { spec: {} }, { ...deleted, finalizers: ['ottla.dev/topic-data'] })
+    await assert.rejects(restore(), release)
+    api.remove(apiKind('Topic'), refOf('shop/orders'))
+    put('Namespace', 'shop', {}, { ...deleted, namespace: undefined })
+    await assert.rejects(restore(), release)
+    await assert.rejects(planVolumesOnly(api, refOf('shop/ottla')), release)
+    put('User', 'shop/app', { spec: {} }, { ...deleted, finalizers: ['example.com/hold'] })
+    await assert.rejects(restore(), /example.com\/hold, run:\n {2}kubectl patch user.ottla.dev app -n shop/)
+  })
+
   it('writes no backup without a Cluster', async () => {
     await assert.rejects(collectObjects(api, { namespace: 'shop', hasVolumes: true }), /no Cluster in shop/)
   })
@@ -227,19 +319,70 @@ describe('backup and restore', () => {
     )
   })
 
-  it('has a tiered Cluster restore its bucket, and leaves the Topics to that', async () => {
-    assert.throws(() => withRestoreFrom(backup, 'id'), /needs a backup of one Cluster, with spec.tieredStorage/)
+  describe('from the bucket', () => {
     const tieredStorage = { s3: { bucket: 'b' } }
-    put('Cluster', 'kafka/ottla', { spec: { ...(await get('Cluster', 'kafka/ottla')).spec, tieredStorage } })
-    await collect()
-    assert.throws(() => withRestoreFrom(backup, '../id'), /takes the id of the lost cluster/)
-    backup = withRestoreFrom(backup, 'id')
-    api = new FakeApi()
-    const lines = await restore({ hasVolumes: false })
-    assert.match(lines.filter((line) => /Topic|Volume/.test(line)).join(), /^skip Topic shop\/orders[^,]*$/)
-    assert.ok(lines.includes('create User shop/app'))
-    const { spec } = await get('Cluster', 'kafka/ottla')
-    assert.partialDeepStrictEqual(spec, { tieredStorage: { ...tieredStorage, restoreFrom: 'id' } })
+    const fromBucket = (given: string): Promise<string[]> =>
+      restore({ hasVolumes: false, restoreFrom: clusterIdToRestore(backup, given) })
+    const tier = async (): Promise<void> => {
+      const spec = { ...(await get('Cluster', 'kafka/ottla')).spec, tieredStorage }
+      put('Cluster', 'kafka/ottla', { spec, status: { clusterId: 'lost', brokers: 3 } })
+      await overwrite()
+    }
+    const putState = (spec: object): void => api.put(CLUSTER_STATE, { metadata: refOf('kafka/ottla'), spec })
+
+    it('has the Cluster restore the saved id, and leaves the Topics to that', async () => {
+      assert.throws(() => clusterIdToRestore(backup, 'saved'), /has no cluster id/)
+      await tier()
+      assert.throws(() => clusterIdToRestore(backup, '../id'), /takes the id of the lost cluster/)
+      api = new FakeApi()
+      const lines = await fromBucket('saved')
+      assert.deepEqual(
+        lines.filter((line) => /Topic|Volume|shop\/app$/.test(line)),
+        ['create User shop/app', 'skip Topic shop/orders (the bucket may have a newer copy)'],
+      )
+      const { spec, status } = await get('Cluster', 'kafka/ottla')
+      assert.partialDeepStrictEqual(spec, { tieredStorage: { ...tieredStorage, restoreFrom: 'lost' } })
+      assert.equal(status, undefined)
+    })
+
+    it('corrects a wrong id when repeated, and changes nothing once restored', async () => {
+      await tier()
+      api = new FakeApi()
+      await fromBucket('guess')
+      putState({ clusterId: 'new', recovery: {} })
+      assert.equal((await fromBucket('lost')).at(-1), 'update Cluster kafka/ottla (restoreFrom: lost)')
+      assert.partialDeepStrictEqual((await get('Cluster', 'kafka/ottla')).spec, {
+        tieredStorage: { restoreFrom: 'lost' },
+      })
+      putState({ clusterId: 'lost', ownership: { replaces: 'old' } })
+      assert.doesNotMatch((await fromBucket('lost')).join(), /create|update/)
+    })
+
+    it('leaves the Cluster to Helm if the backup predates tiered storage', async () => {
+      api = new FakeApi()
+      const lines = await fromBucket('lost')
+      assert.match(lines.at(-1) ?? '', /^skip Cluster kafka\/ottla .*Helm values, with restoreFrom: lost/)
+      assert.ok(lines.includes('create User shop/app') && !lines.includes('create Topic shop/orders'))
+    })
+
+    it('refuses while the old metadata would keep the bucket from being read', async () => {
+      await tier()
+      putState({ clusterId: 'lost' })
+      await assert.rejects(fromBucket('saved'), /kafka still has the metadata of cluster lost/)
+      assert.deepEqual(api.writes, [])
+    })
+
+    it("restores one of several Clusters, without the other's resources in a namespace that they share", async () => {
+      await tier()
+      const alone = backup.objects.map(nameOf).sort()
+      put('Cluster', 'other/ottla', { spec: { topicNamespaces: [{ namespace: 'shop' }] } })
+      put('Topic', 'shop/foreign', { spec: { clusterNamespace: 'other' } })
+      await overwrite()
+      assert.throws(() => clusterIdToRestore(backup, 'lost'), /Choose one with --namespace/)
+      assert.throws(() => selectCluster(backup, 'shop'), /no Cluster in shop, only Cluster kafka\/ottla, Cluster other/)
+      backup = selectCluster(backup, 'kafka')
+      assert.deepEqual([backup.objects.map(nameOf).sort(), clusterIdToRestore(backup, 'saved')], [alone, 'lost'])
+    })
   })
 
   it('creates no Cluster after a failure, and completes when repeated', async () => {

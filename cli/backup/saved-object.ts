@@ -1,6 +1,7 @@
 /** The objects in a backup: what the API server returned, without what ties it to the lost installation. */
 import { withoutBrokenLastApplied } from '../../crds/rules/last-applied.ts'
 import { ELECT_ANNOTATION, REASSIGN_ANNOTATION } from '../../crds/rules/topic-commands.ts'
+import type { Cluster } from '../../crds/types/cluster.ts'
 import { ALLOW_NEW_CREDENTIALS_ANNOTATION } from '../../crds/types/cluster-security.ts'
 import { RESET_OFFSETS_ANNOTATION } from '../../crds/types/connect.ts'
 import type { MirrorSpec } from '../../crds/types/mirror.ts'
@@ -23,6 +24,8 @@ export interface SavedObject {
     readonly managedFields?: readonly { readonly subresource?: string }[]
   }
   readonly spec?: object
+  /** Only of a Cluster, for a restore from the bucket. It is not restored. */
+  readonly status?: { readonly clusterId?: string }
   /** This and the next two: of a Secret. */
   readonly data?: Strings
   readonly type?: string
@@ -34,6 +37,7 @@ export interface StoredObject extends SavedObject {
     readonly resourceVersion: string
     readonly creationTimestamp: string
     readonly deletionTimestamp?: string
+    readonly finalizers?: readonly string[]
   }
   readonly storedForm?: StoredForm
 }
@@ -81,13 +85,30 @@ export function nameOf({ kind, metadata: { namespace, name } }: Pick<SavedObject
   return `${kind} ${namespace ? `${namespace}/` : ''}${name}`
 }
 
-/** Without status, uid, owners and finalizers. */
+export function namespacesOf({ metadata, spec }: Cluster): string[] {
+  return [metadata.namespace, ...(spec.topicNamespaces ?? []).map(({ namespace }) => namespace)]
+}
+
+/** The namespace of the Cluster that a resource is for. */
+export function homeOf({ metadata, spec }: SavedObject): string {
+  return (spec as { readonly clusterNamespace?: string } | undefined)?.clusterNamespace ?? metadata.namespace ?? ''
+}
+
+/** Returns what gives an object's namespace if that is an application's, which has none of the Clusters among `objects`. */
+export function grantedNamespaceOf(objects: readonly SavedObject[]): (object: SavedObject) => string | undefined {
+  const homes = new Set(objects.filter(({ kind }) => kind === 'Cluster').map(homeOf))
+  return ({ kind, metadata: { namespace } }) =>
+    !namespace || homes.has(namespace) || kind === 'PersistentVolumeClaim' ? undefined : namespace
+}
+
+/** Without uid, owners and finalizers, and of the status only with a Cluster's id. */
 export function toSaved(object: StoredObject): SavedObject {
   const { apiVersion, kind, data, type, immutable } = object
   const { name, namespace, labels, annotations = {}, managedFields = [] } = object.metadata
   const kept = Object.entries(withoutBrokenLastApplied(annotations)).filter(([key]) => !DROPPED_ANNOTATIONS.has(key))
   const managers = managedFields.filter(({ subresource }) => subresource !== 'status')
   const spec = savedSpec(object)
+  const clusterId = kind === 'Cluster' ? object.status?.clusterId : undefined
   return {
     apiVersion,
     kind,
@@ -99,6 +120,7 @@ export function toSaved(object: StoredObject): SavedObject {
       ...(managers.length > 0 && { managedFields: managers }),
     },
     ...(spec && { spec }),
+    ...(clusterId && { status: { clusterId } }),
     ...(data && { data }),
     ...(type && { type }),
     ...(immutable && { immutable }),

@@ -16,6 +16,13 @@ const REFERENCE_FIELD = /^(secret|secretRef|secretKeyRef|imagePullSecrets)$|Secr
 /** Maps whose keys are the user's own. */
 const FREE_FORM_FIELD = /^(config|secretConfig|annotations|serviceAccountAnnotations|labels|volumeAttributes)$/
 
+const SECRET_NAME = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/
+
+/** Nothing validates the names in a pod template, and the API server takes one such as `.` or `a/b` for another path. */
+export function isSecretName(name: string): boolean {
+  return SECRET_NAME.test(name)
+}
+
 export function secretsOf(saved: SavedObject): Set<string> {
   return new Set([...ownSecrets(saved as Cluster | User | ConnectCluster | Connector), ...namedIn(saved.spec)])
 }
