@@ -132,11 +132,15 @@ export function route(
 
 /** Every parent must accept the route's current generation. The status may still list former parents. */
 function gatewayVerdict({ metadata, spec, status }: RouteState): RouteVerdict {
-  const keyOf = ({ kind = 'Gateway', namespace = metadata.namespace, name, sectionName, port }: GatewayRef): string =>
-    [kind, namespace, name, sectionName, port].join('/')
+  const keyOf = ({ kind = 'Gateway', namespace = metadata.namespace, name }: GatewayRef): string =>
+    [kind, namespace, name].join('/')
+  // Controllers add the section that they chose, or leave out the port.
+  const isSame = (a: GatewayRef, b: GatewayRef): boolean =>
+    keyOf(a) === keyOf(b) &&
+    (['sectionName', 'port'] as const).every((field) => (a[field] ?? b[field]) === (b[field] ?? a[field]))
   const verdicts = (spec.parentRefs ?? []).map((parent): RouteVerdict => {
     const conditions = (status?.parents ?? [])
-      .filter(({ parentRef }) => keyOf(parentRef) === keyOf(parent))
+      .filter(({ parentRef }) => isSame(parentRef, parent))
       .flatMap((each) => each.conditions ?? [])
       .filter(({ observedGeneration = metadata.generation }) => observedGeneration === metadata.generation)
     const rejection = find(conditions, 'Accepted', 'False') ?? find(conditions, 'ResolvedRefs', 'False')
