@@ -65,7 +65,7 @@ export class KeptRecords<View extends Shown> {
   offer(keyBytes: Buffer | null, valueBytes: Buffer | null, viewOf: () => View): void {
     const { search, decoder } = this.#options
     const isMatch = search === undefined || keyBytes?.includes(search) === true || valueBytes?.includes(search) === true
-    const key = decoder && framed(keyBytes)
+    const key = decoder && framed(keyBytes, 'key')
     const value = decoder && framed(valueBytes)
     const framedCount = Number(key !== undefined) + Number(value !== undefined)
     if (!isMatch && (framedCount === 0 || decoder?.skipsSearch(framedCount) === true)) return

@@ -98,7 +98,7 @@ export async function readRecords(
     const { replicas, notes } = chooseReplicas(sources, topicName, indexes)
     let records: readonly RecordView[] = []
     const deadlineMs = sources.clock.monotonicMs() + MAX_READ_MS
-    const decoder = wantsDecoding ? (await sources.decoder?.())?.forRequest(sources.access) : undefined
+    const decoder = wantsDecoding ? (await sources.decoder?.())?.forRequest(sources.access, topicName) : undefined
     for (const [index, replica] of replicas.entries()) {
       decoder?.shareTime(1 / (replicas.length - index))
       const reading = read(replica, replicas.length, decoder).catch((error: unknown) =>

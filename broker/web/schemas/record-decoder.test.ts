@@ -12,7 +12,7 @@ import type { ApiSources } from '../web-sources.ts'
 import { DecodeJobs, type Job } from './decode-jobs.ts'
 import type { DecoderChild } from './decoder-process.ts'
 import { RecordDecoder } from './record-decoder.ts'
-import { RegistryError, type Registry } from './registry-client.ts'
+import { RegistryError, SchemaNotFound, type Registry } from './registry-client.ts'
 import { framed } from './wire-format.ts'
 
 const AVRO_LONG = 1
@@ -35,11 +35,13 @@ describe('decoding records', () => {
   let decoder: RecordDecoder
 
   const registry: Registry = {
-    get: async (segments) => {
-      const path = segments.join('/')
+    get: async (segments, subject) => {
+      const inContext = `${segments.join('/')}?${subject ?? ''}`
+      const path = responses.has(inContext) ? inContext : segments.join('/')
       requests.push(path)
       await outage?.()
       if (!responses.has(path)) throw new RegistryError('Not found')
+      if (responses.get(path) === undefined) throw new SchemaNotFound()
       return responses.get(path)
     },
     close: () => undefined,
@@ -218,6 +220,45 @@ describe('decoding records', () => {
     ])
     const found = await decoder.forRequest(reader('pay')).search([framed(value) ?? assert.fail()], '1')
     assert.equal(found.size, 0)
+  })
+
+  describe('with contexts, which each have their own ids', () => {
+    const record = (field: string): string =>
+      JSON.stringify({ type: 'record', name: 'R', fields: [{ name: field, type: 'long' }] })
+    const reader: Pick<Access, 'sees'> = { sees: (_operation, _type, name) => name === 'orders' }
+    const jsonOf = async (topic: string, role: 'key' | 'value', access?: typeof reader): Promise<unknown> => {
+      const part = framed(frame(1, [2]), role) ?? assert.fail()
+      const result = (await decoder.forRequest(access, topic).decode([part], 100)).get(part)
+      return result && ('json' in result ? result.json : result.error)
+    }
+    beforeEach(() => {
+      const subject = ':.team:orders-value'
+      const references = [{ name: 'R', subject: 'shared', version: 1 }]
+      responses.set('schemas/ids/1', { schema: record('salary') })
+      responses.set('schemas/ids/1/versions', [{ subject: 'payroll-value' }])
+      responses.set('schemas/ids/1/versions?orders-value', [{ subject }])
+      for (const asked of [subject, 'orders-value'])
+        responses.set(`schemas/ids/1?${asked}`, { subject, schema: '"R"', references })
+      responses.set('subjects/shared/versions/1', { schema: record('bonus') })
+      responses.set('subjects/:.team:shared/versions/1', { schema: record('quantity') })
+    })
+
+    it("finds the schema and its references by the topic's subject", async () => {
+      assert.deepEqual(
+        [await jsonOf('payroll', 'value'), await jsonOf('orders', 'value'), await jsonOf('orders', 'key')],
+        ['{"salary":1}', '{"quantity":1}', '{"salary":1}'],
+      )
+    })
+
+    it('needs Read on the topic that follows the context', async () => {
+      assert.equal(await jsonOf('orders', 'value', reader), '{"quantity":1}')
+      assert.match(String(await jsonOf('orders', 'key', reader)), /needs an ACL/)
+    })
+
+    it('asks by id alone if a registry takes the subject for a filter', async () => {
+      responses.set('schemas/ids/1?other-value', undefined)
+      assert.equal(await jsonOf('other', 'value'), '{"salary":1}')
+    })
   })
 
   describe('in the records API', () => {

@@ -5,7 +5,7 @@ import type { Outcome, Wanted } from './decode-jobs.ts'
 import { DecoderProcess, OUT_OF_TIME, type DecoderDependencies } from './decoder-process.ts'
 import { RegistryClient, type Registry } from './registry-client.ts'
 import type { SchemaRegistrySettings } from './registry-settings.ts'
-import { lookupBudget, SchemaStore, type StoredSchema } from './schema-store.ts'
+import { contextOf, lookupBudget, SchemaStore, type StoredSchema } from './schema-store.ts'
 import type { Failure, SchemaFormat } from './schema.ts'
 import { MAX_PAYLOAD_BYTES, type Decoded, type Framed, type RequestDecoder } from './wire-format.ts'
 
@@ -30,7 +30,7 @@ export class RecordDecoder {
     this.#process = new DecoderProcess(dependencies)
   }
 
-  forRequest(access: Pick<Access, 'sees'> | undefined): RequestDecoder {
+  forRequest(access: Pick<Access, 'sees'> | undefined, topic?: string): RequestDecoder {
     const { clock, timers } = this.#dependencies
     const deadlineMs = clock.monotonicMs() + MAX_DECODE_MS
     let searchEndMs = deadlineMs
@@ -44,23 +44,26 @@ export class RecordDecoder {
      * The broker's login may read every schema. Without this check, a producer could write another team's schema id into
      * its own topic and read that schema's names. Whoever may alter the cluster could grant themselves any ACL.
      */
-    const schemaOf = async (id: number): Promise<StoredSchema | Failure> => {
+    const schemaOf = async ({ schemaId: id, role = 'value' }: Framed): Promise<StoredSchema | Failure> => {
       if (clock.monotonicMs() >= deadlineMs) return OUT_OF_TIME
+      let subject = topic && `${topic}-${role}`
       if (access !== undefined && !access.sees('Alter', 'Cluster')) {
-        const found = await this.#store.subjects(id, budget)
+        const found = await this.#store.subjects(id, subject, budget)
         if ('error' in found) return found
-        if (!found.subjects.some((subject) => access.sees('Read', 'Topic', topicOf(subject)))) return FORBIDDEN
+        // The schema is then read from the context of the subject that allows it.
+        subject = found.subjects.find((each) => access.sees('Read', 'Topic', topicOf(each)))
+        if (subject === undefined) return FORBIDDEN
       }
-      return this.#store.schema(id, budget)
+      return this.#store.schema(id, subject, budget)
     }
 
     const run = async (parts: readonly Framed[], wanted: Wanted): Promise<Map<Framed, Result>> => {
       const results = new Map<Framed, Result>(parts.map((part) => [part, TOO_LARGE]))
       const decodable = parts.filter(({ payload }) => payload !== undefined)
       // Frequent ids first: bytes that only look like an id must not use up the lookups.
-      const groups = [...Map.groupBy(decodable, ({ schemaId }) => schemaId)].sort(([, a], [, b]) => b.length - a.length)
-      for (const [id, group] of groups) {
-        const stored = await schemaOf(id)
+      const groups = [...Map.groupBy(decodable, ({ schemaId, role }) => `${schemaId} ${role ?? ''}`).values()]
+      for (const group of groups.sort((a, b) => b.length - a.length) as [Framed, ...Framed[]][]) {
+        const stored = await schemaOf(group[0])
         if ('error' in stored) {
           for (const part of group) results.set(part, stored)
           continue
@@ -109,6 +112,7 @@ export class RecordDecoder {
 }
 
 /** Subjects are named `TOPIC-key`, `TOPIC-value`, `TOPIC-RECORD` or `RECORD`. The last stands for a topic of that name. */
-function topicOf(subject: string): string {
+function topicOf(qualified: string): string {
+  const subject = qualified.slice(contextOf(qualified).length)
   return subject.includes('-') ? subject.slice(0, subject.lastIndexOf('-')) : subject
 }

@@ -18,9 +18,15 @@ export class RegistryError extends Error {
   }
 }
 
+export class SchemaNotFound extends RegistryError {
+  constructor() {
+    super('The schema registry does not have this schema or one that it refers to')
+  }
+}
+
 export interface Registry {
-  /** The JSON at the path of these segments. Errors: RegistryError. */
-  get(segments: readonly string[]): Promise<unknown>
+  /** The JSON at the path of these segments. `subject` tells the registry which context has an id. Errors: RegistryError. */
+  get(segments: readonly string[], subject?: string): Promise<unknown>
   close(): void
 }
 
@@ -37,11 +43,12 @@ export class RegistryClient implements Registry {
     this.#timers = timers
   }
 
-  async get(segments: readonly string[]): Promise<unknown> {
+  async get(segments: readonly string[], subject?: string): Promise<unknown> {
     const url = new URL(this.#settings.url)
     url.pathname = `${url.pathname.replace(/\/+$/, '')}/${segments.map(escapeSegment).join('/')}`
     // Records outlive the soft deletion of their subject.
     url.search = 'deleted=true'
+    if (subject !== undefined) url.searchParams.set('subject', subject)
     const { login, ca } = await this.#credentials()
     const late = new AbortController()
     const timer = this.#timers.schedule(TIMEOUT_MS, () => late.abort())
@@ -92,7 +99,7 @@ function escapeSegment(segment: string): string {
 
 function checkStatus(status: number): void {
   if (status === 200) return
-  if (status === 404) throw new RegistryError('The schema registry does not have this schema or one that it refers to')
+  if (status === 404) throw new SchemaNotFound()
   if (status === 401) throw new RegistryError("The schema registry refused the broker's login (HTTP 401)", true)
   const redirect = status >= 300 && status < 400 ? ', and redirects are not followed' : ''
   throw new RegistryError(

@@ -1,5 +1,6 @@
 /**
- * Schemas and their subjects by id, cached. Any binary data that starts with a zero looks like a schema id, so failures
+ * Schemas and their subjects by id, cached. An id is unique only within a context of the registry, so a lookup also names the
+ * subject that the schema is expected under. Any binary data that starts with a zero looks like a schema id, so failures
  * are cached too, and lookups are limited per request and per second.
  *
  * A request waits only briefly for the registry, and hardly at all after an outage. A lookup that it gives up on still
@@ -11,7 +12,7 @@ import type { Timers } from '../../../common/timers.ts'
 import { TokenBucket } from '../../../common/token-bucket.ts'
 import { within } from '../../../common/within.ts'
 import { ExpiringCache } from './expiring-cache.ts'
-import { MAX_RESPONSE_BYTES, RegistryError, type Registry } from './registry-client.ts'
+import { MAX_RESPONSE_BYTES, RegistryError, SchemaNotFound, type Registry } from './registry-client.ts'
 import type { Failure, Schema, SchemaFormat } from './schema.ts'
 
 export interface StoredSchema {
@@ -69,14 +70,16 @@ export class SchemaStore {
     this.#cache = new ExpiringCache(clock, MAX_CACHED_LENGTH)
   }
 
-  schema(id: number, budget: LookupBudget): Promise<StoredSchema | Failure> {
-    return this.#lookUp(`schema ${id}`, FOUND_MS, budget, () => fetchSchema(this.#registry, id))
+  schema(id: number, subject: string | undefined, budget: LookupBudget): Promise<StoredSchema | Failure> {
+    return this.#lookUp(`schema ${id} ${subject ?? ''}`, FOUND_MS, budget, () =>
+      fetchSchema(this.#registry, id, subject),
+    )
   }
 
   /** Kept as briefly as a failure, as an id gains subjects. */
-  subjects(id: number, budget: LookupBudget): Promise<Subjects | Failure> {
-    return this.#lookUp(`subjects ${id}`, FAILURE_MS, budget, async () => {
-      const versions = await this.#registry.get(['schemas', 'ids', String(id), 'versions'])
+  subjects(id: number, subject: string | undefined, budget: LookupBudget): Promise<Subjects | Failure> {
+    return this.#lookUp(`subjects ${id} ${subject ?? ''}`, FAILURE_MS, budget, async () => {
+      const versions = await getById(this.#registry, [String(id), 'versions'], subject)
       const subjects = [...new Set(listOf(versions).map((version) => stringOf(version, 'subject')))]
       return { subjects, length: subjects.join().length }
     })
@@ -112,7 +115,7 @@ export class SchemaStore {
     try {
       const value = await fetch()
       this.#outage = undefined
-      this.#cache.set(key, value, lifetimeMs, ENTRY_OVERHEAD + value.length)
+      this.#cache.set(key, value, lifetimeMs, ENTRY_OVERHEAD + key.length + value.length)
       return value
     } catch (error) {
       if (!(error instanceof RegistryError)) throw error
@@ -125,8 +128,23 @@ export class SchemaStore {
   }
 }
 
-async function fetchSchema(registry: Registry, id: number): Promise<StoredSchema> {
-  const response = await registry.get(['schemas', 'ids', String(id)])
+/** The `:.CONTEXT:` that a subject starts with; empty in the default context. */
+export function contextOf(subject: unknown): string {
+  return (typeof subject === 'string' ? /^:\.[^:]*:/.exec(subject)?.[0] : undefined) ?? ''
+}
+
+/** Some registries take the subject for a filter, and a schema need not be registered under the expected one. */
+async function getById(registry: Registry, path: readonly string[], subject: string | undefined): Promise<unknown> {
+  try {
+    return await registry.get(['schemas', 'ids', ...path], subject)
+  } catch (error) {
+    if (!(error instanceof SchemaNotFound) || subject === undefined || contextOf(subject) !== '') throw error
+    return await registry.get(['schemas', 'ids', ...path])
+  }
+}
+
+async function fetchSchema(registry: Registry, id: number, subject: string | undefined): Promise<StoredSchema> {
+  const response = await getById(registry, [String(id)], subject)
   const text = stringOf(response, 'schema')
   const format = FORMATS.get(fieldOf(response, 'schemaType') ?? 'AVRO')
   if (format === undefined) throw new RegistryError('The schema is not Avro, Protobuf or JSON Schema')
@@ -135,7 +153,7 @@ async function fetchSchema(registry: Registry, id: number): Promise<StoredSchema
   const references: Schema['references'][number][] = []
   const seen = new Set<string>()
   let length = text.length
-  const follow = async (referrer: unknown, depth: number): Promise<void> => {
+  const follow = async (referrer: unknown, context: string, depth: number): Promise<void> => {
     for (const reference of listOf(fieldOf(referrer, 'references') ?? [])) {
       const name = stringOf(reference, 'name')
       const version = fieldOf(reference, 'version')
@@ -145,17 +163,19 @@ async function fetchSchema(registry: Registry, id: number): Promise<StoredSchema
           `The schema has more than ${MAX_REFERENCES} references, or more than ${MAX_REFERENCE_DEPTH} levels of them`,
         )
       if (!Number.isSafeInteger(version)) throw unexpected()
-      const path = ['subjects', stringOf(reference, 'subject'), 'versions', version === -1 ? 'latest' : String(version)]
+      const named = stringOf(reference, 'subject')
+      const qualified = contextOf(named) === '' ? context + named : named
+      const path = ['subjects', qualified, 'versions', version === -1 ? 'latest' : String(version)]
       const referred = await registry.get(path)
       const entry = { name, text: stringOf(referred, 'schema') }
       length += name.length + entry.text.length
       if (length > MAX_RESPONSE_BYTES)
         throw new RegistryError(`The schema and its references have more than ${MAX_RESPONSE_BYTES} characters`)
-      await follow(referred, depth + 1)
+      await follow(referred, contextOf(qualified), depth + 1)
       references.push(entry)
     }
   }
-  await follow(response, 1)
+  await follow(response, contextOf(fieldOf(response, 'subject') ?? subject), 1)
   const schema = { format, text, references }
   return { schema, key: hash('sha256', JSON.stringify(schema)), length }
 }

@@ -6,6 +6,8 @@ export const MAX_PAYLOAD_BYTES = 2 * 1024 * 1024
 
 export interface Framed {
   readonly schemaId: number
+  /** Default: value. */
+  readonly role?: 'key' | 'value'
   /** Undefined if it is too large to decode. */
   readonly payload: Buffer | undefined
 }
@@ -30,10 +32,10 @@ export interface RequestDecoder {
 }
 
 /** Undefined for other bytes. The payload is a copy, as the memory that records lie in is used again. */
-export function framed(bytes: Buffer | null): Framed | undefined {
+export function framed(bytes: Buffer | null, role: 'key' | 'value' = 'value'): Framed | undefined {
   if (bytes === null || bytes.length < HEADER_BYTES || bytes[0] !== 0) return undefined
   const schemaId = bytes.readInt32BE(1)
   if (schemaId <= 0) return undefined
   const payload = bytes.subarray(HEADER_BYTES)
-  return { schemaId, payload: payload.length > MAX_PAYLOAD_BYTES ? undefined : Buffer.from(payload) }
+  return { schemaId, role, payload: payload.length > MAX_PAYLOAD_BYTES ? undefined : Buffer.from(payload) }
 }
