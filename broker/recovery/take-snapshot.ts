@@ -13,6 +13,7 @@ import {
   type TopicManifest,
 } from '../../crds/types/volume-contents.ts'
 import type { MetadataCache, TopicImage } from '../metadata/metadata-cache.ts'
+import { fitManifests } from './fit-manifests.ts'
 
 const RETENTION_CONFIGS = ['cleanup.policy', 'retention.ms', 'retention.bytes']
 /** A recovery must not run a command a second time. */
@@ -69,7 +70,7 @@ export function takeSnapshot(sources: SnapshotSources): MetadataSnapshot {
     ...(ownership && { ownership }),
     quotas: [...metadata.clientQuotas()].map(({ spec }) => spec),
     groupConfigs: metadata.configuredGroups().map((groupId) => ({ groupId, config: metadata.groupConfig(groupId) })),
-    topics: [...topics.values()].filter(({ topicId }) => !deleted.has(topicId)),
+    topics: fitManifests([...topics.values()].filter(({ topicId }) => !deleted.has(topicId))),
     deletedTopicIds: [...deleted].slice(-MAX_DELETED_TOPIC_IDS),
     sliceNames: [...new Set([...(previous?.sliceNames ?? []), ...sliceNames])],
   }

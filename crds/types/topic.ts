@@ -64,6 +64,10 @@ export const DEFAULT_REPLICAS = 3
 
 /** Holds a deleted Topic until the operator has removed its entries and recorded the deletion. */
 export const TOPIC_FINALIZER = 'ottla.dev/topic-data'
+
+/** On a recovered Topic whose configs no volume had. It gets {@link KEEP_ALL_RECORDS}. */
+export const CONFIG_LOST_LABEL = 'ottla.dev/config-lost'
+export const KEEP_ALL_RECORDS = { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'retention.bytes': '-1' }
 export const INTERNAL_LABEL = 'ottla.dev/internal'
 /** On a Topic created through `auto.create.topics.enable`, which a declared Topic may take over. */
 export const AUTO_CREATED_LABEL = 'ottla.dev/auto-created'

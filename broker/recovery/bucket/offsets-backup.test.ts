@@ -1,24 +1,27 @@
 import assert from 'node:assert/strict'
+import { silentLogger } from '../../../common/logger.ts'
 import { GroupShard } from '../../coordinator/group/group-shard.ts'
 import { GroupHarness } from '../../coordinator/group/testing/group-harness.ts'
 import { MemoryObjectStore } from '../../storage/remote/testing/memory-object-store.ts'
 import { restoredOffsets, saveOffsets } from './offsets-backup.ts'
 
 describe('the backup of group offsets', () => {
-  it("restores a Mirror's commits as its own, and no others", async () => {
+  /** Returns, by group, whether its restored commit is a Mirror's. */
+  async function restoredAfter(commits: readonly (readonly [group: string, partition: number])[]): Promise<object> {
     const harness = new GroupHarness(() => undefined)
     const shard = new GroupShard(harness.context)
     const topicId = harness.topics.put('t', 1)
-    for (const group of ['copied', 'local']) {
+    for (const [group, partition] of commits) {
       const fields = { offset: 5, leaderEpoch: -1, metadata: '', commitTimestamp: 0, expireTimestamp: -1, topicId }
       const value = { ...fields, isMirrored: group === 'copied' }
-      shard.replay({ type: 'OffsetCommit', key: { group, topic: 't', partition: 0 }, value }, 0)
+      shard.replay({ type: 'OffsetCommit', key: { group, topic: 't', partition }, value }, 0)
     }
     const bucket = new MemoryObjectStore()
     const contextOf = (uid: string) =>
       ({
         ...{ bucket, clusterId: 'c', clock: harness.context.clock, state: { metadata: { uid }, spec: {} } },
         metadata: { partition: () => ({ topicId, leaderEpoch: 1 }) },
+        logger: silentLogger,
         checkWritable: () => Promise.resolve(),
       }) as never
     const replica = { topicId, partition: 0, leaderEpoch: 0, log: { nextOffset: 2 } } as never
@@ -29,6 +32,22 @@ describe('the backup of group offsets', () => {
     const tags = records.flatMap(({ type, key, value }) =>
       type === 'OffsetCommit' ? [[key.group, value?.isMirrored]] : [],
     )
-    assert.deepEqual(Object.fromEntries(tags), { copied: true, local: false })
+    return Object.fromEntries(tags) as object
+  }
+
+  it("restores a Mirror's commits as its own, and no others", async () => {
+    assert.deepEqual(
+      await restoredAfter([
+        ['copied', 0],
+        ['local', 0],
+      ]),
+      { copied: true, local: false },
+    )
+  })
+
+  it('saves the other groups if one is too large', async () => {
+    const group = '\u0001'.repeat(32_000)
+    const large = Array.from({ length: 400 }, (_, partition) => [group, partition] as const)
+    assert.deepEqual(await restoredAfter([...large, ['local', 0]]), { local: false })
   })
 })

@@ -1,6 +1,8 @@
 /** Saves the committed offsets of each partition of `__consumer_offsets` to the bucket, and restores them (docs/design/recovery.md, V19 and V20). */
 import { sleep } from '../../../common/timers.ts'
 import { forEachConcurrently } from '../../../common/for-each-concurrently.ts'
+import { jsonBytes, largestOver } from '../../../common/largest-over.ts'
+import type { Logger } from '../../../common/logger.ts'
 import { ownershipOf } from '../../../crds/types/cluster-state.ts'
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
 import type { GroupShard } from '../../coordinator/group/group-shard.ts'
@@ -37,10 +39,12 @@ interface SavedPartitionOffsets {
 const EPOCH_END = { ...offsetForLeaderEpochApi, apiVersion: 4 } as const
 const CONCURRENT_QUERIES = 8
 const QUERY_RETRY_MS = 500
+/** Of one object's commits. The rest of its limit is for the partitions that they belong to. */
+const MAX_COMMITS_BYTES = 48 * 1024 * 1024
 
 /** Returns false if the shard cannot be read now, or another broker wrote first. Errors: ObjectStoreError. */
 export async function saveOffsets(
-  context: BackupContext,
+  context: BackupContext & { readonly logger: Logger },
   groups: GroupCoordinator,
   replica: Partition,
 ): Promise<boolean> {
@@ -63,7 +67,35 @@ export async function saveOffsets(
     saved?.ownerId !== next.ownerId || (next.leaderEpoch - saved.leaderEpoch || next.endOffset - saved.endOffset) > 0
   if (!isNewer) return true
   await context.checkWritable()
-  return await trySwap(bucket, key, next, version)
+  return await trySwap(
+    bucket,
+    key,
+    { ...next, partitions: withoutLargestGroups(next.partitions, context.logger) },
+    version,
+  )
+}
+
+/** A client chooses its group id and commit metadata, and must not keep the offsets of other groups from being saved. */
+function withoutLargestGroups(
+  partitions: readonly SavedPartitionOffsets[],
+  logger: Logger,
+): readonly SavedPartitionOffsets[] {
+  const commits = partitions.flatMap(({ groups, shareGroups = [] }) => [...groups, ...shareGroups])
+  const byGroup = Map.groupBy(commits, ([groupId]) => groupId)
+  const sizeOf = (groupId: string): number =>
+    byGroup.get(groupId)?.reduce((sum, each) => sum + jsonBytes(each) + 1, 0) ?? 0
+  const largest = largestOver([...byGroup.keys()], sizeOf, MAX_COMMITS_BYTES)
+  if (largest.size === 0) return partitions
+  logger.warn(
+    { groupCount: largest.size, largestGroup: [...largest][0]?.slice(0, 200) },
+    'the offsets of the largest groups are not backed up to the bucket; shorten their group ids or commit metadata',
+  )
+  const fits = ([groupId]: readonly [string, ...unknown[]]): boolean => !largest.has(groupId)
+  return partitions.map((each) => ({
+    ...each,
+    groups: each.groups.filter(fits),
+    shareGroups: each.shareGroups?.filter(fits) ?? [],
+  }))
 }
 
 function offsetsOf({ metadata }: BackupContext, { offsets: { offsets }, share }: GroupShard): SavedPartitionOffsets[] {

@@ -1,12 +1,15 @@
 /** The Topic to create for a recovered topic that has none. It never deletes records that were kept before (docs/design/recovery.md, V12). Pure. */
 import type { BrokerConfig } from '../../../config/resolve.ts'
-import { INTERNAL_LABEL, isInternalTopic, topicObjectName } from '../../../crds/types/topic.ts'
+import {
+  CONFIG_LOST_LABEL,
+  INTERNAL_LABEL,
+  isInternalTopic,
+  KEEP_ALL_RECORDS,
+  topicObjectName,
+} from '../../../crds/types/topic.ts'
 import type { TopicManifest } from '../../../crds/types/volume-contents.ts'
 import { partitionCountOf, type TopicEvidence } from './topic-evidence.ts'
 import { internalTopicConfig } from '../../../crds/rules/internal-topic-config.ts'
-
-/** On a Topic whose configs no volume had. */
-export const CONFIG_LOST_LABEL = 'ottla.dev/config-lost'
 
 export interface TopicDefaults {
   readonly namespace: string
@@ -39,9 +42,7 @@ function inferredTopic(topic: TopicEvidence, { namespace, config }: TopicDefault
       partitions: partitionCountOf(topic),
       // The median: a move adds copies of some partitions, and a lost volume takes some away.
       replicas: counts.sort((a, b) => a - b)[counts.length >> 1] ?? 1,
-      config: isInternal
-        ? internalTopicConfig(topic.name, config)
-        : { 'cleanup.policy': 'delete', 'retention.ms': '-1', 'retention.bytes': '-1' },
+      config: isInternal ? internalTopicConfig(topic.name, config) : KEEP_ALL_RECORDS,
     },
   }
 }
