@@ -234,6 +234,16 @@ describe('watching objects of the Kubernetes API', () => {
     assert.deepEqual(told, ["the API server can't be reached", 'the API server answers again'])
   })
 
+  it('retries a forbidden list within seconds, as access may be granted at any time', async () => {
+    const delaysMs: number[] = []
+    const debug = ({ delayMs }: { delayMs?: number }): unknown => delayMs !== undefined && delaysMs.push(delayMs)
+    await start({ logger: { ...silentLogger, debug }, random: { next: () => 0, bytes: (size) => Buffer.alloc(size) } })
+    refuse = (response) => answerJson(response, 403, {})
+    streams[0]?.end()
+    await until(() => delaysMs.length > 10)
+    assert.equal(Math.max(...delaysMs), 3000)
+  })
+
   it('tells nothing once it is closed', async () => {
     await start()
     watch.close()

@@ -153,14 +153,16 @@ class ObjectWatch<T extends ApiObject> implements Watch {
     if (status === FORGOTTEN) this.#isListDue = true
     this.#isCacheBehind = status === CACHE_LAGS
     this.#failures++
-    logger.debug({ err: failure, kind, failures: this.#failures }, 'a watch has ended')
     // Watches end at any time; what matters is whether they go on.
     if (this.#failures === 3 && !this.#isInterrupted) {
       this.#isInterrupted = true
       logger.warn({ err: failure, kind }, 'a watch is interrupted')
     }
-    const maxMs = isCritical ? MAX_CRITICAL_BACK_OFF_MS : MAX_BACK_OFF_MS
-    return backoffMs(this.#failures - 1, FIRST_BACK_OFF_MS, maxMs)
+    // Access to a granted namespace can come at any time, and its Users cannot log in until the watch works.
+    const maxMs = isCritical || status === 403 ? MAX_CRITICAL_BACK_OFF_MS : MAX_BACK_OFF_MS
+    const delayMs = backoffMs(this.#failures - 1, FIRST_BACK_OFF_MS, maxMs)
+    logger.debug({ err: failure, kind, failures: this.#failures, delayMs }, 'a watch has ended')
+    return delayMs
   }
 
   async #list(): Promise<void> {

@@ -92,6 +92,9 @@ const PRUNED_TYPES: readonly ApiKind<LiveObject>[] = [
   { apiVersion: 'networking.k8s.io/v1', kind: 'NetworkPolicy', plural: 'networkpolicies' },
 ]
 
+/** How long a recovery waits for access to the granted namespaces: Helm brings it back after the Cluster is restored. */
+const MAX_ACCESS_WAIT_MS = 60_000
+
 export class ClusterController {
   readonly #options: ClusterControllerOptions
   readonly #size: BrokerSize
@@ -103,6 +106,8 @@ export class ClusterController {
   #incidents: readonly Incident[] = []
   #collocatedPartitions: number | undefined
   #clientAccess: ClientAccess | undefined
+  /** While brokers cannot be given access to a granted namespace. */
+  #grantRefusedSinceMs: number | undefined
 
   constructor(options: ClusterControllerOptions) {
     this.#options = options
@@ -182,8 +187,9 @@ export class ClusterController {
     if (isRefused) await this.#renewCertificates(view, state)
     const isWaiting =
       steps.roll?.type !== 'done' || (steps.size !== undefined && steps.size.drainFrom < steps.size.brokers)
-    // No watch reports that a route was accepted.
-    return isWaiting || (steps.routes?.problems.length ?? 0) > 0 ? 'waiting' : 'done'
+    // No watch reports that a route was accepted, or that a namespace is available again.
+    const isPolling = (steps.routes?.problems.length ?? 0) > 0 || this.#grantRefusedSinceMs !== undefined
+    return isWaiting || isPolling ? 'waiting' : 'done'
   }
 
   async #reportIncidents(view: ClusterView): Promise<readonly Incident[]> {
@@ -216,7 +222,7 @@ export class ClusterController {
     try {
       const secrets = await this.#secure(view, state, stage, size)
       if (secrets !== undefined && 'reason' in secrets) return this.#refused(cluster, secrets)
-      const { isSettled, problem: hindrance } = await this.#apply(view, size)
+      const { isSettled, problem: hindrance } = await this.#apply(view, size, recovering !== undefined)
       // New pods are made from what the StatefulSet's controller has seen: a change of it comes first.
       const roll = isSettled ? await this.#roll(view) : undefined
       if (recovering === undefined) await this.#size.removeGone(view, size)
@@ -278,9 +284,10 @@ export class ClusterController {
   async #apply(
     view: ClusterView,
     { brokers }: ClusterSize,
+    isRecovering: boolean,
   ): Promise<{ isSettled: boolean; problem: ClusterProblem | undefined }> {
     const { cluster, statefulSet, pods } = view
-    const { api, events, defaultImage, namespaces } = this.#options
+    const { api, events, clock, defaultImage, namespaces } = this.#options
     const owners = [...pods.values()].map(({ metadata: { name, uid } }) => ({
       apiVersion: 'v1',
       kind: 'Pod',
@@ -297,10 +304,19 @@ export class ClusterController {
     const isOfPods = ({ kind }: KubernetesObject): boolean => kind === 'StatefulSet'
     // Kubernetes refuses a binding to a Role that does not exist yet.
     const isBinding = ({ kind }: KubernetesObject): boolean => kind === 'RoleBinding'
+    const refusals = new Map<string, Error>()
     for (const objects of [wanted.filter((each) => !isOfPods(each) && !isBinding(each)), wanted.filter(isBinding)])
-      await Promise.all(objects.map((each) => this.#applyBesidePods(cluster, each)))
+      await Promise.all(objects.map((each) => this.#applyBesidePods(cluster, each, refusals)))
+    this.#grantRefusedSinceMs = refusals.size === 0 ? undefined : (this.#grantRefusedSinceMs ?? clock.monotonicMs())
     await Promise.all(PRUNED_TYPES.map((type) => removeOthers(api, cluster, type, cluster.metadata.namespace, wanted)))
     await removeGrants(api, cluster, namespaces)
+    const [forbidden] = [...refusals].find(([, error]) => error instanceof ApiError && error.status === 403) ?? []
+    const mayWait = clock.monotonicMs() - (this.#grantRefusedSinceMs ?? 0) < MAX_ACCESS_WAIT_MS
+    // The recovery could not recreate the Topics of that namespace, and brokers would refuse its Users.
+    if (isRecovering && statefulSet === undefined && forbidden !== undefined && mayWait) {
+      const message = `waiting up to ${MAX_ACCESS_WAIT_MS / 1000} s for the operator's access to the namespace ${forbidden}. If it was recreated, run helm upgrade`
+      return { isSettled: false, problem: { reason: 'Recovering', message } }
+    }
     // Last: what is refused before leaves the StatefulSet where it is.
     const isInTheWay = await makeWay(api, feasible, statefulSet, image, brokers)
     let isSettled = !isInTheWay
@@ -312,7 +328,7 @@ export class ClusterController {
   }
 
   /** A namespace that is granted, and is missing, being deleted, or takes no such object, holds up nothing but its own Topics. */
-  async #applyBesidePods(cluster: Cluster, object: KubernetesObject): Promise<void> {
+  async #applyBesidePods(cluster: Cluster, object: KubernetesObject, refusals: Map<string, Error>): Promise<void> {
     const { api } = this.#options
     const { namespace } = object.metadata
     try {
@@ -324,6 +340,7 @@ export class ClusterController {
         (error instanceof ApiError && (error.status === 403 || error.status === 404) && error.reason !== 'NotFound')
       if (namespace === cluster.metadata.namespace || !isOfNamespace) throw error
       const message = `brokers can't be allowed to read the Topics of the namespace ${namespace}: ${error.message}. Fix that, or remove the namespace from spec.topicNamespaces`
+      refusals.set(namespace, error)
       this.#warnings.add({ reason: 'NamespaceUnavailable', message })
     }
   }
