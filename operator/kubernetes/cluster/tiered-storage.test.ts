@@ -38,6 +38,16 @@ describe('a Cluster with tiered storage', () => {
     assert.deepEqual([await report({}), await isInUse()], ['Connecting', true])
   })
 
+  it('stays ready while a new broker is pending', async () => {
+    await world.store.patch('ClusterState', ref('ottla'), [
+      { op: 'add', path: '/spec/features', value: SUPPORTED_FEATURES },
+    ])
+    world.unschedulable.add(3)
+    await world.change({ brokers: 4 })
+    await world.rounds(3)
+    assert.equal(await report({ hasWritten: true }), 'BucketReady')
+  })
+
   it('names a missing Secret or key, and stays ready', async () => {
     const denied = { problem: { reason: 'AccessDenied', message: 'denied' } }
     assert.equal(await report(denied), 'SecretMissing')

@@ -25,7 +25,9 @@ export async function tieredStorageReady(
 ): Promise<Finding | undefined> {
   const { cluster } = view
   if (cluster.spec.tieredStorage === undefined) return undefined
+  // A broker that has never started says nothing about the bucket.
   const reports = [...view.brokers]
+    .filter(([, { status }]) => status?.incarnation !== undefined)
     .sort(([a], [b]) => a - b)
     .map(([id, { status }]) => ({
       pod: podName(cluster, id),
