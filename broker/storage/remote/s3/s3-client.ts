@@ -9,6 +9,7 @@ import { S3Client } from '@aws-sdk/client-s3'
 import { asError } from '../../../../common/as-error.ts'
 import { readLimited } from '../../../../common/read-limited.ts'
 import { ObjectStoreError, type ObjectStoreErrorReason } from '../object-store.ts'
+import { credentialFailure } from './s3-failure.ts'
 import type { S3Settings } from './s3-settings.ts'
 
 const REREAD_INTERVAL_MS = 1000
@@ -80,6 +81,14 @@ function createClient({ region, endpoint, forcePathStyle, caFile }: S3Settings, 
       httpsAgent: new HttpsAgent({ ...AGENT_OPTIONS, ...(ca && { secureContext: trusting(ca, caFile) }) }),
     },
   })
+  // Resolved first, and then cached, so that a refusal by STS is not taken for the object store's.
+  client.middlewareStack.add(
+    (next) => async (args) => {
+      await client.config.credentials().catch((error: unknown) => Promise.reject(credentialFailure(error)))
+      return await next(args)
+    },
+    { step: 'initialize' },
+  )
   client.middlewareStack.add(
     (next) => (args) => {
       const { headers } = args.request as { headers: Record<string, string> }

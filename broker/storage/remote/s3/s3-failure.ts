@@ -16,9 +16,11 @@ interface SdkError {
   readonly $metadata?: { readonly httpStatusCode?: number }
 }
 
-const THROTTLING_CODE = /^(SlowDown|Throttl|TooManyRequests|RequestLimitExceeded|RequestThrottled)/
+/** Words, with a few acronyms or numbers between them. A server may put a key there, which has no such form. */
+const ERROR_CODE = /^(?=.{2,64}$)(?=.*[a-z]{3})(?:[A-Z]{1,4}\.?)?(?:[A-Z][a-z]+\.?|[A-Z]{1,5}\d{0,3}(?=[A-Z][a-z]|$))+$/
+const THROTTLING_CODE = /^(KMS\.)?(SlowDown|Throttl|TooManyRequests|RequestLimitExceeded|RequestThrottled)/
 /** Those that come with status 400. The others have 401 or 403. */
-const CREDENTIAL_CODE = /Token|^Authorization|^InvalidAccessKeyId$|^IDPRejectedClaim/
+const CREDENTIAL_CODE = /Token|^Authorization|^InvalidAccessKeyId$|^KMS\./
 /** OpenSSL's verification errors, and Node's check of the host name. */
 const CERTIFICATE_CODE = /CERT|^UNABLE_TO_|^INVALID_(CA|PURPOSE)$|^HOSTNAME_MISMATCH$|^PATH_LENGTH_EXCEEDED$/
 
@@ -31,19 +33,55 @@ const ADVICE: Partial<Record<ObjectStoreErrorReason, string>> = {
 
 export function describeFailure(call: CallName, error: unknown): Failure {
   if (error instanceof ObjectStoreError) return { reason: error.reason, detail: error.message }
-  const { reason, detail } = classify(call, error ?? {})
-  return { reason, detail: ADVICE[reason] === undefined ? detail : `${detail}; ${ADVICE[reason]}` }
+  const { reason, detail, advice } = classify(call, error ?? {})
+  return { reason, detail: detail + advise(advice ?? ADVICE[reason]) }
 }
 
-function classify(call: CallName, { name, code, Code, $metadata }: SdkError): Failure {
+/** For a failure of the SDK's credential chain. The object store has not been asked. */
+export function credentialFailure(error: unknown): ObjectStoreError {
+  const { name, code, Code, $metadata } = (error ?? {}) as SdkError
   if (name === 'CredentialsProviderError' || name === 'TokenProviderError')
-    return { reason: 'AccessDenied', detail: "the AWS SDK's credential chain found no credentials" }
+    return new ObjectStoreError(
+      'AccessDenied',
+      `the AWS SDK's credential chain found no credentials${advise(ADVICE.AccessDenied)}`,
+    )
+  const provider = 'the credential provider, such as STS,'
+  const status = $metadata?.httpStatusCode
+  if (status === undefined || status < 300)
+    return new ObjectStoreError('Unavailable', `the request to ${provider} failed with ${causeOf(code ?? name)}`)
+  const quoted = codeOf(Code ?? name)
+  const detail = `${provider} returned ${status} ${quoted}`.trim()
+  if (status === 429 || THROTTLING_CODE.test(quoted)) return new ObjectStoreError('Throttled', detail)
+  if (status >= 500) return new ObjectStoreError('Unavailable', detail)
+  return new ObjectStoreError('AccessDenied', `${detail}; check the role and its trust policy`)
+}
+
+const advise = (advice: string | undefined): string => (advice === undefined ? '' : `; ${advice}`)
+const codeOf = (code = ''): string => (ERROR_CODE.test(code) ? code : '')
+const causeOf = (cause = ''): string => /^\w{1,64}$/.exec(cause)?.[0] ?? 'an unknown error'
+
+function adviceOn(status: number, code: string, reason: ObjectStoreErrorReason): string | undefined {
+  if (reason === 'AccessDenied' && code.startsWith('KMS.')) return "check the bucket's KMS key"
+  const isRefusal =
+    reason === 'Unavailable' && status >= 400 && status < 500 && status !== 408 && code !== 'RequestTimeout'
+  return isRefusal ? "it refused the request: see the store's documentation and log" : undefined
+}
+
+function classify(
+  call: CallName,
+  { name, code, Code, $metadata }: SdkError,
+): Failure & { readonly advice?: string | undefined } {
   const status = $metadata?.httpStatusCode
   if (status !== undefined && status >= 300) {
-    const s3Code = /^[A-Z][a-z][A-Za-z.]{1,62}$/.exec(Code ?? '')?.[0] ?? ''
-    return { reason: reasonOf(call, status, s3Code), detail: `the object store returned ${status} ${s3Code}`.trim() }
+    const s3Code = codeOf(Code)
+    const reason = reasonOf(call, status, s3Code)
+    return {
+      reason,
+      detail: `the object store returned ${status} ${s3Code}`.trim(),
+      advice: adviceOn(status, s3Code, reason),
+    }
   }
-  const cause = /^\w{1,64}$/.exec(code ?? name ?? '')?.[0] ?? 'an unknown error'
+  const cause = causeOf(code ?? name)
   if (code === 'ERR_INVALID_CHAR')
     return { reason: 'AccessDenied', detail: 'the credentials have an invalid character' }
   if (CERTIFICATE_CODE.test(cause))

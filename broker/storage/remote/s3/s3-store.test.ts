@@ -130,6 +130,8 @@ describe('S3Store', () => {
     ['read', 429, '', 'Throttled'],
     ['swap', 500, 'InternalError', 'Unavailable'],
     ['upload', 400, 'BadDigest', 'Unavailable'],
+    ['upload', 400, 'KMS.DisabledException', 'AccessDenied'],
+    ['upload', 400, 'KMS.ThrottlingException', 'Throttled'],
   ]
   for (const [call, status, code, reason] of refusals) {
     it(`${call}: ${status} ${code} is ${reason}, without a retry`, async () => {
@@ -137,6 +139,47 @@ describe('S3Store', () => {
       assert.deepEqual([await reasonOf(calls[call]()), requests.length], [reason, 1])
     })
   }
+
+  it("quotes the store's code, and does not call a refusal an outage", async () => {
+    for (const code of [
+      'XAmzContentSHA256Mismatch',
+      'XMinioStorageFull',
+      'KMS.NotFoundException',
+      'MalformedPOSTRequest',
+    ]) {
+      respond = refusal(400, code)
+      await assert.rejects(calls.upload(), { message: new RegExp(`returned 400 ${code}; `) })
+    }
+    respond = refusal(400, 'wJalrXUtnFEMI7K7MDENGbPxRfiCYzEXAMPLEKEY')
+    await assert.rejects(calls.upload(), { message: /returned 400; it refused the request/ })
+  })
+
+  it('names STS if that refuses the role', async () => {
+    const tokenFile = join(directory, 'token')
+    writeFileSync(tokenFile, 'dummy')
+    const role = {
+      AWS_ROLE_ARN: 'arn:aws:iam::1:role/r',
+      AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile,
+      AWS_ENDPOINT_URL_STS: endpoint,
+    }
+    Object.assign(process.env, role)
+    try {
+      respond = (response) =>
+        response.writeHead(400).end('<ErrorResponse><Error><Code>IDPRejectedClaim</Code></Error></ErrorResponse>')
+      const federated = new S3Store({ bucket: 'bucket', endpoint, forcePathStyle: true }, time)
+      cleanups.push(() => federated.close())
+      await assert.rejects(federated.get('key', 1), {
+        reason: 'AccessDenied',
+        message: /credential provider, such as STS, returned 400 IDPRejectedClaim; check the role/,
+      })
+      assert.deepEqual(
+        requests.map(({ line }) => line),
+        ['POST /'],
+      )
+    } finally {
+      for (const name of Object.keys(role)) Reflect.deleteProperty(process.env, name)
+    }
+  })
 
   it('does not believe a server that is not S3', async () => {
     for (const [status, reason] of [
