@@ -64,6 +64,7 @@ export function valuesSchema(clusterSpec: JsonSchema): JsonSchema {
         properties: { enabled: truth, name: clusterName, namespace: name, ...cluster.properties },
       },
       crds: fields({ upgrade: truth }),
+      hooks: fields({ resources: open, podAnnotations: texts, podLabels: texts }),
       apiPriority: fields({
         enabled: truth,
         concurrencyShares: count,

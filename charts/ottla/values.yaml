@@ -73,6 +73,14 @@ crds:
   # Updates the CRDs before an upgrade, which Helm does not do. With false, apply the chart's crds/ yourself.
   upgrade: true
 
+# The Jobs that run before an upgrade and an uninstall. They also take the operator's nodeSelector, tolerations and podSecurityContext.
+hooks:
+  # Overrides the requests of 50m and 192Mi, and the limit of 512Mi. A ResourceQuota may require limits.cpu.
+  resources: {}
+  # Turn sidecar injection off with these two: a Job does not finish while a sidecar runs.
+  podAnnotations: {}
+  podLabels: {}
+
 # Gives Leases and partition updates their own priority level, so that a busy API server does not get brokers fenced.
 apiPriority:
   enabled: true

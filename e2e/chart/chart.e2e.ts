@@ -118,6 +118,24 @@ describe('the chart', () => {
     }
   })
 
+  it('adapts its jobs to a quota and to sidecar injection', async () => {
+    const podsOf = async (...values: string[]): Promise<unknown[]> =>
+      (await render(...values)).filter(({ kind }) => kind === 'Job').map(({ spec }) => spec?.template)
+    const requests = { cpu: '50m', memory: '192Mi' }
+    const pod = {
+      metadata: { labels: { 'app.kubernetes.io/component': 'hook', inject: 'false' }, annotations: { mesh: 'off' } },
+      spec: { containers: [{ resources: { requests, limits: { cpu: '1', memory: '512Mi' } } }] },
+    }
+    const adapted = await podsOf(
+      'hooks.resources.limits.cpu="1"',
+      'hooks.podLabels={"inject":"false","app.kubernetes.io/component":"operator"}',
+      'hooks.podAnnotations={"mesh":"off"}',
+    )
+    assert.partialDeepStrictEqual(adapted, [pod, pod])
+    // As with --reuse-values from a release that had no such values.
+    assert.deepEqual(await podsOf('hooks=null'), await podsOf())
+  })
+
   it('brings monitoring where it is asked for', async () => {
     const count = (manifests: readonly Manifest[], kind: string): number =>
       manifests.filter((manifest) => manifest.kind === kind).length

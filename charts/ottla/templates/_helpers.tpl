@@ -104,6 +104,7 @@ helm.sh/hook-delete-policy: before-hook-creation,hook-succeeded
 
 {{- define "ottla.hookJob" }}
 {{- $root := .root }}
+{{- $hooks := $root.Values.hooks | default dict }}
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -119,6 +120,12 @@ spec:
       labels:
         app.kubernetes.io/name: ottla
         app.kubernetes.io/component: hook
+        {{- with omit ($hooks.podLabels | default dict) "app.kubernetes.io/name" "app.kubernetes.io/instance" "app.kubernetes.io/component" }}
+        {{- toYaml . | nindent 8 }}
+        {{- end }}
+      {{- with $hooks.podAnnotations }}
+      annotations: {{- toYaml . | nindent 8 }}
+      {{- end }}
     spec:
       restartPolicy: Never
       serviceAccountName: {{ .account }}
@@ -150,7 +157,8 @@ spec:
             - {{ . | quote }}
             {{- end }}
           {{- end }}
-          resources: { requests: { cpu: 50m, memory: 192Mi }, limits: { memory: 512Mi } }
+          {{- $resources := fromYaml "{ requests: { cpu: 50m, memory: 192Mi }, limits: { memory: 512Mi } }" }}
+          resources: {{- mergeOverwrite $resources ($hooks.resources | default dict) | toYaml | nindent 12 }}
           securityContext: {{- include "ottla.containerSecurity" $root | nindent 12 }}
       {{- if eq .event "pre-upgrade" }}
       volumes:

@@ -663,7 +663,12 @@ spec:
           args: [hook, pre-upgrade, /crds]
           volumeMounts:
             - { name: crds, mountPath: /crds }
-          resources: { requests: { cpu: 50m, memory: 192Mi }, limits: { memory: 512Mi } }
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 50m
+              memory: 192Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
@@ -712,7 +717,12 @@ spec:
             - pre-delete
             - ottla-system/ottla-operator
             - app.kubernetes.io/name=ottla,app.kubernetes.io/instance=ottla,app.kubernetes.io/component=operator
-          resources: { requests: { cpu: 50m, memory: 192Mi }, limits: { memory: 512Mi } }
+          resources:
+            limits:
+              memory: 512Mi
+            requests:
+              cpu: 50m
+              memory: 192Mi
           securityContext:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
