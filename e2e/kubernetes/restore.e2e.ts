@@ -250,6 +250,23 @@ describe('restoring a cluster with the production values', () => {
     assert.match(await kafka.kubectl(['get', 'namespace', 'shop', '--show-labels']), /kafka-client=true/)
   })
 
+  it('names the way out of a namespace that no operator is left to release, and runs no Helm until then', async () => {
+    await shell(`
+      kubectl scale deployment -n ottla-system --all --replicas=0
+      kubectl wait pods -n ottla-system -l app.kubernetes.io/component=operator --for=delete --timeout=60s
+      kubectl delete namespace ottla-system
+      kubectl delete namespace kafka shop --wait=false
+      kubectl delete pods --all -n kafka --grace-period=1`)
+    const refusal = await follow(BACKUP, 'Restore a backup').then(() => assert.fail('restored'), String)
+    await assert.rejects(shell('helm status ottla -n ottla-system'))
+    const releases = new Set(refusal.match(/kubectl get topics\.ottla\.dev .*/g))
+    assert.match([...releases].join(), /-n shop/)
+    await shell(`${[...releases].join(' || true\n')} || true
+      kubectl wait namespace/kafka namespace/shop --for=delete --timeout=120s`)
+    await follow(BACKUP, 'Restore a backup')
+    await verify()
+  })
+
   it('accepts kubectl apply afterwards', async () => {
     await shop.apply(orders({ 'retention.ms': '234567890' }))
     assert.equal(

@@ -218,11 +218,11 @@ describe('tiered storage on a secured cluster', () => {
     const login = (): Promise<string> =>
       world.objects.kubectl(['get', 'secret', 'admin-kafka-user', '-o', 'jsonpath={.data.client\\.properties}'])
     const loginBefore = await login()
-    const { status } = await untilReason('BucketReady')
+    await untilReason('BucketReady')
     await runCommands(world.kubernetes, cwd, 'ottla backup backup.json')
     await untilUploaded(0)
     await world.remove()
-    await runCommands(world.kubernetes, cwd, `ottla restore backup.json --from-bucket ${status?.clusterId ?? ''}`)
+    await runCommands(world.kubernetes, cwd, 'ottla restore backup.json --from-bucket saved')
     await world.install()
     await untilReason('BucketReady')
     await world.objects.until('user.ottla.dev', 'admin', isTrue('Ready'))
