@@ -22,7 +22,7 @@ describe('the socket server', () => {
     const time = new ManualTime()
     const serverOf = (...listeners: Listener[]): SocketServer =>
       cleanup.adopt(
-        new SocketServer({} as RequestProcessor, new MemoryBudget(1e6), time, time, silentLogger, {
+        new SocketServer({} as never, new MemoryBudget(1e6), time, time, silentLogger, {
           ...options,
           listeners,
         }),
