@@ -71,7 +71,7 @@ export const BROKER_CONFIGS = {
     importance: 'high',
     validator: atLeast(100),
     update: 'read-only',
-    documentation: 'How often a broker renews its lease, after it has shown that its disk takes writes.',
+    documentation: 'How often a broker renews its Lease. Each renewal needs a successful test write to its disk.',
   },
   'broker.rack': {
     type: 'string',
@@ -171,7 +171,7 @@ export const BROKER_CONFIGS = {
     validator: atLeast(0),
     update: 'cluster-wide',
     documentation:
-      'Bytes a second that the broker fetches for replicas that catch up and that follower.replication.throttled.replicas of their topic names.',
+      'The most bytes a second that a follower fetches for out-of-sync replicas listed in follower.replication.throttled.replicas.',
   },
   'group.consumer.assignors': {
     type: 'list',
@@ -179,7 +179,7 @@ export const BROKER_CONFIGS = {
     importance: 'medium',
     validator: listOf('uniform', 'range'),
     update: 'read-only',
-    documentation: 'The server-side assignors of consumer groups (KIP-848); members that name none get the first.',
+    documentation: 'The server-side assignors of consumer groups (KIP-848); the first is the default.',
   },
   'group.consumer.heartbeat.interval.ms': {
     type: 'int',
@@ -195,7 +195,7 @@ export const BROKER_CONFIGS = {
     importance: 'medium',
     validator: atLeast(1),
     update: 'read-only',
-    documentation: 'The upper bound of what may be set for one group.',
+    documentation: 'The upper bound of the group config consumer.heartbeat.interval.ms.',
   },
   'group.consumer.max.session.timeout.ms': {
     type: 'int',
@@ -203,7 +203,7 @@ export const BROKER_CONFIGS = {
     importance: 'medium',
     validator: atLeast(1),
     update: 'read-only',
-    documentation: 'The upper bound of what may be set for one group.',
+    documentation: 'The upper bound of the group config consumer.session.timeout.ms.',
   },
   'group.consumer.max.size': {
     type: 'int',
@@ -227,7 +227,7 @@ export const BROKER_CONFIGS = {
     importance: 'medium',
     validator: atLeast(1),
     update: 'read-only',
-    documentation: 'The lower bound of what may be set for one group.',
+    documentation: 'The lower bound of the group config consumer.heartbeat.interval.ms.',
   },
   'group.consumer.min.session.timeout.ms': {
     type: 'int',
@@ -235,7 +235,7 @@ export const BROKER_CONFIGS = {
     importance: 'medium',
     validator: atLeast(1),
     update: 'read-only',
-    documentation: 'The lower bound of what may be set for one group.',
+    documentation: 'The lower bound of the group config consumer.session.timeout.ms.',
   },
   'group.consumer.regex.refresh.interval.ms': {
     type: 'int',
@@ -301,7 +301,7 @@ export const BROKER_CONFIGS = {
     validator: atLeast(0),
     update: 'cluster-wide',
     documentation:
-      'Bytes a second that the broker sends, as leader, to replicas that catch up and that leader.replication.throttled.replicas of their topic names.',
+      'The most bytes a second that a leader sends to out-of-sync followers, for replicas listed in leader.replication.throttled.replicas.',
   },
   'log.cleaner.backoff.ms': {
     type: 'long',
@@ -309,7 +309,7 @@ export const BROKER_CONFIGS = {
     importance: 'medium',
     validator: atLeast(0),
     update: 'cluster-wide',
-    documentation: 'How long the log cleaner rests when no log is to be compacted.',
+    documentation: 'How long the log cleaner sleeps when no log needs compaction.',
   },
   'log.cleaner.dedupe.buffer.size': {
     type: 'long',
@@ -342,7 +342,7 @@ export const BROKER_CONFIGS = {
     validator: between(0.1, 1),
     update: 'cluster-wide',
     documentation:
-      'How full log.cleaner.dedupe.buffer.size may get. Fuller takes more keys in a pass, and longer for each.',
+      'How full log.cleaner.dedupe.buffer.size may get. A higher value fits more keys in a pass, but causes more hash collisions.',
   },
   'log.cleaner.io.buffer.size': {
     type: 'int',
@@ -409,7 +409,7 @@ export const BROKER_CONFIGS = {
     importance: 'high',
     validator: atLeast(0),
     update: 'read-only',
-    documentation: 'How often the recovery points are written; only what follows them is read again after a crash.',
+    documentation: 'How often recovery points are checkpointed. After a crash, log recovery starts from them.',
   },
   'log.flush.scheduler.interval.ms': {
     type: 'long',
@@ -683,7 +683,7 @@ export const BROKER_CONFIGS = {
     importance: 'medium',
     validator: atLeast(1),
     update: 'read-only',
-    documentation: 'The most requests of one connection that are worked on at once; more wait in the socket.',
+    documentation: 'The most requests of one connection that are processed at once; more wait in the socket.',
   },
   'ottla.controlled.shutdown.timeout.ms': {
     type: 'long',
@@ -700,7 +700,7 @@ export const BROKER_CONFIGS = {
     validator: atLeast(0),
     update: 'read-only',
     documentation:
-      'With less free space than this on the data volume, producers get a retriable error and followers stop copying; reads go on.',
+      'With less free space than this on the data volume, producers get a retriable error and followers stop fetching; consumers can still read.',
   },
   'ottla.journal.bytes': {
     type: 'long',
@@ -726,7 +726,7 @@ export const BROKER_CONFIGS = {
     validator: atLeast(0),
     update: 'cluster-wide',
     documentation:
-      'The most series that a scrape gets of one metric of consumer groups. With more committed offsets than this, lag is reported per topic and not per partition.',
+      'The most series that each consumer group metric exports. With more committed offsets than this, lag is reported per topic and not per partition.',
   },
   'ottla.partitions.max': {
     type: 'int',
@@ -802,7 +802,7 @@ export const BROKER_CONFIGS = {
     importance: 'medium',
     update: 'cluster-wide',
     documentation:
-      'Host names under which browsers may open the page of the web port, beside localhost, addresses and the name that it listens on; * allows all. Others are refused, so that no foreign site can pose as the page.',
+      'Host names at which browsers may open the web console, besides localhost, IP addresses and the name that it listens on; * allows all. Others are refused, to prevent DNS rebinding.',
   },
   'ottla.web.records.enable': {
     restrictiveValue: 'false',
@@ -810,8 +810,7 @@ export const BROKER_CONFIGS = {
     defaultValue: 'true',
     importance: 'high',
     update: 'cluster-wide',
-    documentation:
-      'Whether the page and the API of the web port show the contents of records to whoever reaches the port.',
+    documentation: 'Whether the web console and the HTTP API show the contents of records to whoever reaches the port.',
   },
   'producer.id.expiration.ms': {
     type: 'int',
@@ -903,7 +902,7 @@ export const BROKER_CONFIGS = {
     importance: 'high',
     validator: atLeast(0),
     update: 'read-only',
-    documentation: 'The least bytes for which a leader answers a follower before replica.fetch.wait.max.ms.',
+    documentation: 'The bytes that a follower fetch waits for, for up to replica.fetch.wait.max.ms.',
   },
   'replica.fetch.response.max.bytes': {
     type: 'int',
@@ -919,7 +918,7 @@ export const BROKER_CONFIGS = {
     importance: 'high',
     validator: atLeast(0),
     update: 'read-only',
-    documentation: 'How long a leader keeps the fetch of a follower while there is nothing new.',
+    documentation: 'The longest that a follower fetch waits on the leader for new records.',
   },
   'replica.lag.time.max.ms': {
     type: 'long',
@@ -936,7 +935,7 @@ export const BROKER_CONFIGS = {
     validator: oneOf('org.apache.kafka.common.replica.RackAwareReplicaSelector'),
     update: 'read-only',
     documentation:
-      'Set to org.apache.kafka.common.replica.RackAwareReplicaSelector, consumers that name their rack are sent to a replica there.',
+      'With org.apache.kafka.common.replica.RackAwareReplicaSelector, consumers that set client.rack fetch from a replica in that rack.',
   },
   'replica.socket.timeout.ms': {
     type: 'int',

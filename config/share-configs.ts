@@ -8,9 +8,9 @@ function fixedInt(defaultValue: number, range: readonly [min: number, max: numbe
 }
 
 const POSITIVE = [1, 2 ** 31 - 1] as const
-const LOWER = 'The lower bound of what may be set for one group.'
-const UPPER = 'The upper bound of what may be set for one group.'
-const DELIVERY_LIMIT = 'How often a share group delivers a record before it gives up.'
+const LOWER = 'The lower bound of the matching share.* group config.'
+const UPPER = 'The upper bound of the matching share.* group config.'
+const DELIVERY_LIMIT = 'The most delivery attempts for a record of a share group.'
 const HEARTBEAT_INTERVAL = 'How often the members of a share group are to send heartbeats.'
 const LOCK_DURATION = 'How long a member of a share group holds a record before it is delivered again.'
 const MAX_LOCKS = "How far a share group's deliveries in one partition may run ahead of its oldest unfinished record."

@@ -105,7 +105,7 @@ export const TOPIC_CONFIGS = {
     importance: 'medium',
     validator: atLeast(1),
     documentation:
-      'After how many records the log is fsynced. 1, the default, makes an append count only once it is on disk; a large value leaves the fsync to the operating system.',
+      'After how many records the log is fsynced. 1, the default, commits a record only once it is on disk; a large value leaves the fsync to the operating system.',
     synonyms: [{ name: 'log.flush.interval.messages' }],
   },
   'flush.ms': {
@@ -204,7 +204,7 @@ export const TOPIC_CONFIGS = {
     defaultValue: '0.5',
     importance: 'medium',
     validator: between(0, 1),
-    documentation: 'The share of not yet compacted bytes from which a log is compacted.',
+    documentation: 'The fraction of a log that must be uncompacted before the log cleaner compacts it.',
     synonyms: [{ name: 'log.cleaner.min.cleanable.ratio' }],
   },
   'min.compaction.lag.ms': {

@@ -86,8 +86,18 @@ function addReplicaMetrics(registry: Registry, { broker: { replicas, configs } }
     ({ isLeader, log }) => isLeader && log.hasLateTransaction(configs.current.get('transaction.max.timeout.ms')),
   )
   const changes = 'kafka_server_replicamanager_isr'
-  counter(registry, `${changes}shrinks_total`, 'Times that an ISR here became smaller', () => replicas.isrShrinks)
-  counter(registry, `${changes}expands_total`, 'Times that an ISR here became larger', () => replicas.isrExpands)
+  counter(
+    registry,
+    `${changes}shrinks_total`,
+    'ISR shrinks of partitions that this broker leads',
+    () => replicas.isrShrinks,
+  )
+  counter(
+    registry,
+    `${changes}expands_total`,
+    'ISR expansions of partitions that this broker leads',
+    () => replicas.isrExpands,
+  )
   counter(
     registry,
     'kafka_controller_controllerstats_uncleanleaderelections_total',
@@ -136,7 +146,7 @@ function addOrphanedDataMetrics(registry: Registry, { broker: { reclaimer, metad
   gauge(
     registry,
     'ottla_retained_partitions',
-    'Replicas of topics without a Topic',
+    'Replicas whose records were kept when their Topic was deleted',
     () => reclaimer.totals.retainedPartitions,
   )
   gauge(registry, 'ottla_retained_bytes', 'Size of the retained replicas', () => reclaimer.totals.retainedBytes)
@@ -186,7 +196,7 @@ function addCleanerMetrics(registry: Registry, { broker: { logs } }: MetricsSour
   cleaner('logcleanermanager_max_dirty_percent', 'Share of the dirtiest log not compacted yet', 'maxDirtyPercent')
   cleaner(
     'logcleanermanager_time_since_last_run_ms',
-    'Milliseconds since the cleaner last looked',
+    'Milliseconds since the log cleaner last ran',
     'timeSinceLastRunMs',
   )
   const ofLogDirectory = (name: string, help: string, stat: keyof CleanerStats): void => {
@@ -212,7 +222,7 @@ function addRequestMetrics(registry: Registry, { broker: { requests } }: Metrics
     })
   }
   times('totaltimems', 'Milliseconds from the arrival of a request to its response', 'total')
-  times('localtimems', 'Milliseconds in which a request was worked on before it first waited', 'local')
+  times('localtimems', 'Milliseconds of processing before a request first waited', 'local')
   const counts = (name: string, help: string, field: 'count' | 'errorCount'): void => {
     labelledCounter(registry, `kafka_network_requestmetrics_${name}_total`, help, ['request'], function* () {
       for (const [request, measured] of requests.entries()) yield [request, measured[field]]

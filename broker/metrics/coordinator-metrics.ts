@@ -25,13 +25,21 @@ export function addCoordinatorMetrics(registry: Registry, groups: GroupCoordinat
     'Rebalances of classic groups that were completed',
     () => groups.stats.classicRebalances,
   )
-  const help = 'Partitions of __consumer_offsets that this broker leads, by what their shards do'
+  const help = 'Partitions of __consumer_offsets that this broker leads, by state'
   labelledGauge(registry, `${PREFIX}num_partitions`, help, ['state'], () => Object.entries({ ...groups.shardCounts }))
   const { runtimeStats: stats } = groups
   const average = (total: number, count: number): number => (count === 0 ? 0 : total / count)
-  gauge(registry, `${PREFIX}partition_load_time_max`, 'Longest load since the start, in ms', () => stats.maxLoadMs)
-  gauge(registry, `${PREFIX}partition_load_time_avg`, 'Mean load since the start, in ms', () =>
-    average(stats.totalLoadMs, stats.loadCount),
+  gauge(
+    registry,
+    `${PREFIX}partition_load_time_max`,
+    'Longest time to load a partition of the internal topic, in ms',
+    () => stats.maxLoadMs,
+  )
+  gauge(
+    registry,
+    `${PREFIX}partition_load_time_avg`,
+    'Mean time to load a partition of __consumer_offsets, in ms',
+    () => average(stats.totalLoadMs, stats.loadCount),
   )
   gauge(
     registry,
@@ -41,8 +49,12 @@ export function addCoordinatorMetrics(registry: Registry, groups: GroupCoordinat
   )
   count('batch_flush_count', 'Batches that were committed', () => stats.flushCount)
   count('batch_flush_time_ms_sum', 'Milliseconds from append to commit, of all batches', () => stats.totalFlushMs)
-  count('failed_load_count', 'Loads that failed', () => stats.failedLoadCount)
-  count('lost_state_count', 'Shards that had to be loaded again', () => stats.lostStateCount)
+  count('failed_load_count', 'Failed loads of partitions of __consumer_offsets', () => stats.failedLoadCount)
+  count(
+    'lost_state_count',
+    'Reloads of a partition of __consumer_offsets after its in-memory state was discarded',
+    () => stats.lostStateCount,
+  )
 }
 
 /** One walk over the groups gives all their counts. */

@@ -135,7 +135,7 @@ function* textOf(consumers: Snapshot, shares: Snapshot): Generator<string, void>
   yield* familiesText([PENDING_FAMILY], shares.offsets.length > 0 ? shares.offsets : shares.pending, labelsOfOffset)
   const leftOut = consumers.leftOut + shares.leftOut
   yield [
-    '# HELP ottla_metrics_consumergroup_leftout Groups and offsets that have no series of their own, by ottla.metrics.group.series.max',
+    '# HELP ottla_metrics_consumergroup_leftout Groups and offsets whose series are omitted because of ottla.metrics.group.series.max',
     '# TYPE ottla_metrics_consumergroup_leftout gauge',
     `ottla_metrics_consumergroup_leftout ${leftOut}\n`,
   ].join('\n')

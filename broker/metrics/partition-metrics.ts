@@ -119,9 +119,9 @@ const topicCounter = (name: string, help: string, field: keyof PartitionStats): 
 })
 
 const TOPIC_FAMILIES: readonly MetricFamily<TopicRow>[] = [
-  topicCounter('messagesin', 'Records taken from producers', 'recordsIn'),
-  topicCounter('bytesin', 'Bytes taken from producers', 'bytesIn'),
-  topicCounter('bytesout', 'Bytes given to consumers', 'bytesOut'),
+  topicCounter('messagesin', 'Records received from producers', 'recordsIn'),
+  topicCounter('bytesin', 'Bytes received from producers', 'bytesIn'),
+  topicCounter('bytesout', 'Bytes sent to consumers', 'bytesOut'),
   topicCounter('totalproducerequests', 'Partitions of Produce requests', 'produceRequests'),
   topicCounter('totalfetchrequests', 'Partitions read for Fetch requests', 'fetchRequests'),
   topicCounter('failedproducerequests', 'Partitions of Produce requests that failed', 'failedProduceRequests'),

@@ -9,7 +9,12 @@ type Row = LabelledRow & Pick<QuotaUse, 'limit' | 'rate' | 'throttledCount' | 't
 
 const FAMILIES: readonly MetricFamily<Row>[] = [
   { name: 'ottla_quota_limit', type: 'gauge', help: 'The quota in force', value: ({ limit }) => limit },
-  { name: 'ottla_quota_rate', type: 'gauge', help: 'What was used of it', value: ({ rate }) => rate },
+  {
+    name: 'ottla_quota_rate',
+    type: 'gauge',
+    help: 'The measured rate that the quota limits',
+    value: ({ rate }) => rate,
+  },
   {
     name: 'ottla_quota_throttles_total',
     type: 'counter',

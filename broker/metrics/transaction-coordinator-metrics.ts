@@ -29,7 +29,7 @@ export function addTransactionCoordinatorMetrics(registry: Registry, coordinator
   gauge(
     registry,
     'kafka_server_transaction_coordinator_metrics_partition_load_time_max',
-    'Longest load since the start, in ms',
+    'Longest time to load a partition of the internal topic, in ms',
     () => coordinator.runtimeStats.maxLoadMs,
   )
   const idsHelp = 'Transactional ids that this broker coordinates, by state'

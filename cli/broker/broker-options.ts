@@ -12,7 +12,7 @@ import { parseLogLevel } from '../shared/log-level.ts'
 import { isMap, parseYamlMap, scalar, scalarMap } from '../shared/yaml-file.ts'
 import { parseListenerSecurity, parseSecurity } from './broker-security-options.ts'
 
-export const BROKER_USAGE = `Usage: ottla broker --config FILE --data-dir FOLDER [options]
+export const BROKER_USAGE = `Usage: ottla broker --config FILE --data-dir DIR [options]
 
 Runs one broker of a cluster on Kubernetes. The operator starts it in a pod of a StatefulSet, whose ordinal is the broker's
 id, with POD_NAME, POD_NAMESPACE and POD_UID in the environment. With OTTLA_CLUSTER_DOMAIN it advertises a fully qualified name.
@@ -20,7 +20,7 @@ OTTLA_NODE_NAME names its node, so that the replicas of a partition are placed o
 OTTLA_TIERED_STORAGE holds the settings of tiered storage as JSON, and OTTLA_SCHEMA_REGISTRY those of the console's schema registry.
 
   --config FILE      YAML: listeners, security, topicNamespaces and config; read again when it changes
-  --data-dir FOLDER  where the logs are kept
+  --data-dir DIR     where the logs are kept
   --log-level LEVEL  debug, info, warn or error (default info); logs go to standard error, a JSON object a line
   --help             this text
 `

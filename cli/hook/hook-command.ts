@@ -24,7 +24,7 @@ import { loadKubeconfig } from '../shared/api-access.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { releaseTopics } from '../shared/topic-release.ts'
 
-export const HOOK_USAGE = `Usage: ottla hook pre-upgrade FOLDER
+export const HOOK_USAGE = `Usage: ottla hook pre-upgrade DIR
        ottla hook pre-delete NAMESPACE/DEPLOYMENT SELECTOR [NAMESPACE,...]
 
 Run by the Helm chart, in a pod. pre-upgrade applies the CRDs in a directory. pre-delete stops the operator, whose pods match

@@ -87,7 +87,7 @@ async function refresh() {
   } catch (error) {
     if (signal.aborted) return
     if (!(error instanceof ApiFailure)) {
-      setText(alertLine, 'The page failed to show this; the console of the browser says why.')
+      setText(alertLine, 'This view could not be shown. The browser’s developer console has the error.')
       alertLine.hidden = false
       throw error
     }

@@ -81,7 +81,7 @@ function brokersTable(canControl, press) {
       title: 'State',
       value: (row) => row.state,
       tone: (row) => `word ${toneOfState(row.state)}`,
-      tip: (row) => row.problem ?? (row.state === 'fenced' ? 'Its lease has lapsed: it leads nothing' : ''),
+      tip: (row) => row.problem ?? (row.state === 'fenced' ? 'Its Lease has expired, so it leads no partitions' : ''),
     },
     {
       id: 'leaders',
@@ -123,7 +123,7 @@ function brokersTable(canControl, press) {
     {
       id: 'under-replicated',
       title: 'Under-replicated',
-      hint: 'Partitions that it leads and of which replicas are not in the ISR',
+      hint: 'Under-replicated partitions that it leads',
       value: (row) => row.underReplicatedCount ?? undefined,
       text: (row) => count(row.underReplicatedCount),
       tone: (row) => badIfAny(row.underReplicatedCount),

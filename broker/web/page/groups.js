@@ -54,7 +54,7 @@ export function groupsView({ params }) {
     whenEmpty: () =>
       emptyState(
         'No groups yet',
-        h('p', {}, 'A consumer with a group.id makes one when it subscribes or commits its first offset.'),
+        h('p', {}, 'A consumer with a group.id creates one when it subscribes or commits its first offset.'),
       ),
   }
   return listView(options)

@@ -350,7 +350,10 @@ function noRecords(partition, offset) {
   const where = partition === '' ? 'in this topic' : `in partition ${partition}`
   return offset === ''
     ? emptyState(`No records ${where}`, h('p', {}, 'They appear here as soon as something is produced.'))
-    : emptyState(`No records ${where} from offset ${offset} on`, h('p', {}, 'Empty the offset to see the newest ones.'))
+    : emptyState(
+        `No records ${where} from offset ${offset} on`,
+        h('p', {}, 'Clear the offset to see the newest records.'),
+      )
 }
 
 /** @param {string} label @param {string} placeholder @param {string | null} value */

@@ -144,7 +144,7 @@ function partitionsPanel(name) {
       {
         id: 'replicas',
         title: 'Replicas',
-        hint: 'In the order of assignment; the lag of a follower is in records, from what it has on its disk to the log end of the leader',
+        hint: 'In assignment order. A follower’s lag is the leader’s log end offset minus the offset that the follower has on disk',
         value: (row) => row.replicas.join(', '),
         parts: replicaParts,
       },
@@ -252,8 +252,7 @@ function replicaParts({ leader, replicas, elr, followers }) {
     const words = [String(brokerId)]
     if (!isInSync) words.push(elr.includes(brokerId) ? 'out of sync, eligible' : 'out of sync')
     words.push(`lag ${lag === null ? '?' : formatCount(lag)}`)
-    const tip =
-      lag === null ? 'Nobody here knows how far it is' : `${formatCount(lag)} records behind the log end of its leader`
+    const tip = lag === null ? 'The lag is unknown' : `${formatCount(lag)} records behind the log end of its leader`
     return { text: words.join(' · '), tone: isInSync ? '' : 'bad', tip }
   })
 }

@@ -39,10 +39,10 @@ groups:
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: '{{ $value }} partitions of {{ $labels.ottla_cluster }} lack replicas'
+          summary: '{{ $value }} partitions of {{ $labels.ottla_cluster }} are under-replicated'
           description: >-
-            They are served, but there are fewer copies than there should be. A broker is down, lags, or has no room: see the
-            dashboard of the brokers.
+            They are available, but some replicas are out of the ISR. A broker is down, lags, or is out of disk space: see the
+            brokers dashboard.
           runbook: docs/operate/monitoring.md#ottlaunderreplicated
 
       - alert: OttlaBrokerDown
@@ -62,7 +62,7 @@ groups:
         annotations:
           summary: '{{ $labels.pod }} has started {{ $value }} times in half an hour'
           description: >-
-            Its last words tell why: kubectl logs --previous -n {{ $labels.namespace }} {{ $labels.pod }}. Out of memory shows in
+            Its previous log has the cause: kubectl logs --previous -n {{ $labels.namespace }} {{ $labels.pod }}. Out of memory shows in
             kubectl describe pod.
           runbook: docs/operate/monitoring.md#ottlabrokerrestarts
 
@@ -98,8 +98,8 @@ groups:
         annotations:
           summary: 'Partitions of {{ $labels.ottla_cluster }} may have lost acknowledged records'
           description: >-
-            A replica that was not in sync leads, as unclean.leader.election.enable or a person allowed it. The operator's log
-            names the partitions.
+            An out-of-sync replica became leader, through unclean.leader.election.enable or a manual unclean election. The
+            operator's log names the partitions.
           runbook: docs/operate/monitoring.md#ottlauncleanelection
 
       - alert: OttlaCompactionFails
@@ -109,7 +109,7 @@ groups:
         annotations:
           summary: '{{ $labels.pod }} can not compact all of its logs'
           description: >-
-            Compacted topics, committed offsets among them, grow until it works again. It is tried again all the time; the
+            Compacted topics, committed offsets among them, grow until it works again. The log cleaner keeps retrying; the
             broker's log names the partition and the error.
           runbook: docs/operate/monitoring.md#ottlacompactionfails
 
@@ -138,7 +138,7 @@ groups:
         annotations:
           summary: 'The group {{ $labels.consumergroup }} is far behind in {{ $labels.topic }}'
           description: >-
-            At its pace it takes more than ten minutes to catch up, or it stands still. Look at the logs of its members first;
+            At its current rate it needs more than ten minutes to catch up, or it has stopped. Look at the logs of its members first;
             if they are busy, add members, up to the number of partitions.
           runbook: docs/operate/monitoring.md#ottlaconsumergrouplag
 
@@ -202,8 +202,8 @@ groups:
         annotations:
           summary: 'Nobody writes to {{ $labels.ottla_cluster }} any more'
           description: >-
-            No record has come for fifteen minutes, while there were some in the hour before. Look whether producers run and
-            reach the brokers, if they should.
+            No record was produced for fifteen minutes, although some were in the hour before. If that is unexpected, check that
+            the producers are running and can reach the brokers.
           runbook: docs/operate/monitoring.md#ottlanomessages
 
   - name: ottla-tiered-storage
@@ -328,9 +328,9 @@ groups:
         for: 3m
         labels: { severity: critical }
         annotations:
-          summary: No operator leads
+          summary: No operator replica holds the leader Lease
           description: >-
-            Brokers go on, but when one dies nobody takes over its partitions, and topics are neither made nor changed. Look at the
+            Brokers keep serving, but there is no leader failover, and topics cannot be created or changed. Check the
             operator's pods: kubectl get pods -A -l app.kubernetes.io/name=ottla,app.kubernetes.io/component=operator.
           runbook: docs/operate/monitoring.md#ottlanooperator
 
@@ -488,7 +488,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: 'The operator fails with most of its work on {{ $labels.controller }}'
+          summary: 'Most reconciles of the controller {{ $labels.controller }} fail'
           description: >-
-            It tries again all the time. Its log tells the errors; a busy API server and missing rights are the usual ones.
+            The operator keeps retrying. Its log has the errors; the usual causes are a busy API server and missing RBAC permissions.
           runbook: docs/operate/monitoring.md#ottlareconciliationfails
