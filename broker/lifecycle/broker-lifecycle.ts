@@ -56,7 +56,7 @@ export async function registerBroker(
   await metadata.waitFor(() => acknowledgedEpoch() !== undefined)
   const brokerEpoch = acknowledgedEpoch()
   if (brokerEpoch === undefined) throw new Error('the acknowledgement vanished')
-  logger.info({ brokerId, brokerEpoch }, 'acknowledged')
+  logger.info({ brokerId, brokerEpoch }, 'the operator accepted the registration')
   return brokerEpoch
 }
 
