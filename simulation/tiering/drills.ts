@@ -507,7 +507,10 @@ async function shortenReplica(cluster: DrillCluster): Promise<void> {
 /** B10: the replica that lacks the old records crashes while it copies them, and later leads. */
 async function turnedOffWithShortFollower(cluster: DrillCluster): Promise<void> {
   await shortenReplica(cluster)
+  cluster.bucket.cutOff.add(cluster.node(1).name)
   await turnOff(cluster)
+  await cluster.sleep(2000)
+  cluster.bucket.cutOff.clear()
   await cluster.nextRequest('read')
   await cluster.sleep(randomInt(cluster.world.random, 0, 200))
   cluster.node(1).crash(true)
