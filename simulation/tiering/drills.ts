@@ -37,6 +37,7 @@ const DRILLS = {
   turnedOffWithShortFollower,
   turnedOffWithShortLeader,
   turnedOffAndOn,
+  turnedOnWhileClosing,
   turnedOffUnheard,
   restartsWithinInterval,
   lagInOutage,
@@ -544,6 +545,25 @@ async function turnedOffAndOn(cluster: DrillCluster): Promise<void> {
   await cluster.setConfig('local.retention.ms', '100')
   await cluster.sleep(3000)
   cluster.bucket.isDown = false
+  await cluster.untilOffloaded()
+}
+
+/** B10: tiering is turned on again while the write that empties the manifest is on its way. */
+async function turnedOnWhileClosing(cluster: DrillCluster): Promise<void> {
+  await cluster.createTopic([0, 1, 2], { 'local.retention.ms': '-2' })
+  await cluster.write()
+  await cluster.fail(2)
+  await turnOff(cluster)
+  await cluster.sleep(1000)
+  const held = cluster.hold('swap')
+  cluster.startAll()
+  const write = await held
+  cluster.bucket.cutOff.add(write.sender)
+  await cluster.setConfig('remote.storage.enable', 'true')
+  await cluster.setConfig('local.retention.ms', '100')
+  await cluster.sleep(3000)
+  await write.land()
+  cluster.bucket.cutOff.clear()
   await cluster.untilOffloaded()
 }
 

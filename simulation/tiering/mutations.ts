@@ -172,9 +172,16 @@ const ROWS = [
   {
     name: 'B10: the objects go while a replica still drops segments',
     file: 'broker/tiering/turn-off.ts',
-    find: 'EARLIEST_PENDING_UPLOAD)) !== -1',
-    replace: 'EARLIEST_PENDING_UPLOAD)) === undefined',
+    find: '(await listOffset(peers, peerId, partition, EARLIEST_PENDING_UPLOAD)) !== -1',
+    replace: 'false',
     tiering: 'turnedOffUnheard',
+  },
+  {
+    name: 'B10: a closing manifest lets segments go',
+    file: 'broker/storage/remote/remote-log.ts',
+    find: ' && this.folder.manifest?.isClosing !== true',
+    replace: '',
+    tiering: 'turnedOnWhileClosing',
   },
   {
     name: 'B10: a manifest from before tiering was off lets segments go',
