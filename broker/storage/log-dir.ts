@@ -240,7 +240,7 @@ function featuresOf(path: string, properties: ReadonlyMap<string, string>): Feat
 function expectSame(path: string, key: string, found: string | undefined, expected: string): void {
   if (found === expected) return
   throw new DataDirError(
-    `the data directory belongs to ${key} ${found ?? '(none)'} as ${path} says, but this broker has ${key} ${expected}`,
+    `the data directory belongs to ${key} ${found ?? '(none)'} as ${path} says, but this broker has ${key} ${expected}; give the broker its own directory or volume back`,
   )
 }
 

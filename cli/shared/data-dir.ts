@@ -6,7 +6,10 @@ import { UsageError } from './errors.ts'
 export async function takeDataDir(disk: Disk, dataDir: string): Promise<DiskLock> {
   await makeDurableFolder(disk, dataDir)
   const lock = await disk.lock(join(dataDir, '.lock'))
-  if (lock === undefined) throw new UsageError(`the data directory ${dataDir} is in use by another process`)
+  if (lock === undefined)
+    throw new UsageError(
+      `the data directory ${dataDir} is in use by another process; stop that one, or choose another --data-dir`,
+    )
   return lock
 }
 

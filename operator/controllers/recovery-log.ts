@@ -18,7 +18,7 @@ export function tellOfRecoveries(edits: SliceEdits, outcomes: ReadonlyMap<string
       } else if (to.recovery !== undefined && from.recovery === undefined) {
         logger.error(
           { ...fields, refused: from.leader, isr: from.isr },
-          'metadata regressed: a replica has records that its leader lacks; the partition is offline until its replicas report their log ends',
+          'metadata regressed: a replica has records that its leader lacks; the partition is offline until its replicas report their log ends. If it stays offline, see "After an etcd restore" in docs/operate/backup.md',
         )
       } else if (to.recovery !== undefined && from.leader === NO_LEADER) {
         recovered.push(key)

@@ -184,7 +184,7 @@ export class ReplicaFetcher {
     const { log } = partition
     const { lastEpoch } = log
     if (lastEpoch > state.leaderEpoch) {
-      const reason = `it holds records of epoch ${lastEpoch}, and its leader is of epoch ${state.leaderEpoch}`
+      const reason = `this replica has records of leader epoch ${lastEpoch}, but the metadata has leader epoch ${state.leaderEpoch}`
       this.#drop(state)
       this.#options.listener.regressed(partition, reason)
       return
