@@ -301,6 +301,11 @@ const DRILLS = {
     await drill.failOver()
     await drill.client.sleep(TWO_ROUNDS_MS)
     assert.equal(drill.destination.statusOf(TOPIC)?.lostOffsets, 4)
+    // The producer's next transaction holds back only its own records.
+    const { logEndOffset } = partition.log
+    partition.write({ producer: FIRST, isTransactional: true, keys: ['e'] })
+    await drill.catchUp(partition)
+    assert.equal(drill.leader?.log.lastStableOffset, logEndOffset)
   },
 
   /** M12: the sealing leader has never seen an open transaction, because it got its log after the source deleted those records. */

@@ -36,7 +36,9 @@ function topicReport(states: readonly CopyState[], notBeforeMs: number, clock: C
     if (ownLag === 0 && isStable && problem === undefined && copy.progress.isQuiet(notBeforeMs)) quietPartitions++
     const open = isStable ? [] : openTransactions(log)
     openCount += open.length
-    const oldest = open.find(({ currentTxnFirstOffset }) => currentTxnFirstOffset <= log.lastStableOffset)
+    const oldest = open.find(
+      (each) => each.currentTxnFirstOffset <= log.lastStableOffset && each.lastDataOffset >= log.logStartOffset,
+    )
     openTransaction ??= oldest && {
       partition: copy.partition.partition,
       producerId: oldest.producerId - FIRST_MIRRORED_PRODUCER_ID,
