@@ -3,6 +3,8 @@
  * what a `read_committed` consumer gets, before and after a promotion, from the disks and from the bucket.
  */
 import { ErrorCode } from '../broker/protocol/error-codes.ts'
+import { batchPositions } from '../broker/protocol/records/record-batch.ts'
+import { decodeRecords } from '../broker/protocol/records/record.ts'
 import { keyOf, type TopicPartition } from './invariants.ts'
 import type { Copy } from './mirroring/copy.ts'
 import type { MirroringRun } from './mirroring/mirroring-run.ts'
@@ -17,7 +19,6 @@ export class Mixing implements CommittedLog {
   readonly #context: ShareContext
   readonly #shares: ShareRun
   readonly #mirroring: MirroringRun
-  readonly #topicNames = new Set([COMPACTED])
   /** By partition key. */
   readonly #offsets = new Map<string, Set<number>>()
 
@@ -29,36 +30,14 @@ export class Mixing implements CommittedLog {
   }
 
   shareCopy(topicName: string): void {
-    this.#topicNames.add(topicName)
     void this.#shares.startGroup(topicName, { log: this })
   }
 
   /** For a healed cluster whose transactions and promotions have ended. */
   async readAll(): Promise<void> {
-    const { probe, newClient } = this.#context
-    const client = newClient()
-    for (const topic of this.#topicNames) {
-      const count =
-        topic === COMPACTED ? 1 : this.#mirroring.copies.filter(({ sourceTopic }) => sourceTopic.name === topic).length
-      for (let partition = 0; partition < count; partition++) {
-        const offsets = new Set<number>()
-        for (let offset = 0; ;) {
-          const leader = await client.until('a leader', () => probe.leader(topic, partition))
-          this.#offsets.set(keyOf(leader), offsets)
-          const fetchOffset = Math.max(offset, leader.log.logStartOffset)
-          if (fetchOffset >= leader.log.nextOffset) break
-          const topics = [{ topic, partitions: [{ partition, fetchOffset, partitionMaxBytes: 100_000 }] }]
-          const read = await client.call(leader.entry.leader, fetch, { isolationLevel: 1, topics }, ({ responses }) => {
-            const found = responses[0]?.partitions[0]
-            if (found?.errorCode !== ErrorCode.NONE) return undefined
-            return dropAborted(found.records ?? Buffer.alloc(0), found.abortedTransactions ?? [], fetchOffset)
-          })
-          for (const each of read?.values.keys() ?? []) offsets.add(each)
-          offset = read?.endOffset ?? offset
-          await client.sleep(20)
-        }
-      }
-    }
+    await this.#read(COMPACTED, 0, true)
+    for (const { sourceTopic, partition, isCompacted } of this.#mirroring.copies)
+      await this.#read(sourceTopic.name, partition, isCompacted)
   }
 
   offsets(at: TopicPartition): Set<number> {
@@ -76,6 +55,36 @@ export class Mixing implements CommittedLog {
   offsetAfter(at: TopicPartition, offset: number): number {
     const { endOffset = Infinity, offsetGap = 0 } = this.#copyOf(at)?.mirror ?? {}
     return offset >= endOffset ? Math.max(offset + 1, endOffset + offsetGap) : offset + 1
+  }
+
+  /** Another replica may have compacted all but the last record of a key, and that too if it is a tombstone. */
+  async #read(topic: string, partition: number, isCompacted: boolean): Promise<void> {
+    const { probe, newClient } = this.#context
+    const client = newClient()
+    const offsets = new Map<string | number, number>()
+    for (let offset = 0; ;) {
+      const leader = await client.until('a leader', () => probe.leader(topic, partition))
+      const fetchOffset = Math.max(offset, leader.log.logStartOffset)
+      if (fetchOffset >= leader.log.nextOffset) {
+        this.#offsets.set(keyOf(leader), new Set(offsets.values()))
+        return
+      }
+      const topics = [{ topic, partitions: [{ partition, fetchOffset, partitionMaxBytes: 100_000 }] }]
+      await client.call(leader.entry.leader, fetch, { isolationLevel: 1, topics }, ({ responses }) => {
+        const found = responses[0]?.partitions[0]
+        if (found?.errorCode !== ErrorCode.NONE || found.records === null) return
+        const { records } = found
+        const { values, endOffset } = dropAborted(records, found.abortedTransactions ?? [], fetchOffset)
+        for (const record of [...batchPositions(records)].flatMap((position) => decodeRecords(records, position))) {
+          if (!values.has(record.offset)) continue
+          const key = isCompacted ? String(record.key) : record.offset
+          if (record.value === null) offsets.delete(key)
+          else offsets.set(key, record.offset)
+        }
+        offset = endOffset
+      })
+      await client.sleep(20)
+    }
   }
 
   #copyOf(at: TopicPartition): Copy | undefined {

@@ -44,6 +44,6 @@ export interface CommittedLog {
   isAborted(at: TopicPartition, value: string): boolean
   /** The next offset that may have a record. */
   offsetAfter(at: TopicPartition, offset: number): number
-  /** Of the records that a `read_committed` consumer got at the end. */
+  /** Of the records that a `read_committed` consumer got at the end, and that no replica can have compacted. */
   offsets(at: TopicPartition): Set<number>
 }

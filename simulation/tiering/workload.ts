@@ -99,7 +99,9 @@ async function findTimestamp(
   const batches = invariants
     .reference(replica)
     .between(replica.log.logStartOffset, replica.log.lastStableOffset)
-    .filter(({ bytes }) => recordBatch.recordsCount(bytes, 0) > 0)
+    .filter(
+      ({ bytes, endOffset }) => recordBatch.recordsCount(bytes, 0) > 0 && endOffset <= replica.log.lastStableOffset,
+    )
   const sought = batches[randomInt(client.random, 0, batches.length)]
   if (sought === undefined) return
   const timestamp = recordBatch.maxTimestamp(sought.bytes, 0)
