@@ -152,7 +152,7 @@ async function find(
       return withEpoch(log, log.localLogStartOffset)
     case LATEST_TIERED: {
       const endOffset = (await log.remote?.loadEndOffset()) ?? -1
-      return endOffset > log.logStartOffset ? withEpoch(log, endOffset - 1) : NOTHING
+      return endOffset > 0 ? withEpoch(log, endOffset - 1) : NOTHING
     }
     case EARLIEST_PENDING_UPLOAD:
       if (log.remote === undefined || log.config.tiering === 'deleting') return NOTHING

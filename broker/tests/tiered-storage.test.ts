@@ -175,6 +175,10 @@ describe('tiered storage', function () {
     assert.deepEqual(await Promise.all(specs.map(offsetFor)), [0, 18, 17, 18, 19, 7, 19, -1])
     await log.deleteRecordsBefore(8)
     assert.equal(await offsetFor(0), 8)
+    // As in Kafka, the latest tiered offset does not go back when its record is deleted.
+    await log.deleteRecordsBefore(19)
+    await until(() => objectKeys().length === 0)
+    assert.deepEqual(await Promise.all([-4, -5, -6].map(offsetFor)), [19, 17, 19])
   })
 
   it('finds the largest timestamp among the remote records that were not deleted', async () => {

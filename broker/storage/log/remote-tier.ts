@@ -26,7 +26,7 @@ export interface RemoteTier {
   readonly pendingBytes: number
   /** Since when, by the monotonic clock. */
   readonly pendingSinceMs: number | undefined
-  /** Reads the manifest, and returns `endOffset`. */
+  /** Reads the manifest. Returns where this log's uploads have come to, even if their records were deleted since, or -1. */
   loadEndOffset(): Promise<number>
   /** As `UnifiedLog.read`, for an offset below the local start. */
   read(startOffset: number, options: ReadOptions, done: (result: ReadResult) => void): void

@@ -112,8 +112,8 @@ export class RemoteLog implements RemoteTier {
   }
 
   async loadEndOffset(): Promise<number> {
-    await this.verify(await this.refresh())
-    return this.endOffset
+    const manifest = await this.refresh()
+    return (await this.verify(manifest)) ? manifest.endOffset : -1
   }
 
   read(startOffset: number, options: ReadOptions, done: (result: ReadResult) => void): void {
