@@ -152,11 +152,15 @@ async function find(
       return withEpoch(log, log.localLogStartOffset)
     case LATEST_TIERED: {
       const endOffset = (await log.remote?.loadEndOffset()) ?? -1
-      return endOffset > 0 ? withEpoch(log, endOffset - 1) : NOTHING
+      if (endOffset <= 0) return NOTHING
+      return endOffset > log.logStartOffset ? withEpoch(log, endOffset - 1) : { ...NOTHING, offset: endOffset - 1 }
     }
-    case EARLIEST_PENDING_UPLOAD:
+    case EARLIEST_PENDING_UPLOAD: {
       if (log.remote === undefined || log.config.tiering === 'deleting') return NOTHING
-      return withEpoch(log, Math.max(await log.remote.loadEndOffset(), log.logStartOffset))
+      const offset = Math.max(await log.remote.loadEndOffset(), log.logStartOffset)
+      // A leader that asks its followers takes -1 to mean that tiering is off there (B10).
+      return visible(withEpoch(log, offset), isDebugging ? Infinity : upperBoundOffset) ?? nothing
+    }
     case MAX_TIMESTAMP:
       return visible(await log.offsetOfMaxTimestamp(), upperBoundOffset) ?? nothing
     default:

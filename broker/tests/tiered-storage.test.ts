@@ -101,8 +101,10 @@ describe('tiered storage', function () {
     }
   }
 
-  async function offsetFor(timestamp: number) {
-    const body = { replicaId: -1, topics: [{ name: 't', partitions: [{ partitionIndex: 0, timestamp }] }] }
+  const offsetFor = (timestamp: number) => offsetAskedBy(-1, timestamp)
+
+  async function offsetAskedBy(replicaId: number, timestamp: number) {
+    const body = { replicaId, topics: [{ name: 't', partitions: [{ partitionIndex: 0, timestamp }] }] }
     const { topics } = await cluster.call(listOffsetsApi, 11, body)
     assert.equal(topics[0]?.partitions[0]?.errorCode, 0)
     return topics[0].partitions[0].offset
@@ -168,7 +170,7 @@ describe('tiered storage', function () {
 
   it('lists offsets by time and by tier', async () => {
     await start()
-    assert.deepEqual([await offsetFor(-5), await offsetFor(-6)], [-1, 0])
+    assert.deepEqual([await offsetFor(-5), await offsetFor(-6)], [-1, -1])
     await produce(20)
     await whenOffloaded()
     const specs = [-2, -4, -5, -6, -3, TIMESTAMP + 7, TIMESTAMP + 19, TIMESTAMP + 20]
@@ -179,6 +181,8 @@ describe('tiered storage', function () {
     await log.deleteRecordsBefore(19)
     await until(() => objectKeys().length === 0)
     assert.deepEqual(await Promise.all([-4, -5, -6].map(offsetFor)), [19, 17, 19])
+    await log.deleteRecordsBefore(20)
+    assert.deepEqual([await offsetFor(-6), await offsetAskedBy(-2, -6)], [-1, 20])
   })
 
   it('finds the largest timestamp among the remote records that were not deleted', async () => {

@@ -132,6 +132,8 @@ export class Session {
   async producer(
     transactionalId: string | null,
   ): Promise<{ transactionalId: string | null; producerId: number; producerEpoch: number }> {
+    // The first look-up creates the coordinator's topic.
+    if (transactionalId !== null) await this.require('FindCoordinator', 3, { key: transactionalId, keyType: 1 })
     const response = await this.require('InitProducerId', 4, { transactionalId, transactionTimeoutMs: 600_000 })
     return {
       transactionalId,

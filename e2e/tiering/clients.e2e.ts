@@ -78,9 +78,8 @@ describe('a broker with --tiered-storage-dir', () => {
     const [local, tiered, pending] = await Promise.all(
       ['earliest-local', 'latest-tiered', 'earliest-pending-upload'].map(offsetOf),
     )
-    // An object may reach into the open segment.
-    assert.deepEqual([local, tiered], [6, pending === 7 ? 6 : 5])
-    assert.equal(pending, (tiered ?? 0) + 1)
+    // An object may reach into the open segment. Nothing is pending then, and the tool prints no line.
+    assert.deepEqual([local, tiered, pending], tiered === 6 ? [6, 6, NaN] : [6, 5, 6])
   })
 
   it('deletes records in the middle of an object, and then the objects', async () => {
