@@ -54,6 +54,10 @@ export interface ReadRequest {
   /** Reading ends after so many records, or when time is up. */
   readonly count: number
   readonly timeoutMs?: number
+  /** Default: the client's own. */
+  readonly isolation?: 'read_committed' | 'read_uncommitted'
+  /** Reading goes on for so long after `count` records, to catch those that must not come. */
+  readonly lingerMs?: number
 }
 
 export interface CreateTopicRequest {
@@ -190,7 +194,7 @@ export class WorkerClient implements InteropClient {
 
   async read(request: ReadRequest): Promise<ReadRecord[]> {
     const timeoutMs = request.timeoutMs ?? 20_000
-    return (await this.call<{ records: ReadRecord[] }>('read', { ...request, timeoutMs })).records
+    return (await this.call<{ records: ReadRecord[] }>('read', { lingerMs: 0, ...request, timeoutMs })).records
   }
 
   async call<T>(operation: string, request: object): Promise<T> {

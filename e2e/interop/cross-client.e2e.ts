@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 
 import { allCodecs } from './client.ts'
+import { goClientNames, startGoClient } from './go-clients.ts'
 import { assertSameRecords, edgeRecords, expectedRecords } from './records.ts'
 import { clientNames, clientTraits, topicName, world } from './world.ts'
 
@@ -34,6 +35,24 @@ describe('what one client writes, all others read', () => {
             for (const one of expected) assert.ok(one.timestamp >= startedMs && one.timestamp <= endedMs, 'timestamp')
           }
         })
+      }
+    })
+  }
+
+  for (const reader of goClientNames) {
+    it(`${reader} too, with every codec`, async function () {
+      this.timeout(600_000)
+      const client = await startGoClient(reader, world().broker.bootstrap)
+      try {
+        for (const codec of allCodecs) {
+          const topic = await world().createTopic(topicName(`cross-${reader}-${codec}`))
+          const records = edgeRecords(client.traits)
+          await world().java.write({ topic, partition: 0, codec, records })
+          const seen = await client.read({ topic, partition: 0, offset: 0, count: records.length })
+          assertSameRecords(seen, expectedRecords(records, 0), client.traits, `, with ${codec}`)
+        }
+      } finally {
+        await client.close()
       }
     })
   }

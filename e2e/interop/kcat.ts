@@ -84,7 +84,10 @@ export class KcatClient implements InteropClient {
     // Lengths come first, so that keys and values may hold any byte; headers end at a byte that none of them holds.
     const args = [
       ...['-C', '-q', '-b', this.#bootstrap, '-t', request.topic, '-p', String(request.partition)],
-      ...['-o', String(request.offset), '-c', String(request.count), '-X', 'check.crcs=true'],
+      ...['-o', String(request.offset), '-X', 'check.crcs=true'],
+      // It can tell the end of a partition, so it need not linger.
+      ...(request.lingerMs === undefined ? ['-c', String(request.count)] : ['-e', '-X', 'fetch.wait.max.ms=50']),
+      ...['-X', `isolation.level=${request.isolation ?? 'read_committed'}`],
       ...['-X', 'fetch.message.max.bytes=16777216', '-X', 'receive.message.max.bytes=67108864'],
       ...['-f', `%o %T %K %S %k%s%h${headerEnd}`],
     ]

@@ -1,7 +1,7 @@
 // usage: node confluent-javascript.mjs BOOTSTRAP       @confluentinc/kafka-javascript (librdkafka) as an interop worker
 import { memberOperations } from './confluent-javascript-member.mjs'
 import { transactionOperations } from './confluent-javascript-transactions.mjs'
-import { KafkaCodeError, requireClient, serve, toBytes, toText } from './worker.mjs'
+import { KafkaCodeError, poll, requireClient, serve, toBytes, toText } from './worker.mjs'
 
 const library = requireClient('@confluentinc/kafka-javascript')
 const { AdminClient, CODES, KafkaConsumer, Producer } = library
@@ -17,20 +17,24 @@ const call = (start) =>
 const disconnected = (client) => new Promise((resolve) => client.disconnect(() => resolve()))
 
 const admin = AdminClient.create(bootstrap)
-let consumer
-async function reader() {
-  if (consumer !== undefined) return consumer
+/** By isolation level. */
+const consumers = new Map()
+async function reader(isolation = 'read_committed') {
+  if (consumers.has(isolation)) return consumers.get(isolation)
   const settings = {
     ...bootstrap,
     'group.id': 'unused',
     'enable.auto.commit': false,
+    'isolation.level': isolation,
     'check.crcs': true,
+    'fetch.wait.max.ms': 50,
     'fetch.message.max.bytes': 16777216,
     'fetch.max.bytes': 33554432,
     'receive.message.max.bytes': 67108864,
   }
-  consumer = await connected(new KafkaConsumer(settings, { 'auto.offset.reset': 'error' }))
+  const consumer = await connected(new KafkaConsumer(settings, { 'auto.offset.reset': 'error' }))
   consumer.setDefaultConsumeTimeout(100)
+  consumers.set(isolation, consumer)
   return consumer
 }
 
@@ -77,12 +81,11 @@ async function write(request) {
 }
 
 async function read(request) {
-  const client = await reader()
+  const client = await reader(request.isolation)
   client.assign([{ topic: request.topic, partition: request.partition, offset: request.offset }])
   const records = []
-  const end = Date.now() + request.timeoutMs
-  while (records.length < request.count && Date.now() < end) {
-    const messages = await call((done) => client.consume(request.count - records.length, done))
+  await poll(request, records, async () => {
+    const messages = await call((done) => client.consume(Math.max(1, request.count - records.length), done))
     for (const message of messages) {
       records.push({
         offset: message.offset,
@@ -94,7 +97,7 @@ async function read(request) {
         ),
       })
     }
-  }
+  })
   client.unassign()
   return { records }
 }
@@ -154,6 +157,6 @@ function describeError(error) {
 }
 
 await serve(operations, describeError, async () => {
-  if (consumer) await disconnected(consumer)
+  for (const consumer of consumers.values()) await disconnected(consumer)
   admin.disconnect()
 })

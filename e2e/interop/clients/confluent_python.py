@@ -78,33 +78,43 @@ def write(r):
     return {"offsets": offsets}
 
 
-consumer = None
+consumers = {}
 
 
-def reader():
-    global consumer
-    if consumer is None:
-        consumer = Consumer(
+def reader(isolation):
+    if isolation not in consumers:
+        consumers[isolation] = Consumer(
             {
                 **bootstrap,
                 "group.id": "unused",
                 "enable.auto.commit": False,
                 "auto.offset.reset": "error",
+                "isolation.level": isolation,
                 "check.crcs": True,
+                "fetch.wait.max.ms": 50,
                 "fetch.message.max.bytes": 16777216,
                 "fetch.max.bytes": 33554432,
                 "receive.message.max.bytes": 67108864,
             }
         )
-    return consumer
+    return consumers[isolation]
+
+
+def polls(r, records):
+    """Yields for as long as the read is to go on."""
+    end = time.monotonic() + r["timeoutMs"] / 1000
+    while len(records) < r["count"] and time.monotonic() < end:
+        yield
+    end = time.monotonic() + r["lingerMs"] / 1000
+    while time.monotonic() < end:
+        yield
 
 
 def read(r):
-    client = reader()
+    client = reader(r.get("isolation", "read_committed"))
     client.assign([TopicPartition(r["topic"], r["partition"], r["offset"])])
     records = []
-    end = time.monotonic() + r["timeoutMs"] / 1000
-    while len(records) < r["count"] and time.monotonic() < end:
+    for _ in polls(r, records):
         message = client.poll(0.2)
         if message is None:
             continue
@@ -241,5 +251,5 @@ for line in sys.stdin:
     tell(answer)
 if member is not None:
     member.leave()
-if consumer is not None:
+for consumer in consumers.values():
     consumer.close()

@@ -1,10 +1,11 @@
 // usage: node kafkajs.mjs BOOTSTRAP       kafkajs 2 as an interop worker
 // kafkajs reads only in groups; its own connection, Fetch request and decoders are used here without a group.
+import { randomUUID } from 'node:crypto'
 import { promisify } from 'node:util'
 import zlib from 'node:zlib'
 import { memberOperations } from './kafkajs-member.mjs'
 import { transactionOperations } from './kafkajs-transactions.mjs'
-import { requireClient, serve, toBytes, toText } from './worker.mjs'
+import { poll, requireClient, serve, toBytes, toText } from './worker.mjs'
 
 const { Kafka, CompressionTypes, CompressionCodecs, ConfigResourceTypes, logLevel, Partitioners } =
   requireClient('kafkajs')
@@ -123,11 +124,37 @@ async function read(request) {
   }
 }
 
+/** As `read`, but by its consumer, in a group of its own. Returns offsets and values. */
+async function consume(request) {
+  const { topic, partition, offset, isolation } = request
+  const readUncommitted = isolation === 'read_uncommitted'
+  const consumer = kafka.consumer({ groupId: randomUUID(), maxWaitTimeInMs: 50, readUncommitted })
+  const records = []
+  let failure
+  consumer.on(consumer.events.CRASH, ({ payload }) => (failure = payload.error))
+  try {
+    await consumer.subscribe({ topic })
+    const running = consumer.run({
+      autoCommit: false,
+      eachMessage: async ({ message }) =>
+        records.push({ offset: Number(message.offset), value: toText(message.value) }),
+    })
+    consumer.seek({ topic, partition, offset: String(offset) })
+    await running
+    await poll(request, records)
+  } finally {
+    await consumer.disconnect()
+  }
+  if (failure !== undefined) throw failure
+  return { records }
+}
+
 const operations = {
   ...memberOperations(brokers, describeError),
   ...transactionOperations(kafka),
   write,
   read,
+  consume,
   createTopic: async (r) => {
     const created = await admin.createTopics({
       validateOnly: r.validateOnly === true,

@@ -1,7 +1,8 @@
 // usage: node platformatic.mjs BOOTSTRAP       @platformatic/kafka as an interop worker
+import { randomUUID } from 'node:crypto'
 import { pathToFileURL } from 'node:url'
 import { memberOperations } from './platformatic-member.mjs'
-import { requireClient, serve, toBytes, toText } from './worker.mjs'
+import { poll, requireClient, serve, toBytes, toText } from './worker.mjs'
 
 const { Admin, Consumer, Producer } = await import(pathToFileURL(requireClient.resolve('@platformatic/kafka')).href)
 const bootstrapBrokers = [process.argv[2]]
@@ -88,10 +89,37 @@ async function read(request) {
   }
 }
 
+/** As `read`, but by its stream, in a group of its own. Returns offsets and values. */
+async function consume(request) {
+  const { topic, partition, offset, isolation } = request
+  const isolationLevel = isolation === 'read_uncommitted' ? 0 : 1
+  const consumer = new Consumer({
+    ...shared,
+    groupId: randomUUID(),
+    maxWaitTime: 50,
+    autocommit: false,
+    isolationLevel,
+  })
+  const records = []
+  let failure
+  try {
+    const offsets = [{ topic, partition, offset: BigInt(offset) }]
+    const stream = await consumer.consume({ topics: [topic], mode: 'manual', offsets })
+    stream.on('error', (error) => (failure = error))
+    stream.on('data', (message) => records.push({ offset: Number(message.offset), value: toText(message.value) }))
+    await poll(request, records)
+    if (failure !== undefined) throw failure
+  } finally {
+    await consumer.close(true)
+  }
+  return { records }
+}
+
 const operations = {
   ...memberOperations(Consumer, shared, describeError),
   write,
   read,
+  consume,
   createTopic: async (r) => {
     const assignments = r.assignments?.map((brokers, partition) => ({ partition, brokers }))
     await admin.createTopics({

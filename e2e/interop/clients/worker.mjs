@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { createInterface } from 'node:readline'
+import { setTimeout as sleep } from 'node:timers/promises'
 
 const WHOLE_VALUE_BYTES = 65536
 
@@ -22,6 +23,12 @@ export function toText(bytes) {
   if (bytes === null || bytes === undefined) return null
   if (bytes.length <= WHOLE_VALUE_BYTES) return Buffer.from(bytes).toString('base64')
   return `sha256:${createHash('sha256').update(bytes).digest('hex')}:${bytes.length}`
+}
+
+/** Calls `step` for as long as a read is to go on. The default suits a client that adds to `records` by itself. */
+export async function poll({ count, timeoutMs, lingerMs }, records, step = () => sleep(5)) {
+  for (const end = Date.now() + timeoutMs; records.length < count && Date.now() < end;) await step()
+  for (const end = Date.now() + lingerMs; Date.now() < end;) await step()
 }
 
 /** An error with the name of Kafka's error code. */

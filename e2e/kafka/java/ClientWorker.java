@@ -60,7 +60,8 @@ public class ClientWorker {
     private final Admin admin;
     private final TransactionOperations transactions;
     private final PrintStream out = new PrintStream(System.out, true, StandardCharsets.UTF_8);
-    private KafkaConsumer<byte[], byte[]> consumer;
+    /** By isolation level. */
+    private final Map<String, KafkaConsumer<byte[], byte[]>> consumers = new HashMap<>();
     private GroupMember member;
 
     ClientWorker(String bootstrap) throws IOException {
@@ -89,7 +90,7 @@ public class ClientWorker {
             worker.tell(answer);
         }
         if (worker.member != null) worker.member.leave();
-        if (worker.consumer != null) worker.consumer.close();
+        worker.consumers.values().forEach(KafkaConsumer::close);
         worker.admin.close();
     }
 
@@ -184,6 +185,8 @@ public class ClientWorker {
     }
 
     private JsonNode read(JsonNode r) throws Exception {
+        String isolation = r.path("isolation").asText("read_uncommitted");
+        KafkaConsumer<byte[], byte[]> consumer = consumers.get(isolation);
         if (consumer == null) {
             Properties p = ClientConfig.load();
             p.put("bootstrap.servers", bootstrap);
@@ -193,7 +196,9 @@ public class ClientWorker {
             p.put("fetch.max.wait.ms", "50");
             p.put("fetch.max.bytes", "33554432");
             p.put("max.partition.fetch.bytes", "16777216");
+            p.put("isolation.level", isolation);
             consumer = new KafkaConsumer<>(p);
+            consumers.put(isolation, consumer);
         }
         TopicPartition tp = new TopicPartition(topic(r), r.get("partition").asInt());
         consumer.assign(List.of(tp));
@@ -202,7 +207,12 @@ public class ClientWorker {
         long end = System.nanoTime() + r.get("timeoutMs").asLong() * 1_000_000L;
         ObjectNode out = JSON.createObjectNode();
         ArrayNode records = out.putArray("records");
-        while (records.size() < count && System.nanoTime() < end) {
+        for (boolean isComplete = false; ; ) {
+            if (!isComplete && records.size() >= count) {
+                isComplete = true;
+                end = System.nanoTime() + r.path("lingerMs").asLong() * 1_000_000L;
+            }
+            if (System.nanoTime() >= end) break;
             for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofMillis(200))) {
                 ObjectNode o = records.addObject();
                 o.put("offset", record.offset());
