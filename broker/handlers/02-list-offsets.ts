@@ -3,7 +3,17 @@ import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
 import { InvariantError } from '../../common/invariant.ts'
 import { partitionKey } from '../../crds/types/partition-slice.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { listOffsetsApi, type ListOffsetsRequest } from '../protocol/messages/02-list-offsets.ts'
+import {
+  DEBUGGING_REPLICA_ID,
+  EARLIEST,
+  EARLIEST_LOCAL,
+  EARLIEST_PENDING_UPLOAD,
+  LATEST,
+  LATEST_TIERED,
+  MAX_TIMESTAMP,
+  listOffsetsApi,
+  type ListOffsetsRequest,
+} from '../protocol/messages/02-list-offsets.ts'
 import { ZERO_UUID } from '../protocol/wire/uuid.ts'
 import type { Partition } from '../replication/partition.ts'
 import { refreshRecordEnd } from '../replication/record-ends.ts'
@@ -17,16 +27,6 @@ import { distinctBy } from '../../common/duplicates.ts'
 const FIRST_VERSION_WITH_EPOCHS = 4
 
 const FIRST_VERSION_WITH_NOT_AVAILABLE = 5
-
-/** Diagnostic tools send this replica id. They may ask any replica, and see offsets up to its log end. */
-const DEBUGGING_REPLICA_ID = -2
-
-const LATEST = -1
-const EARLIEST = -2
-const MAX_TIMESTAMP = -3
-const EARLIEST_LOCAL = -4
-const LATEST_TIERED = -5
-const EARLIEST_PENDING_UPLOAD = -6
 
 type Wanted = ListOffsetsRequest['topics'][number]['partitions'][number]
 

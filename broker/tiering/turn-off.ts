@@ -2,7 +2,13 @@
 import { releaseAll } from '../../common/block-pool.ts'
 import type { PeerPool } from '../peers/peer-pool.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
-import { listOffsetsApi } from '../protocol/messages/02-list-offsets.ts'
+import {
+  DEBUGGING_REPLICA_ID,
+  EARLIEST,
+  EARLIEST_LOCAL,
+  EARLIEST_PENDING_UPLOAD,
+  listOffsetsApi,
+} from '../protocol/messages/02-list-offsets.ts'
 import * as recordBatch from '../protocol/records/record-batch.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { ReadResult } from '../storage/log/log-types.ts'
@@ -16,11 +22,6 @@ import type { TieringContext } from './tiering-context.ts'
 type Starts = Pick<UnifiedLog, 'logStartOffset' | 'localLogStartOffset'>
 
 const LIST_OFFSETS = { ...listOffsetsApi, apiVersion: 11 } as const
-/** Followers answer it too. */
-const DEBUGGING_REPLICA_ID = -2
-const EARLIEST = -2
-const EARLIEST_LOCAL = -4
-const EARLIEST_PENDING_UPLOAD = -6
 
 export function needsBucket({ logStartOffset, localLogStartOffset }: Starts): boolean {
   return logStartOffset < localLogStartOffset

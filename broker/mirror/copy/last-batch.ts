@@ -22,14 +22,8 @@ export async function readLastHeader(log: UnifiedLog): Promise<Buffer | undefine
 /** Compares a local header with the first batch that the source returned for its offset. False if compaction removed it. */
 export function isAnotherBatch(header: Buffer, batches: Buffer): boolean {
   if (recordBatch.baseOffset(batches, 0) > recordBatch.lastOffset(header, 0) || isFiller(batches, 0)) return false
-  const { baseOffset, lastOffset, producerId, producerEpoch, baseSequence, crc } = recordBatch
+  const { baseOffset, lastOffset, producerId, producerEpoch, baseSequence, crc, isAsProduced } = recordBatch
   const fields = [baseOffset, lastOffset, producerId, producerEpoch, baseSequence]
-  if (isAsProduced(header) && isAsProduced(batches)) fields.push(crc)
+  if (isAsProduced(header, 0) && isAsProduced(batches, 0)) fields.push(crc)
   return fields.some((field) => field(header, 0) !== field(batches, 0))
-}
-
-/** Whether compaction has not rewritten the batch. */
-function isAsProduced(batch: Buffer): boolean {
-  const isWhole = recordBatch.recordsCount(batch, 0) === recordBatch.lastOffsetDelta(batch, 0) + 1
-  return isWhole && !recordBatch.hasDeleteHorizon(batch, 0)
 }

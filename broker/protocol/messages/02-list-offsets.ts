@@ -19,6 +19,16 @@ import {
   type Decoded,
 } from '../schema.ts'
 
+/** Diagnostic tools send this replica id. They may ask any replica, and see offsets up to its log end. */
+export const DEBUGGING_REPLICA_ID = -2
+
+export const LATEST = -1
+export const EARLIEST = -2
+export const MAX_TIMESTAMP = -3
+export const EARLIEST_LOCAL = -4
+export const LATEST_TIERED = -5
+export const EARLIEST_PENDING_UPLOAD = -6
+
 export const listOffsetsApi = api(2, {
   name: 'ListOffsets',
   versions: '1-11',

@@ -334,3 +334,8 @@ export function incrementSequence(sequence: number, increment: number): number {
 export function decrementSequence(sequence: number, decrement: number): number {
   return sequence < decrement ? MAX_SEQUENCE - (decrement - sequence) + 1 : sequence - decrement
 }
+
+/** Whether compaction has not rewritten the batch. */
+export function isAsProduced(buffer: Buffer, position: number): boolean {
+  return recordsCount(buffer, position) === lastOffsetDelta(buffer, position) + 1 && !hasDeleteHorizon(buffer, position)
+}

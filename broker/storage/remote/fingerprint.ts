@@ -12,8 +12,7 @@ export function differ(a: Fingerprint, b: Fingerprint): boolean {
 }
 
 export function fingerprintOf(batches: Buffer, position: number): Fingerprint {
-  const isWhole = recordBatch.recordsCount(batches, position) > recordBatch.lastOffsetDelta(batches, position)
-  return isWhole && !recordBatch.hasDeleteHorizon(batches, position) ? recordBatch.crc(batches, position) : null
+  return recordBatch.isAsProduced(batches, position) ? recordBatch.crc(batches, position) : null
 }
 
 /** Of the batch that holds `offset`. */
