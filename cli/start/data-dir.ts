@@ -1,7 +1,7 @@
 /** Chooses the data directory of `ottla start`. */
 import { existsSync, statSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
-import { listItems, overrides, type Settings } from './settings.ts'
+import { listItems, overrides, type Setting, type Settings } from './settings.ts'
 
 const CONTAINER_DATA_DIR = '/var/lib/kafka/data'
 const BITNAMI_DATA_DIR = '/bitnami/kafka/data'
@@ -23,7 +23,17 @@ export function resolveDataDir(
   const logDir = settings.takeConfig('log.dir')
   const logDirs = settings.takeConfig('log.dirs') ?? logDir
   const option = settings.options.dataDir
-  if (option && overrides(option, logDirs)) return settings.text('dataDir') ?? defaultDir
+  const checked = (path: string, setting: Pick<Setting, 'origin'>): string => {
+    // Starting empty next to Kafka's partitions would look like data loss.
+    if (exists(join(path, 'meta.properties')) && !exists(join(path, 'broker-0'))) {
+      settings.refuse(
+        setting,
+        `is a Kafka log directory (${path}), which Ottla cannot take over; use an empty one and see docs/start/migrating.md`,
+      )
+    }
+    return path
+  }
+  if (option && overrides(option, logDirs)) return checked(settings.text('dataDir') ?? defaultDir, option)
   const [directory = defaultDir, ...others] = listItems(logDirs)
   if (logDirs && others.length > 0) settings.refuse(logDirs, 'must name one directory; several are not supported')
   if (option && logDirs?.precedence === option.precedence && resolve(option.value) !== resolve(directory)) {
@@ -35,14 +45,7 @@ export function resolveDataDir(
       `${volume} exists, but records would go to ${directory} and could be lost with the container; set KAFKA_LOG_DIRS to the volume's path`,
     )
   }
-  // Starting empty next to Kafka's partitions would look like data loss.
-  if (exists(join(directory, 'meta.properties')) && !exists(join(directory, 'broker-0'))) {
-    settings.refuse(
-      logDirs ?? { origin: 'the default data directory' },
-      `is a Kafka log directory (${directory}), which Ottla cannot take over; use an empty one and see docs/start/migrating.md`,
-    )
-  }
-  return directory
+  return checked(directory, logDirs ?? { origin: 'the default data directory' })
 }
 
 /** Whether the path is, or would be created, outside the root file system. */

@@ -81,6 +81,7 @@ describe("Kafka's settings in ottla start", () => {
   it("refuses Kafka's own data, a huge file and an unknown encoding", async () => {
     write('meta.properties', 'version=1')
     await assert.rejects(optionsOf(`--set log.dirs=${directory}`), /is a Kafka log directory/)
+    await assert.rejects(optionsOf(`--data-dir ${directory}`), /--data-dir is a Kafka log directory/)
     await assert.rejects(optionsOf(write('a.yaml', '#'.repeat(2 ** 20 + 1))), /larger than 1 MiB/)
     await assert.rejects(
       optionsOf(write('a.properties', Buffer.from(properties, 'latin1'))),
