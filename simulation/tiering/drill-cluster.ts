@@ -43,8 +43,7 @@ export class DrillCluster {
 
   /** The first replica leads. By default, segments leave the disks about a second after their upload. */
   async createTopic(assignment: number[], overrides: Readonly<Record<string, string>> = {}): Promise<void> {
-    const { brokers } = this.invariants.cluster
-    await this.until('all brokers join', () => brokers.every(({ broker }) => broker !== undefined))
+    await this.#untilJoined()
     const configs = { 'remote.storage.enable': 'true', 'segment.ms': '500', 'local.retention.ms': '100', ...overrides }
     const replicas = assignment.length
     const plan = { name: TOPIC, partitions: 1, replicas, minIsr: Math.min(2, replicas), isCompacted: false, configs }
@@ -67,7 +66,14 @@ export class DrillCluster {
 
   async setBrokerConfig(name: string, value: number): Promise<void> {
     const operation = { op: 'add', path: `/spec/config/${name}`, value: String(value) } as const
-    await this.world.store.current?.patch('ClusterState', clusterStateRef(LOCAL_NAMESPACE), [operation])
+    if (this.invariants.plans.size === 0) await this.#untilJoined()
+    const store = this.world.store.current ?? assert.fail('the store is down')
+    await store.patch('ClusterState', clusterStateRef(LOCAL_NAMESPACE), [operation])
+  }
+
+  #untilJoined(): Promise<unknown> {
+    const { brokers } = this.invariants.cluster
+    return this.until('all brokers join', () => brokers.every(({ broker }) => broker !== undefined))
   }
 
   node(brokerId: number): BrokerNode {
