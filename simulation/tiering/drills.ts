@@ -268,8 +268,12 @@ async function uncleanElection(cluster: DrillCluster): Promise<void> {
   await cluster.write(3, 1)
   cluster.startAll()
   await cluster.untilOffloaded()
-  // Once the ranges are downloaded, one response has the transactions and their new markers.
-  for (let i = 0; i < 3; i++) await cluster.fetch(2, 0, 10_000)
+  // A partial read keeps a range and loads the next, so that one response has the transactions and their new markers.
+  for (const offset of cluster.expected.keys()) {
+    await cluster.fetch(2, offset, 1)
+    await cluster.sleep(300)
+    await cluster.fetch(2, offset, 10_000)
+  }
 }
 
 /** B5: the new leader has all that the bucket has, but not the markers that the bucket knows of. */

@@ -27,7 +27,7 @@ const ROWS = [
     file: 'broker/tiering/manifest-writer.ts',
     find: 'if (writerEpoch <= this.leaderEpoch) return',
     replace: 'return',
-    tiering: 'deposedUploader',
+    tiering: 'storeRollback',
   },
   {
     name: 'B2: a later epoch in the manifest is not reported',
