@@ -19,7 +19,7 @@ const TOPIC_WRITE_TIMEOUT_MS = 10_000
 const BURST = 1000
 
 export function createOperatorClients(
-  access: Pick<ApiClientOptions, 'connection' | 'builtInTransport' | 'writeTimeoutMs'>,
+  access: Pick<ApiClientOptions, 'connection' | 'builtInTransport' | 'storeTransport' | 'writeTimeoutMs'>,
   logger: Logger,
 ): OperatorClients {
   const options = { ...access, fieldManager: FIELD_MANAGER, burst: BURST }

@@ -129,7 +129,7 @@ function selectCells(parts: readonly Part[], filters: readonly string[] | undefi
   return cells.filter(({ id }) => filters?.some((filter) => id.includes(filter)) ?? true)
 }
 
-function oneOf<T extends string>(name: string, text: string, known: readonly T[]): T[] {
+export function oneOf<T extends string>(name: string, text: string, known: readonly T[]): T[] {
   return text.split(',').map((part) => {
     const found = known.find((one) => one === part)
     if (found === undefined) throw new Error(`${name} ${part}: expected some of ${known.join(',')}`)
@@ -137,7 +137,7 @@ function oneOf<T extends string>(name: string, text: string, known: readonly T[]
   })
 }
 
-function positive(name: string, text: string): number {
+export function positive(name: string, text: string): number {
   if (!/^[1-9]\d{0,5}$/.test(text)) throw new Error(`${name} ${text}: expected a positive whole number`)
   return Number(text)
 }

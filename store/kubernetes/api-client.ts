@@ -113,6 +113,8 @@ export interface ApiClientOptions {
   readonly connection: Connection
   /** Carries the calls on built-in kinds other than Leases, but no watches. Brokers have none. */
   readonly builtInTransport?: Transport
+  /** For tests: replaces the {@link StoreTransport}. */
+  readonly storeTransport?: Transport
   /** Who writes, in `metadata.managedFields`: one name for all processes that do the same. */
   readonly fieldManager: string
   /** For reads and writes; each request may say another one. */
@@ -168,7 +170,7 @@ class HttpApiClient implements ApiClient {
   constructor(options: ApiClientOptions) {
     this.#options = options
     this.#server = new URL(options.connection.server)
-    this.#storeTransport = new StoreTransport(options.connection)
+    this.#storeTransport = options.storeTransport ?? new StoreTransport(options.connection)
     this.#budget = new RequestBudget(options.requestsPerSecond, options.burst)
     this.#writeTimeout = new WriteTimeout(options.writeTimeoutMs)
   }

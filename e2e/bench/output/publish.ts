@@ -51,7 +51,7 @@ async function publishComparison(results: Results, root: string, page: string): 
   await replaceBlock(page, 'bench', manualSection(results, writePlots(results, dirname(page), '..')))
 }
 
-async function replaceBlock(path: string, name: string, content: string): Promise<void> {
+export async function replaceBlock(path: string, name: string, content: string): Promise<void> {
   const block = new RegExp(`(?<=<!-- ${name}:start -->).*(?=<!-- ${name}:end -->)`, 's')
   const before = readFileSync(path, 'utf8')
   if (!block.test(before)) throw new Error(`${path} lacks the ${name}:start and ${name}:end comments`)
