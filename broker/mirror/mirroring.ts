@@ -21,6 +21,7 @@ const REPORT_PAUSE_MS = 3000
 export class Mirroring {
   readonly #context: MirrorContext
   readonly #running = new Map<string, RunningMirror>()
+  /** The copies for which {@link seal} may have a step to take. */
   readonly #sealing = new Set<Partition>()
   readonly #budget = new FetchBudget()
   readonly #watch: Watch
@@ -104,12 +105,11 @@ export class Mirroring {
 
   #onPartition(partition: Partition): void {
     for (const { copier } of this.#running.values()) copier.update(partition)
-    if (partition.isLeader && partition.entry.mirror?.state === 'sealing') this.#sealing.add(partition)
-    else this.#sealing.delete(partition)
+    if (partition.entry.mirror !== undefined) this.#sealing.add(partition)
   }
 
   #tick(): void {
-    for (const partition of this.#sealing) seal(partition, this.#context)
+    for (const partition of this.#sealing) if (seal(partition, this.#context)) this.#sealing.delete(partition)
     for (const { copier } of this.#running.values()) copier.tick()
   }
 }

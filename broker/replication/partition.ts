@@ -21,6 +21,7 @@ import type { UnifiedLog } from '../storage/log/unified-log.ts'
 import type { IsrChange } from './isr-changes.ts'
 import { LeaderState, type FollowerProgress, type IsrProposal } from './leader-state.ts'
 import { OffsetWaiters, type OffsetWaiter } from './offset-waiters.ts'
+import { hasStaleTail, isShortOfSealedEnd } from './sealed-end.ts'
 
 /** Is told when there may be more to read from a partition, or when it can no longer be read here. */
 export interface ReadWaiter {
@@ -173,6 +174,11 @@ export class Partition {
     return (
       this.#isElected && this.#entry.mustClaim === true && this.#claimedEpoch !== this.leaderEpoch && !this.isRegressed
     )
+  }
+
+  /** This replica is elected, and neither claims nor leads before its log is truncated to the end of a sealed copy (M20). */
+  get awaitsTruncation(): boolean {
+    return this.#isNamedLeader && hasStaleTail(this.#entry, this.log)
   }
 
   /** Where the log ends, if an election may have to compare it, and it does not move until then. */
@@ -396,6 +402,8 @@ export class Partition {
       )
     }
     const { origin = 'client', produceVersion, validation } = options
+    if (origin === 'client' && isShortOfSealedEnd(this.#entry, this.log))
+      return failure(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     return this.log.appendAsLeader(records, { leaderEpoch: this.leaderEpoch, origin, produceVersion, validation })
   }
 
@@ -478,8 +486,12 @@ export class Partition {
     return isAcknowledged && this.isOnline && !this.#isTruncating && !this.#isStopped
   }
 
-  get #isElected(): boolean {
+  get #isNamedLeader(): boolean {
     return this.#entry.leader === this.#dependencies.brokerId && this.#mayServe
+  }
+
+  get #isElected(): boolean {
+    return this.#isNamedLeader && !this.awaitsTruncation
   }
 
   #takeRole(): void {

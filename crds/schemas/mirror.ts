@@ -213,6 +213,7 @@ export const partitionMirror = object<PartitionMirror>('Present if the partition
   state: oneOf('Only a promoted partition accepts writes.', ['following', 'sealing', 'promoted']),
   offsetGap: optional(integer('The offsets that a forced promotion skips.', { min: 0, max: MAX_OFFSET_GAP })),
   endOffset: optional(integer('Where the copied records end.')),
+  sealEpoch: optional(integer('The leader epoch in which that end was recorded.')),
   stopped: optional(oneOf('Why the copy has ended for good.', ['Diverged', 'Stale'])),
   caughtUpMs: optional(integer("A Unix time at which the copy began, or had all of the source's records.")),
   sourceEpoch: optional(integer('The leader epoch of the source with which the copy was last compared.')),

@@ -135,6 +135,8 @@ export interface PartitionMirror extends MirroredFrom {
   readonly offsetGap?: number
   /** Where the copied records end. Written while sealing, before anything else is appended. */
   readonly endOffset?: number
+  /** For M20: the leader epoch in which `endOffset` was written. Releases up to 0.4.0 left it out. */
+  readonly sealEpoch?: number
   readonly stopped?: StopReason
   /** For M7: a time (Unix, ms) at which the copy had all of the source's records, or began. Renewed only rarely. */
   readonly caughtUpMs?: number

@@ -1,7 +1,10 @@
 /** The steps from which mirroring drills are written. A drill has one source topic with one partition. */
 import assert from 'node:assert/strict'
 import type { Partition } from '../../broker/replication/partition.ts'
+import { ELECT_ANNOTATION, electText } from '../../crds/rules/topic-commands.ts'
 import type { PartitionMirror, Promotion } from '../../crds/types/mirror.ts'
+import { NO_LEADER } from '../../crds/types/partition-slice.ts'
+import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import type { Condition, SimClient } from '../client.ts'
 import type { LocalClients } from './clients.ts'
 import type { MirroredCluster } from './context.ts'
@@ -72,6 +75,19 @@ export class DrillCluster {
     node.crash(false)
     await this.until('another broker leads', () => this.leader !== undefined)
     node.start()
+  }
+
+  /** Returns once a replica leads. */
+  async electUncleanly(): Promise<void> {
+    await this.until('no replica leads', () => this.cluster.ledger.leaderOf(this.copy.key) === NO_LEADER)
+    await this.cluster.world.store.current?.patch('Topic', { namespace: LOCAL_NAMESPACE, name: TOPIC }, [
+      {
+        op: 'add',
+        path: '/metadata/annotations',
+        value: { [ELECT_ANNOTATION]: electText({ type: 'Unclean', partitions: [0] }) },
+      },
+    ])
+    await this.until('an unclean election', () => this.leader?.entry.unclean !== undefined)
   }
 
   async promote(promotion: Omit<Promotion, 'topic'>): Promise<void> {

@@ -142,6 +142,28 @@ const DRILLS = {
     world.network.mendAll()
   },
 
+  /** M20: a former leader returns with a batch past the end that its successor recorded, and is elected uncleanly. */
+  async missedSealing(drill) {
+    const { world, brokers } = drill.cluster
+    const partition = drill.createTopic()
+    partition.write({ producer: FIRST, isTransactional: true, keys: ['a'] })
+    await drill.catchUp(partition)
+    const former = brokers[drill.leader?.entry.leader ?? -1] ?? assert.fail('no leader')
+    const others = brokers.filter((node) => node !== former)
+    for (const { name } of others) world.network.cut(former.name, name)
+    drill.write(partition, 'b')
+    await drill.until('the leader has the batch', () => drill.leader?.log.flushedOffset === 2)
+    await drill.whileCutOff(async () => {
+      former.crash(false)
+      await drill.destination.promote({ topic: TOPIC, mode: 'Forced', offsetGap: 100 })
+      await drill.until('the copy has an end', () => drill.copy.mirror.endOffset === 1, 1)
+    })
+    for (const node of others) node.crash(false)
+    former.start()
+    await drill.electUncleanly()
+    for (const node of others) node.start()
+  },
+
   /** M2: a CRC that is computed anew must not hide a wrong byte. */
   async corruptResponses(drill) {
     const partition = drill.createTopic()

@@ -243,8 +243,8 @@ const ROWS = [
   {
     name: 'M12: a forced promotion leaves no gap',
     file: 'broker/mirror/copy/seal.ts',
-    find: '(mirror.offsetGap ?? 0)',
-    replace: '0',
+    find: 'endOffset + offsetGap',
+    replace: 'endOffset',
     mirroring: 'forcedPromotion',
   },
   {
@@ -257,8 +257,8 @@ const ROWS = [
   {
     name: 'M12: a step does not wait until the one before is committed',
     file: 'broker/mirror/copy/seal.ts',
-    find: ' || log.highWatermark < log.nextOffset',
-    replace: '',
+    find: 'log.highWatermark < log.nextOffset',
+    replace: 'false',
     mirroring: 'uncommittedSealing',
   },
   {
@@ -274,6 +274,13 @@ const ROWS = [
     find: 'await this.#refresher.refresh(groupId)',
     replace: '',
     mirroring: 'lateGroup',
+  },
+  {
+    name: 'M20: a replica leads with copied records past the sealed end',
+    file: 'broker/replication/sealed-end.ts',
+    find: 'log.lastEpoch < mirror.sealEpoch',
+    replace: 'false',
+    mirroring: 'missedSealing',
   },
 ] as const
 

@@ -22,6 +22,8 @@ import { seal } from './seal.ts'
 const STEP_MS = 200
 const COMPACTED = { cleanupPolicy: { compact: true, delete: false }, deleteRetentionMs: 60_000 }
 const FOLLOWING: PartitionMirror = { name: 'old', clusterId: 'source', topicId: SOURCE_TOPIC_ID, state: 'following' }
+const PROMOTED: PartitionMirror = { ...FOLLOWING, state: 'promoted', endOffset: 2, sealEpoch: 1, offsetGap: 100 }
+const LOCAL_TRANSACTION = { producerId: 1, producerEpoch: 0, baseSequence: 0, isTransactional: true }
 
 function at(baseOffset: number, count: number, options: Partial<EncodeBatchOptions> & { firstValue?: number } = {}) {
   return batchOf(count, { baseOffset, partitionLeaderEpoch: 7, ...options })
@@ -72,7 +74,7 @@ async function start(batches: Buffer[], config: Partial<LogConfig> = {}, spec: P
     for (let ms = 0; ms < durationMs; ms += STEP_MS) {
       time.advance(STEP_MS)
       copier.tick()
-      if (partition.entry.mirror?.state === 'sealing') seal(partition, context)
+      seal(partition, context)
       source.answerFetches()
       for (let i = 0; i < 5; i++) await nextTurn()
     }
@@ -370,7 +372,13 @@ describe('the copy of a partition', () => {
       await run(STEP_MS)
       failOver()
     }
-    assert.deepEqual(partition.entry.mirror, { ...FOLLOWING, state: 'promoted', offsetGap: 100, endOffset: 2 })
+    assert.deepEqual(partition.entry.mirror, {
+      ...FOLLOWING,
+      state: 'promoted',
+      offsetGap: 100,
+      endOffset: 2,
+      sealEpoch: 0,
+    })
     assert.deepEqual(await layout(), ['0-1:2@0', '2-2:1@1', '3-101:0@1'])
     assert.equal(log.lastStableOffset, 102)
   })
@@ -386,12 +394,57 @@ describe('the copy of a partition', () => {
   })
 
   it('aborts no transaction that began after the copy, when a recovery repeats the sealing (M15)', async () => {
-    const { partition, run, layout, change } = await start([at(0, 1), inTransaction(1, 1)])
+    const { partition, run, layout, change } = await start([at(0, 1)])
     await run()
+    assert.ok(partition.log.appendAsFollower(at(1, 2, { ...LOCAL_TRANSACTION, partitionLeaderEpoch: 0 }), 0).ok)
     const before = await layout()
     change({ mirror: { ...FOLLOWING, state: 'sealing', endOffset: 1 } })
     await run()
     assert.deepEqual([partition.entry.mirror?.state, await layout()], ['promoted', before])
+  })
+
+  for (const state of ['sealing', 'promoted'] as const) {
+    it(`drops what it copied past the end of a ${state} copy before it leads (M20)`, async () => {
+      const { partition, run, layout, change } = await start([inTransaction(0, 1), marker(2, 1, 'COMMIT'), at(3, 1)])
+      await run()
+      change({ leaderEpoch: 2, unclean: 2, mirror: { ...PROMOTED, state } })
+      assert.equal(partition.isLeader, false)
+      await run()
+      assert.deepEqual(await layout(), ['0-1:2@0', '2-2:1@2', '3-101:0@2'])
+      assert.deepEqual([partition.entry.mirror, partition.log.lastStableOffset], [PROMOTED, 102])
+    })
+  }
+
+  it('claims no manifest before it has dropped those records (M20)', async () => {
+    const { partition, run, change } = await start([at(0, 2), at(2, 1)])
+    await run()
+    change({ leaderEpoch: 2, unclean: 2, mustClaim: true, mirror: PROMOTED })
+    assert.equal(partition.awaitsClaim, false)
+    await run()
+    assert.deepEqual([partition.awaitsClaim, partition.log.nextOffset], [true, 2])
+  })
+
+  it('keeps the records that followed the promotion, and those that a clean election committed (M20)', async () => {
+    const { partition, run, layout, change } = await start([at(0, 2), at(2, 1)])
+    await run()
+    change({ leaderEpoch: 1, mirror: { ...PROMOTED, offsetGap: 0 } })
+    assert.ok(partition.appendAsLeader(batchOf(1), -1, {}).ok)
+    change({ leaderEpoch: 2, unclean: 2 })
+    await run()
+    assert.deepEqual(await layout(), ['0-1:2@0', '2-2:1@0', '3-3:1@1'])
+  })
+
+  it('aborts transactions and fills the gap again if its log ends before that of a promoted copy (M20)', async () => {
+    const { partition, run, layout, change } = await start([inTransaction(0, 1)])
+    await run()
+    change({ leaderEpoch: 2, unclean: 2, mirror: { ...PROMOTED, endOffset: 10 } })
+    const refused = partition.appendAsLeader(batchOf(1), -1, {})
+    assert.equal(!refused.ok && refused.errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    await run()
+    assert.ok(partition.appendAsLeader(batchOf(1), -1, {}).ok)
+    await run()
+    assert.deepEqual(await layout(), ['0-1:2@0', '2-2:1@2', '3-109:0@2', '110-110:1@2'])
+    assert.equal(partition.log.lastStableOffset, 111)
   })
 
   it('pauses while the disk is full, or its appends are not committed (M14)', async () => {

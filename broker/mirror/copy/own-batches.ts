@@ -4,7 +4,7 @@ import { encodeBatch } from '../../protocol/records/encode-batch.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import type { UnifiedLog } from '../../storage/log/unified-log.ts'
-import { NO_TXN, type ProducerStateEntry } from '../../storage/producer/producer-state.ts'
+import { FIRST_MIRRORED_PRODUCER_ID, NO_TXN, type ProducerStateEntry } from '../../storage/producer/producer-state.ts'
 
 export const USE_MIRROR_MAKER = 'A Mirror cannot copy that: use MirrorMaker for this topic'
 const MAX_BATCH_OFFSETS = 2 ** 31 - 1
@@ -29,8 +29,12 @@ export function isFiller(buffer: Buffer, position: number): boolean {
   return recordBatch.recordsCount(buffer, position) === 0 && !recordBatch.hasProducerId(buffer, position)
 }
 
+/** The copied ones. Those that began after a promotion are their coordinators' to end. */
 export function openTransactions(log: UnifiedLog): Readonly<ProducerStateEntry>[] {
-  return [...log.activeProducers()].filter(({ currentTxnFirstOffset }) => currentTxnFirstOffset !== NO_TXN)
+  return [...log.activeProducers()].filter(
+    ({ producerId, currentTxnFirstOffset }) =>
+      producerId >= FIRST_MIRRORED_PRODUCER_ID && currentTxnFirstOffset !== NO_TXN,
+  )
 }
 
 /** From the log's end on: an abort marker for each open transaction, then fillers up to `endOffset`. */

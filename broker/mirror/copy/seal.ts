@@ -1,36 +1,50 @@
 import type { Partition } from '../../replication/partition.ts'
 import type { MirrorContext } from '../mirror-context.ts'
-import { abortAndFill, openTransactions } from './own-batches.ts'
+import { abortAndFill } from './own-batches.ts'
+
+type SealContext = Pick<MirrorContext, 'replicas' | 'snapshots' | 'clock' | 'logger'>
 
 /**
- * Takes the next step of a promotion on the leader of a `sealing` partition (M12). Each step follows from the entry and the
- * log alone, and waits until the one before is committed, so a successor goes on where its predecessor stopped.
+ * Takes the next step of a promotion (M12), or fits an elected replica's log to one that it has missed (M20). Each step follows
+ * from the entry and the log alone, so a successor goes on where its predecessor stopped. Returns whether nothing is left to do
+ * until the entry or the replica's role changes.
  */
-export function seal(
-  partition: Partition,
-  { snapshots, clock, logger }: Pick<MirrorContext, 'snapshots' | 'clock' | 'logger'>,
-): void {
+export function seal(partition: Partition, context: SealContext): boolean {
   const { log, leaderEpoch, key } = partition
-  const { mirror } = partition.entry
-  if (mirror === undefined || log.highWatermark < log.nextOffset) return
-  if (mirror.endOffset === undefined) {
-    partition.proposeMirror({ ...mirror, endOffset: log.nextOffset })
-    return
+  const { mirror, topicId } = partition.entry
+  if (mirror === undefined || mirror.state === 'following') return true
+  const { endOffset, offsetGap = 0 } = mirror
+  if (endOffset !== undefined && partition.awaitsTruncation) void truncate(partition, endOffset, context)
+  if (!partition.isLeader) return true
+  const isSealing = mirror.state === 'sealing'
+  if (isSealing && log.highWatermark < log.nextOffset) return false
+  if (endOffset === undefined) {
+    partition.proposeMirror({ ...mirror, endOffset: log.nextOffset, sealEpoch: leaderEpoch })
+    return false
   }
   // Otherwise a recovery could make the partition follow again, after records of its own (M15).
-  if (snapshots.savedMirror(partition.entry.topicId, partition.partition)?.endOffset === undefined) return
-  const batches = abortAndFill(log, mirror.endOffset + (mirror.offsetGap ?? 0), leaderEpoch, clock.wallMs())
-  // A recovery can take a promoted partition back to `sealing`. Its own transactions are their coordinators' to end.
-  const { endOffset } = mirror
-  const wasPromoted = openTransactions(log).some(({ currentTxnFirstOffset }) => currentTxnFirstOffset >= endOffset)
-  if (batches.length === 0 || wasPromoted) {
-    partition.proposeMirror({ ...mirror, state: 'promoted' })
-    return
+  if (isSealing && context.snapshots.savedMirror(topicId, partition.partition)?.endOffset === undefined) return false
+  const batches = abortAndFill(log, endOffset + offsetGap, leaderEpoch, context.clock.wallMs())
+  if (batches.length === 0) {
+    if (isSealing) partition.proposeMirror({ ...mirror, state: 'promoted' })
+    return !isSealing
   }
   const outcome = log.appendAsFollower(Buffer.concat(batches), leaderEpoch)
   if (!outcome.ok)
-    logger.warn(
+    context.logger.warn(
       { partition: key, reason: outcome.message },
       'could not write the abort markers and offset gap of a promotion; retrying',
     )
+  return false
+}
+
+async function truncate(partition: Partition, endOffset: number, { replicas, logger }: SealContext): Promise<void> {
+  const fields = { partition: partition.key, from: partition.log.nextOffset, to: endOffset }
+  try {
+    await partition.truncate(endOffset, false)
+    logger.info(fields, 'truncated the log to the end of the promoted copy')
+  } catch (error) {
+    logger.warn({ ...fields, err: error }, 'could not truncate the log to the end of the promoted copy; retrying')
+  }
+  replicas.decideRole(partition)
 }
