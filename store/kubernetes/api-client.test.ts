@@ -5,6 +5,7 @@ import type { StoreErrorReason } from '../resource-store.ts'
 import { answerJson, startFakeApiServer, type FakeApiServer } from '../testing/fake-api-server.ts'
 import { fails, until } from '../testing/store-contract.ts'
 import { createApiClient, type ApiClient, type ApiClientOptions, type ApiKind } from './api-client.ts'
+import { isUnreached } from './api-error.ts'
 
 type Answer = (request: http.IncomingMessage, body: string, response: http.ServerResponse) => void
 
@@ -191,6 +192,33 @@ describe('the client of the Kubernetes API', () => {
       'Unavailable',
       client.stream({ method: 'GET', path: '/api/v1/pods' }, signal, () => undefined),
     )
+  })
+
+  it('ends a stream that outlasts its time', async () => {
+    await start((_request, _body, response) => response.writeHead(200).flushHeaders())
+    const request = { method: 'GET', path: '/api/v1/pods', timeoutMs: 10 } as const
+    await fails(
+      'Unavailable',
+      client.stream(request, new AbortController().signal, () => undefined),
+    )
+  })
+
+  it('ends a list that hung through an outage, but not one that is slow', async () => {
+    let status = 503
+    await start(({ url }, _body, response) => url?.endsWith('/a') === true && answerJson(response, status, {}))
+    let isEnded = false
+    const list = assert.rejects(client.list(pods), /silent through an outage/).then(() => (isEnded = true))
+    await until(() => requests.length === 1)
+    await fails('Unavailable', client.get(pods, ref))
+    status = 200
+    await client.get(pods, ref)
+    server.refuse()
+    // The first try may meet a pooled connection that is being closed.
+    while (!isUnreached(await client.get(pods, ref).catch((error: unknown) => error)));
+    assert.equal(isEnded, false)
+    await server.start()
+    await client.get(pods, ref)
+    await list
   })
 
   it('ends what is under way when it is closed', async () => {

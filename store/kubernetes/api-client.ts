@@ -5,6 +5,7 @@ import type { PatchOperation } from '../resource-store.ts'
 import { ApiError, isCertificateError, isUnreached, noAnswer, refusal } from './api-error.ts'
 import { parseApiJson } from './api-json.ts'
 import type { Connection } from './connection.ts'
+import { ListParser, type ListPage } from './list-parser.ts'
 import { RequestBudget } from './request-budget.ts'
 import { SharedReads } from './shared-reads.ts'
 import { StoreTransport } from './store-transport.ts'
@@ -37,7 +38,8 @@ export interface ApiClient {
   request(request: ApiRequest): Promise<unknown>
   /**
    * Reads the answer line by line while it comes; resolves when the server ends it. `onOpen`: the server has begun to answer. For
-   * watches: see `watchObjects`.
+   * watches: see `watchObjects`. The request's `timeoutMs` limits the whole answer. A stream that was silent through an outage
+   * fails as soon as the server answers again, since its connection may be dead without a sign.
    */
   stream(request: ApiRequest, signal: AbortSignal, onLine: (line: string) => void, onOpen?: () => void): Promise<void>
   /** Ends what is under way, with errors, and lets go of all connections. */
@@ -68,6 +70,8 @@ export interface ListOptions {
    * waited for a moment; then the status is 504.
    */
   readonly notOlderThan?: string | undefined
+  /** The state at exactly this version. */
+  readonly atVersion?: string
   /** Of the objects, only `metadata`. */
   readonly isMetadataOnly?: boolean
   readonly timeoutMs?: number
@@ -134,6 +138,10 @@ const MAX_PAGES = 2000
 const STORE_PATHS = [`/apis/${API_GROUP}/`, '/apis/coordination.k8s.io/']
 const MAX_ANSWER_CHARACTERS = 256 * 1024 * 1024
 const MAX_REFUSAL_CHARACTERS = 100_000
+/** From a proxy whose server is away, or from a server whose etcd is. */
+const OUTAGE_STATUSES = [502, 503, 504]
+const CANCELLED = new Error('it was cancelled')
+const OUTLIVED = new Error('its connection was silent through an outage')
 const CLOSED = 'the client is closed'
 const METADATA_ONLY = 'application/json;as=PartialObjectMetadataList;g=meta.k8s.io;v=v1'
 
@@ -160,11 +168,13 @@ class HttpApiClient implements ApiClient {
   readonly #budget: RequestBudget
   readonly #writeTimeout: WriteTimeout
   /** One for each request that waits or is under way. */
-  readonly #pending = new Set<AbortController>()
+  readonly #pending = new Set<Exchange>()
   readonly #lists = new SharedReads()
   #isLost = false
   /** When the server was heard of last. */
   #heardMs = -Infinity
+  /** When a request last went unanswered; undefined once the server has answered since. */
+  #failedMs: number | undefined
   #isClosed = false
 
   constructor(options: ApiClientOptions) {
@@ -187,22 +197,25 @@ class HttpApiClient implements ApiClient {
   async list<T>(
     kind: ApiKind<T>,
     { namespace, ...selectors }: Selection = {},
-    { notOlderThan, isMetadataOnly = false, timeoutMs }: ListOptions = {},
+    { notOlderThan, atVersion, isMetadataOnly = false, timeoutMs }: ListOptions = {},
   ): Promise<ObjectList<T>> {
     const path = apiPath(kind, { namespace })
-    const cached = { resourceVersion: notOlderThan, resourceVersionMatch: 'NotOlderThan' }
+    const resourceVersion = atVersion ?? notOlderThan
+    const versioned = { resourceVersion, resourceVersionMatch: atVersion === undefined ? 'NotOlderThan' : 'Exact' }
     // A limit can make the server bypass its cache, so cached lists are not paged.
-    const query = { ...selectors, ...(notOlderThan === undefined ? { limit: String(PAGE_SIZE) } : cached) }
+    const query = { ...selectors, ...(resourceVersion === undefined ? { limit: String(PAGE_SIZE) } : versioned) }
     const accept = isMetadataOnly && { accept: METADATA_ONLY }
     const bounds = timeoutMs !== undefined && { timeoutMs }
-    const answer = await this.#lists.ask(path, JSON.stringify([query, isMetadataOnly]), () =>
-      this.#readPages({ method: 'GET', path, query, ...accept, ...bounds }),
+    const answer = await this.#lists.ask(
+      `${path} ${selectors.fieldSelector ?? ''}`,
+      JSON.stringify([query, isMetadataOnly]),
+      () => this.#readPages({ method: 'GET', path, query, ...accept, ...bounds }),
     )
-    const { items, resourceVersion } = answer as ObjectList<T>
+    const { items } = answer as ObjectList<T>
     // The items of a list don't say what they are.
     const { apiVersion } = kind
     const whole = items.map((item) => ({ apiVersion, kind: kind.kind, ...item }))
-    return { items: whole, resourceVersion }
+    return { items: whole, resourceVersion: answer.resourceVersion }
   }
 
   async create<T>(kind: ApiKind<T>, object: ApiInput, options?: WriteOptions): Promise<T> {
@@ -243,23 +256,14 @@ class HttpApiClient implements ApiClient {
   }
 
   async request(request: ApiRequest): Promise<unknown> {
-    const isRead = request.method === 'GET'
-    const { readTimeoutMs = READ_TIMEOUT_MS } = this.#options
-    const timeoutMs = request.timeoutMs ?? (isRead ? readTimeoutMs : this.#writeTimeout.currentMs(performance.now()))
-    // The server gives up when we do, so that fewer late writes land.
-    const query = isRead ? request.query : { ...request.query, timeout: `${timeoutMs}ms` }
     const parts: string[] = []
     let size = 0
-    await this.#exchange({ ...request, ...(query !== undefined && { query }) }, { timeoutMs }, (text) => {
+    const write = (text: string): void => {
       parts.push(text)
       size += text.length
       if (size > MAX_ANSWER_CHARACTERS) throw new Error(`a response of more than ${MAX_ANSWER_CHARACTERS} characters`)
-    })
-    try {
-      return parseApiJson(parts.join(''))
-    } catch (error) {
-      throw noAnswer(request, new Error('the response is not JSON', { cause: error }))
     }
+    return await this.#parsed(request, { write, end: () => parseApiJson(parts.join('')) })
   }
 
   async stream(
@@ -279,7 +283,7 @@ class HttpApiClient implements ApiClient {
 
   close(): void {
     this.#isClosed = true
-    for (const pending of this.#pending) pending.abort(new Error(CLOSED))
+    for (const pending of this.#pending) pending.controller.abort(new Error(CLOSED))
     this.#storeTransport.dropConnections()
     this.#options.builtInTransport?.dropConnections()
   }
@@ -288,16 +292,30 @@ class HttpApiClient implements ApiClient {
     return { fieldManager: this.#options.fieldManager, fieldValidation: 'Strict' }
   }
 
+  async #parsed<T>(request: ApiRequest, parser: { write(text: string): void; end(): T }): Promise<T> {
+    const isRead = request.method === 'GET'
+    const { readTimeoutMs = READ_TIMEOUT_MS } = this.#options
+    const timeoutMs = request.timeoutMs ?? (isRead ? readTimeoutMs : this.#writeTimeout.currentMs(performance.now()))
+    // The server gives up when we do, so that fewer late writes land.
+    const query = isRead ? request.query : { ...request.query, timeout: `${timeoutMs}ms` }
+    await this.#exchange({ ...request, ...(query !== undefined && { query }) }, { timeoutMs }, (text) =>
+      parser.write(text),
+    )
+    try {
+      return parser.end()
+    } catch (error) {
+      throw noAnswer(request, new Error('the response is not JSON', { cause: error }))
+    }
+  }
+
   /** All pages are of one snapshot. If it expires meanwhile, the list fails: a part is never returned. */
   async #readPages(request: ApiRequest): Promise<ObjectList<unknown>> {
-    const pages: unknown[][] = []
+    const pages: ListPage['items'][] = []
     let token: string | undefined
     while (pages.length < MAX_PAGES) {
-      const { items, metadata } = (await this.request({
-        ...request,
-        query: { ...request.query, continue: token },
-      })) as Page
-      pages.push(items ?? [])
+      const query = { ...request.query, continue: token }
+      const { items, metadata }: ListPage = await this.#parsed({ ...request, query }, new ListParser())
+      pages.push(items)
       token = metadata.continue
       if (!token) return { items: pages.flat(), resourceVersion: metadata.resourceVersion }
     }
@@ -308,14 +326,20 @@ class HttpApiClient implements ApiClient {
   async #exchange(request: ApiRequest, bounds: Bounds, onText: (text: string) => void): Promise<void> {
     if (this.#isClosed) throw new ApiError('Unavailable', CLOSED)
     const waitMs = this.#budget.reserve(request, bounds.timeoutMs, performance.now())
-    const pending = new AbortController()
-    const abort = (): void => pending.abort(new Error('it was cancelled'))
+    const controller = new AbortController()
+    const pending = {
+      controller,
+      isRead: request.method === 'GET',
+      isStream: bounds.stream !== undefined,
+      heardMs: Infinity,
+    }
+    const abort = (): void => controller.abort(CANCELLED)
     if (bounds.stream?.signal.aborted === true) abort()
     bounds.stream?.signal.addEventListener('abort', abort)
     this.#pending.add(pending)
     try {
       if (waitMs > 0) {
-        await sleep(waitMs, undefined, { signal: pending.signal }).catch((cause: unknown) => {
+        await sleep(waitMs, undefined, { signal: controller.signal }).catch((cause: unknown) => {
           throw new ApiError('Unavailable', `${request.method} ${request.path}: not sent`, undefined, { cause })
         })
       }
@@ -329,37 +353,66 @@ class HttpApiClient implements ApiClient {
   async #send(
     request: ApiRequest,
     { timeoutMs, stream }: Bounds,
-    pending: AbortController,
+    pending: Exchange,
     onText: (text: string) => void,
   ): Promise<void> {
     const { connection, builtInTransport = this.#storeTransport } = this.#options
     const isForStore = stream !== undefined || STORE_PATHS.some((prefix) => request.path.startsWith(prefix))
     const transport = isForStore ? this.#storeTransport : builtInTransport
     const beginMs = performance.now()
-    const timer = setTimeout(() => {
-      pending.abort(new Error(`it took more than ${timeoutMs} ms`))
-      transport.dropConnections()
-    }, timeoutMs)
+    const { controller } = pending
+    const limit = (ms: number): NodeJS.Timeout =>
+      setTimeout(() => {
+        controller.abort(new Error(`it took more than ${ms} ms`))
+        transport.dropConnections()
+      }, ms)
+    let timer = limit(timeoutMs)
+    pending.heardMs = beginMs
     try {
-      const response = await transport.send(this.#httpRequest(request), pending.signal)
+      const response = await transport.send(this.#httpRequest(request), controller.signal)
       const { status } = response
+      pending.heardMs = performance.now()
+      if (OUTAGE_STATUSES.includes(status)) this.#failedMs = pending.heardMs
+      else this.#endOutlived()
       this.#noteContact()
       if (status === 401) connection.forget()
       if (status === 429) this.#budget.throttled(request, response.retryAfter, performance.now())
       if (status < 200 || status >= 300) throw refusal(request, status, await refusalText(response))
-      if (stream !== undefined) clearTimeout(timer)
-      stream?.onOpen?.()
-      for await (const text of response.body) onText(text)
+      if (stream !== undefined) {
+        clearTimeout(timer)
+        if (request.timeoutMs !== undefined) timer = limit(request.timeoutMs)
+        stream.onOpen?.()
+      }
+      for await (const text of response.body) {
+        pending.heardMs = performance.now()
+        onText(text)
+      }
     } catch (cause) {
       if (cause instanceof ApiError) throw cause
       if (isCertificateError(cause)) connection.forget()
-      const error = noAnswer(request, (pending.signal.reason ?? cause) as Error)
+      const reason = (controller.signal.reason ?? cause) as Error
+      if (reason !== CANCELLED && reason !== OUTLIVED) this.#failedMs = performance.now()
+      const error = noAnswer(request, reason)
       // What was begun before the last answer says nothing new.
       if (isUnreached(error) && beginMs > this.#heardMs) this.#noteContact(error)
       throw error
     } finally {
       clearTimeout(timer)
       if (request.method !== 'GET') this.#writeTimeout.record(beginMs, performance.now())
+    }
+  }
+
+  /**
+   * The server answers after a failure. Streams that were silent since then are ended, and after a loss of contact so are other
+   * reads. On a server that is merely slow, those would never finish.
+   */
+  #endOutlived(): void {
+    const failedMs = this.#failedMs
+    if (failedMs === undefined) return
+    this.#failedMs = undefined
+    this.#storeTransport.dropConnections()
+    for (const { controller, isRead, isStream, heardMs } of this.#pending) {
+      if (heardMs < failedMs && (isStream || (isRead && this.#isLost))) controller.abort(OUTLIVED)
     }
   }
 
@@ -402,10 +455,12 @@ interface Bounds {
   readonly stream?: { readonly signal: AbortSignal; readonly onOpen: (() => void) | undefined }
 }
 
-interface Page {
-  /** Null when empty. */
-  readonly items: unknown[] | null
-  readonly metadata: { readonly resourceVersion: string; readonly continue?: string }
+interface Exchange {
+  readonly controller: AbortController
+  readonly isRead: boolean
+  readonly isStream: boolean
+  /** When it was sent, or last received something. */
+  heardMs: number
 }
 
 async function refusalText({ body }: HttpResponse): Promise<string> {

@@ -1,4 +1,5 @@
 import type { Logger } from '../../common/logger.ts'
+import { mapInTurns } from '../../common/map-in-turns.ts'
 import type { TopicNamespace } from '../../crds/types/cluster.ts'
 import { deepFreeze } from '../local/json-value.ts'
 import { API_VERSION, type ObjectMeta, type ObjectRef } from '../../crds/types/resource.ts'
@@ -17,7 +18,7 @@ import { topicNameOf } from '../../crds/types/topic.ts'
 import type { ApiClient, ApiKind, Selection } from './api-client.ts'
 import { ApiError } from './api-error.ts'
 import { NamespacesWatch } from './namespaces-watch.ts'
-import { watchObjects, type WatchObjectsOptions } from './watch-objects.ts'
+import { watchObjects } from './watch-objects.ts'
 
 /**
  * The {@link ResourceStore} on the Kubernetes API: the custom resources of one namespace, the Leases of its brokers, and the
@@ -33,8 +34,6 @@ export interface KubernetesStoreOptions {
   readonly namespace: string
   readonly topicNamespaces?: readonly TopicNamespace[]
   readonly logger: Logger
-  /** For tests. */
-  readonly watching?: Pick<WatchObjectsOptions<never>, 'compareEveryMs' | 'lagMs' | 'silenceMs'>
 }
 
 export interface KubernetesStore extends ResourceStore {
@@ -194,7 +193,7 @@ class ApiStore implements KubernetesStore {
     try {
       const options = kind === 'Topic' ? { timeoutMs: TOPICS_TIMEOUT_MS } : {}
       const { items } = await this.#client.list(apiKind(kind), this.#selection(kind, namespace), options)
-      return items.map(received)
+      return await mapInTurns(items, received)
     } catch (error) {
       // Rights that are missing elsewhere must not hold up the cluster.
       if (namespace === this.namespace || !(error instanceof ApiError) || error.status !== 403) throw error
@@ -207,9 +206,9 @@ class ApiStore implements KubernetesStore {
   }
 
   #watchIn<K extends Kind>(kind: K, namespace: string, listener: (event: WatchEvent<K>) => void): Watch {
-    const { logger, watching } = this.#options
+    const { logger } = this.#options
     const selection = this.#selection(kind, namespace)
-    const options = { ...watching, logger, selection, isCritical: CRITICAL.has(kind), prepare: received<Kinds[K]> }
+    const options = { logger, selection, isCritical: CRITICAL.has(kind), prepare: received<Kinds[K]> }
     return watchObjects(this.#client, apiKind(kind), listener, options)
   }
 

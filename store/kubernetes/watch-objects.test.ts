@@ -5,7 +5,7 @@ import type { Random } from '../../common/random.ts'
 import type { ObjectMeta } from '../../crds/types/resource.ts'
 import type { Watch } from '../resource-store.ts'
 import { answerJson, startFakeApiServer, type FakeApiServer } from '../testing/fake-api-server.ts'
-import { until } from '../testing/store-contract.ts'
+import { fails, until } from '../testing/store-contract.ts'
 import { createApiClient, type ApiClient, type ApiKind } from './api-client.ts'
 import { watchObjects, type WatchObjectsOptions } from './watch-objects.ts'
 
@@ -59,7 +59,7 @@ describe('watching objects of the Kubernetes API', () => {
         if (Number(starts.at(-1)) < version) send('ERROR', { code: 410, reason: 'Expired' })
       } else {
         assert.equal(query.get('resourceVersionMatch'), query.has('resourceVersion') ? 'NotOlderThan' : null)
-        lists.push(query.get('resourceVersion') ?? 'all')
+        if (!query.has('fieldSelector')) lists.push(query.get('resourceVersion') ?? 'all')
         answerJson(response, 200, {
           metadata: { resourceVersion: String(version) },
           // As the API server says that there is nothing.
@@ -83,7 +83,7 @@ describe('watching objects of the Kubernetes API', () => {
         if (event.type === 'sync') record(`sync ${event.items.map(({ metadata }) => metadata.name).join()}`)
         else record(`${event.type} ${event.object.metadata.name}@${event.object.metadata.resourceVersion}`)
       },
-      { logger: silentLogger, lagMs: 10, ...options },
+      { logger: silentLogger, ...options },
     )
     await until(() => streams.length === 1)
   }
@@ -137,13 +137,6 @@ describe('watching objects of the Kubernetes API', () => {
     assert.deepEqual(lists, ['all', '2'])
   })
 
-  it('reads all lists of what is critical consistently', async () => {
-    await start({ isCritical: true, compareEveryMs: 20 })
-    send('ERROR', { code: 410, reason: 'Expired' })
-    await until(() => lists.length > 3)
-    assert.deepEqual(new Set(lists), new Set(['all']))
-  })
-
   it('reads consistently where the cache lags behind what was told', async () => {
     await start()
     refuse = (response) => {
@@ -167,40 +160,14 @@ describe('watching objects of the Kubernetes API', () => {
     assert.deepEqual(events, ['sync one', 'put two@2'])
   })
 
-  it('finds out what a watch has missed', async () => {
-    await start({ compareEveryMs: 20 })
-    await until(() => lists.length > 3)
-    assert.equal(streams.length, 1, 'nothing was missed yet')
-    state['one'] = ++version
-    await until(() => streams.length === 2)
-    assert.deepEqual(events, ['sync one', 'put one@2'])
-  })
-
-  it('finds out that it has missed the first object', async () => {
-    state = {}
-    await start({ compareEveryMs: 20 })
-    await until(() => lists.length > 3)
-    assert.equal(streams.length, 1, 'nothing was missed yet')
-    state['two'] = ++version
-    await until(() => streams.length === 2)
-    assert.deepEqual(events, ['sync ', 'put two@2'])
-  })
-
-  it('takes what is on its way for no loss', async () => {
-    await start({ compareEveryMs: 20, lagMs: 100 })
-    state['one'] = ++version
-    await until(() => lists.length > 1)
-    await new Promise((resolve) => setTimeout(resolve, 20))
-    send('MODIFIED', thing('one'))
-    const before = lists.length
-    await until(() => lists.length > before + 1)
+  it('resumes at once where the server answers again, and the old connection says nothing', async () => {
+    await start()
+    refuse = () => (refuse = undefined)
+    await fails('Unavailable', client.request({ method: 'GET', path: '/lease', timeoutMs: 10 }))
     assert.equal(streams.length, 1)
-  })
-
-  it('takes a silent watch for dead', async () => {
-    await start({ compareEveryMs: 20, silenceMs: 60 })
+    await client.list(things)
     await until(() => streams.length === 2)
-    assert.deepEqual(events, ['sync one'])
+    assert.deepEqual(starts, ['1', '1'])
   })
 
   it('tells of another object by the same name that the one before is gone', async () => {
@@ -224,7 +191,7 @@ describe('watching objects of the Kubernetes API', () => {
       attempts++
       return 0.01
     }
-    await start({ logger, compareEveryMs: 600_000, random: { next, bytes: (size) => Buffer.alloc(size) } })
+    await start({ logger, random: { next, bytes: (size) => Buffer.alloc(size) } })
     await server.stop()
     await until(() => attempts > 120)
     state['two'] = ++version

@@ -7,7 +7,9 @@ export interface FakeApiServer {
   readonly connection: Connection
   /** Tears all connections, and takes none. */
   stop(): Promise<void>
-  /** After that, at the same address. */
+  /** Takes no connections, and leaves the requests that are under way. */
+  refuse(): void
+  /** After either, at the same address. */
   start(): Promise<void>
   close(): Promise<void>
 }
@@ -37,6 +39,7 @@ export async function startFakeApiServer(
       forget: () => undefined,
     },
     stop,
+    refuse: () => void server.close(),
     start: () => listen(port),
     close: stop,
   }
