@@ -1,8 +1,8 @@
 /** Since when the records of a partition have waited for their upload, as its leader knows it in one epoch (B11). */
 import type { Clock } from '../../common/clock.ts'
 import * as recordBatch from '../protocol/records/record-batch.ts'
+import { withBatchAt } from '../storage/log/read-batches.ts'
 import type { UnifiedLog } from '../storage/log/unified-log.ts'
-import { withBatchAt } from '../storage/remote/fingerprint.ts'
 
 /** Records from `offset` on were committed after `atMs`, by the monotonic clock. */
 interface Mark {

@@ -8,15 +8,17 @@ import { ObjectStoreError } from '../storage/remote/object-store.ts'
 import type { RemoteFolder } from '../storage/remote/remote-folder.ts'
 import { historyOf, type RemoteLog } from '../storage/remote/remote-log.ts'
 import type { ManifestWriter } from './manifest-writer.ts'
-import type { TieringContext } from './tiering-context.ts'
+import { hasOwnHistory } from './own-history.ts'
+import { RoleEndedError, type TieringContext } from './tiering-context.ts'
 
 /** When it resolves, the replica leads. */
 export async function claim(
   partition: Partition,
   remote: RemoteLog,
   writer: ManifestWriter,
-  { replicas, clock, logger }: TieringContext,
+  context: TieringContext,
 ): Promise<void> {
+  const { replicas, clock, logger } = context
   const { log } = partition
   const found = await remote.folder.refresh()
   if (found.revision === 0 && log.nextOffset === 0) await refuseLostManifest(remote.folder)
@@ -24,7 +26,7 @@ export async function claim(
   // A log that needs nothing from the trailer is served even if that is missing or damaged.
   const isComplete = matches(log, manifest) && openBelow(log, manifest).length === 0
   const trailer = isComplete ? undefined : await remote.lastTrailer(manifest)
-  const startsOver = !matches(log, manifest) && !(await hasOwnHistory(partition, remote, manifest))
+  const startsOver = !matches(log, manifest) && !(await mustKeep(partition, remote.folder, manifest, context))
   writer.checkElected()
   if (startsOver) {
     const fields = { partition: partition.key, from: log.nextOffset, to: manifest.endOffset }
@@ -47,11 +49,21 @@ export async function claim(
   if (endsTransactions && !partition.isReadOnly) endTieredTransactions(partition, manifest, trailer, clock.wallMs())
 }
 
-/** Such a log is kept, and the mismatch is reported. Only an unclean election gives up committed records (B8). */
-async function hasOwnHistory({ log, entry }: Partition, remote: RemoteLog, manifest: Manifest): Promise<boolean> {
+/** Such a log is kept, and the mismatch is reported. Only an unclean election gives up records (B8). */
+async function mustKeep(
+  partition: Partition,
+  folder: RemoteFolder,
+  manifest: Manifest,
+  context: TieringContext,
+): Promise<boolean> {
+  const { log, entry } = partition
   if (log.lastEpoch > manifest.dataEpoch) return true
-  if (entry.unclean === entry.leaderEpoch) return false
-  return await remote.differsBefore(manifest, Math.min(log.highWatermark, manifest.endOffset))
+  if (entry.unclean === entry.leaderEpoch || log.nextOffset <= log.localLogStartOffset) return false
+  const { config } = log
+  if (await hasOwnHistory(log, folder, manifest, context.clock.wallMs())) return true
+  // A stale config may have a shorter retention (B7).
+  if ((await context.isCurrent(partition)) && log.config === config) return false
+  throw new RoleEndedError()
 }
 
 /** A new manifest would restore the partition as empty, and make garbage of its objects. */

@@ -92,7 +92,7 @@ export class RemoteRetention {
     const { logStartOffset } = this.#partition.log
     const { endOffset, lastEpoch, sizeBytes, objectCount, pages, objects } = NO_MANIFEST
     const changes = { logStartOffset, endOffset, lastEpoch, sizeBytes, objectCount, pages, objects, isClosing: false }
-    const written = await this.#writer.write(base, changes)
+    const written = await this.#writer.write(base, { ...changes, epochs: [] })
     this.expectGarbage()
     return written
   }

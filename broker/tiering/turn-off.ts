@@ -1,5 +1,4 @@
 /** What the replicas of a partition do once its tiering is turned off (B10). */
-import { releaseAll } from '../../common/block-pool.ts'
 import type { PeerPool } from '../peers/peer-pool.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import {
@@ -11,9 +10,8 @@ import {
 } from '../protocol/messages/02-list-offsets.ts'
 import * as recordBatch from '../protocol/records/record-batch.ts'
 import type { Partition } from '../replication/partition.ts'
-import type { ReadResult } from '../storage/log/log-types.ts'
+import { readBatches, withBatchAt } from '../storage/log/read-batches.ts'
 import type { UnifiedLog } from '../storage/log/unified-log.ts'
-import { withBatchAt } from '../storage/remote/fingerprint.ts'
 import { RANGE_BYTES } from '../storage/remote/manifest.ts'
 import { ObjectStoreError } from '../storage/remote/object-store.ts'
 import type { RemoteFolder } from '../storage/remote/remote-folder.ts'
@@ -75,26 +73,10 @@ export async function copyBack(partition: Partition, folder: RemoteFolder, conte
   )
   const times = { createdMs: object.uploadedMs, lastModifiedMs: object.uploadedMs }
   await log.prependSegment({ baseOffset, endOffset, ...times }, async (segment) => {
-    for await (const batches of batchesOf(log, offset, endOffset)) await segment.append(batches)
+    for await (const batches of readBatches(log, offset, endOffset, RANGE_BYTES)) await segment.append(batches)
     segment.addTransactions(aborts.filter(({ lastOffset }) => lastOffset >= baseOffset && lastOffset < endOffset))
   })
   return true
-}
-
-async function* batchesOf(log: UnifiedLog, startOffset: number, endOffset: number): AsyncGenerator<Buffer> {
-  const options = { maxBytes: RANGE_BYTES, minOneMessage: true, upperBoundOffset: endOffset }
-  for (let offset = startOffset; offset < endOffset;) {
-    const result = await new Promise<ReadResult>((resolve) => log.read(offset, options, resolve))
-    if (!result.ok) throw new Error(result.message)
-    try {
-      // Offsets may be skipped, as in a log that was compacted once.
-      if (result.sizeBytes === 0) return
-      yield* result.buffers
-    } finally {
-      releaseAll(result.blocks)
-    }
-    offset = result.nextOffset
-  }
 }
 
 async function listOffset(

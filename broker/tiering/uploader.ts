@@ -12,6 +12,7 @@ import { RoleEndedError, stepIntervalMs, type TieringContext } from './tiering-c
 
 /** A manifest lists twice as many objects at most. */
 const PAGE_OBJECTS = 128
+const MAX_EPOCHS = 100
 
 export class Uploader {
   readonly #log: UnifiedLog
@@ -59,7 +60,7 @@ export class Uploader {
     const { store, prefix } = this.#remote.folder
     const baseOffset = Math.max(base.endOffset, base.logStartOffset)
     const name = extentName(baseOffset, base.revision, randomUuid(random), 'log')
-    const builder = new ObjectBuilder(log, baseOffset, await this.#remote.lastTrailer(base))
+    const builder = new ObjectBuilder(log, baseOffset, await this.#remote.lastTrailer(base), base.epochs)
     await checkWritable()
     try {
       await uploadSlots(() => {
@@ -81,6 +82,7 @@ export class Uploader {
       endOffset,
       lastEpoch: builder.lastEpoch,
       lastBatch: { endOffset, fingerprint: builder.fingerprint },
+      epochs: builder.epochs.slice(-MAX_EPOCHS),
       sizeBytes: base.sizeBytes + sizeBytes,
       objectCount: base.objectCount + 1,
     })

@@ -142,6 +142,27 @@ export const BUCKET_MUTATIONS = [
     'true',
   ),
   mutation(
+    'B8: a claim drops records that it cannot compare',
+    'forkedCopyOfExpiredEpoch',
+    'broker/tiering/own-history.ts',
+    'uploaded !== undefined',
+    'uploaded === undefined) return false\n  if (true',
+  ),
+  mutation(
+    'B8: a claim takes an expired epoch of the same number for its own',
+    'forkedCopyOfExpiredEpoch',
+    'broker/tiering/own-history.ts',
+    'uploaded.fingerprint === (await',
+    'undefined !== (await',
+  ),
+  mutation(
+    'B8: a claim keeps a log that is only behind',
+    'recoveredCopyOfExpiredRecords',
+    'broker/tiering/uploader.ts',
+    'builder.epochs.slice(-MAX_EPOCHS)',
+    '[]',
+  ),
+  mutation(
     'B8: a new replica starts on another history',
     'forkedCopy',
     'broker/replication/fetch/read-partitions.ts',

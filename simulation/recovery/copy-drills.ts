@@ -35,6 +35,21 @@ async function fill(drill: RecoveryDrill): Promise<void> {
   await write(drill, 2)
 }
 
+async function expireAll(drill: RecoveryDrill): Promise<void> {
+  await drill.store.patch('Topic', ORDERS, [{ op: 'add', path: '/spec/config/retention.ms', value: '100' }])
+  await drill.client.sleep(SETTLE_MS)
+}
+
+/** The manifest's later epoch makes a copy elect again, and claim. */
+async function restartOften(drill: RecoveryDrill): Promise<void> {
+  for (let round = 0; round < 4; round++) {
+    for (const node of drill.brokers) node.crash(false)
+    for (const node of drill.brokers) node.start()
+    await drill.write('orders')
+  }
+  await drill.client.sleep(SETTLE_MS)
+}
+
 /** The original restarts from the copy too, so that both reach the same leader epoch. It writes, and is lost. */
 async function copyAndLose(old: RecoveryDrill, whileRunning?: (drill: RecoveryDrill) => Promise<void>) {
   await fill(old)
@@ -143,24 +158,34 @@ export const COPY_DRILLS = {
   },
 
   async forkedCopyOfExpiredRecords(old) {
+    await fork(old, (await copyAndLose(old, expireAll)).copy, false)
+  },
+
+  async forkedCopyOfEarlierEpoch(old) {
+    await fork(old, (await copyAndLose(old, restartOften)).copy)
+  },
+
+  async forkedCopyOfExpiredEpoch(old) {
     const { copy } = await copyAndLose(old, async (original) => {
-      await original.store.patch('Topic', ORDERS, [{ op: 'add', path: '/spec/config/retention.ms', value: '100' }])
-      await original.client.sleep(SETTLE_MS)
+      await write(original, 3)
+      await restartOften(original)
+      await expireAll(original)
     })
     await fork(old, copy, false)
   },
 
-  /** The manifest's later epoch makes the copy elect again, and claim. */
-  async forkedCopyOfEarlierEpoch(old) {
-    const { copy } = await copyAndLose(old, async (original) => {
-      for (let round = 0; round < 4; round++) {
-        for (const node of original.brokers) node.crash(false)
-        for (const node of original.brokers) node.start()
-        await original.write('orders')
-      }
-      await original.client.sleep(SETTLE_MS)
-    })
-    await fork(old, copy)
+  /** The copy's last record is neither in the bucket nor past its own retention. */
+  async recoveredCopyOfExpiredRecords(old) {
+    await fill(old)
+    await old.write('orders')
+    const copy = old.copy()
+    await write(old, 2)
+    await expireAll(old)
+    await old.loseKubernetes(0)
+    const drill = await old.startCopy(copy, false)
+    await write(drill, 1)
+    assert.equal(drill.broker(0).broker?.replicas.partition('orders', 0)?.log.nextOffset, 7)
+    assert.deepEqual(problemsOf(drill), [])
   },
 
   clonedMachines: (original) => clone(original, true),

@@ -24,6 +24,9 @@ const CASES: Record<Exclude<BucketDrill, 'crashes'>, string> = {
   forkedCopyWithOldManifest: 'does so with a manifest of 0.3.0',
   forkedCopyOfExpiredRecords: "does so although the manifest's log start is above them",
   forkedCopyOfEarlierEpoch: 'does so through a claim',
+  forkedCopyOfExpiredEpoch: 'does so through a claim, although the bucket no longer has those offsets',
+  recoveredCopyOfExpiredRecords:
+    'continues at the remote end after a recovery from a copy whose records have expired there',
   clonedMachines: 'fences a clone beside the original, for good',
   clonedNamespace: 'fences a recovery from snapshots beside the original, for good',
 }

@@ -21,6 +21,13 @@ export interface RemoteObject extends Extent {
   readonly uploadedMs: number
 }
 
+/** The uploaded batches of one leader epoch. */
+export interface UploadedEpoch extends EpochEntry {
+  readonly endOffset: number
+  /** Of the batch at `startOffset`. */
+  readonly fingerprint: Fingerprint
+}
+
 export interface Manifest {
   /** Raised by each write. */
   readonly revision: number
@@ -36,6 +43,8 @@ export interface Manifest {
   readonly lastEpoch: number
   /** Counts only if it ends at the remote end: 0.3.0 does not write it, and passes an outdated one on. */
   readonly lastBatch?: { readonly endOffset: number; readonly fingerprint: Fingerprint }
+  /** The newest, ascending. They outlive their objects (B8), and lack what 0.4.0 and earlier uploaded. */
+  readonly epochs?: readonly UploadedEpoch[]
   /** The objects are about to go, so no replica may drop a segment (B10). */
   readonly isClosing?: boolean
   readonly sizeBytes: number

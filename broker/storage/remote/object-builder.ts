@@ -8,7 +8,7 @@ import type { ProducerStateManager } from '../producer/producer-state-manager.ts
 import { NO_TXN, type ProducerStateEntry } from '../producer/producer-state.ts'
 import { encodeDocument } from './document.ts'
 import { fingerprintOf, type Fingerprint } from './fingerprint.ts'
-import { RANGE_BYTES, type Trailer } from './manifest.ts'
+import { RANGE_BYTES, type Trailer, type UploadedEpoch } from './manifest.ts'
 import { MAX_DOCUMENT_BYTES } from './remote-folder.ts'
 
 export const MAX_OBJECT_BYTES = 256 * 1024 * 1024
@@ -16,13 +16,14 @@ export const MAX_OBJECT_BYTES = 256 * 1024 * 1024
 const MAX_ABORTS = 10_000
 
 export class ObjectBuilder {
-  /** These six describe the object once all chunks are taken. */
+  /** These seven describe the object once all chunks are taken. */
   endOffset: number
   sizeBytes = 0
   trailerBytes = 0
   maxTimestamp = -1
   lastEpoch = -1
   fingerprint: Fingerprint = null
+  readonly epochs: UploadedEpoch[]
   readonly #log: UnifiedLog
   readonly #baseOffset: number
   readonly #producers: ProducerStateManager
@@ -30,8 +31,14 @@ export class ObjectBuilder {
   #rangeStart = 0
   #abortCount = 0
 
-  /** `previous`: the trailer of the object that ends at `baseOffset`, if there is one. */
-  constructor(log: UnifiedLog, baseOffset: number, previous: Trailer | undefined) {
+  /** `previous`: the trailer of the object that ends at `baseOffset`, if there is one. `epochs`: the manifest's. */
+  constructor(
+    log: UnifiedLog,
+    baseOffset: number,
+    previous: Trailer | undefined,
+    epochs: readonly UploadedEpoch[] = [],
+  ) {
+    this.epochs = [...epochs]
     this.#log = log
     this.#baseOffset = this.endOffset = baseOffset
     this.#producers = log.forkProducers(previous && Buffer.from(previous.producers, 'base64'))
@@ -97,6 +104,9 @@ export class ObjectBuilder {
     this.maxTimestamp = Math.max(this.maxTimestamp, timestamp)
     this.lastEpoch = recordBatch.partitionLeaderEpoch(buffer, position)
     this.fingerprint = fingerprintOf(buffer, position)
+    const { lastEpoch: epoch, fingerprint, epochs } = this
+    const begun = epochs.at(-1)?.epoch === epoch ? epochs.pop() : undefined
+    epochs.push({ epoch, startOffset: recordBatch.baseOffset(buffer, position), fingerprint, ...begun, endOffset })
   }
 
   async #trailer(): Promise<Trailer> {

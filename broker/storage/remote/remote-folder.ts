@@ -71,11 +71,11 @@ export class RemoteFolder {
     })
   }
 
-  /** Of the batch that holds `offset`; null if the bucket has none. */
-  async fingerprintAt(manifest: Manifest, offset: number): Promise<Fingerprint> {
+  /** Of the batch that holds `offset`; undefined if the bucket has none. */
+  async fingerprintAt(manifest: Manifest, offset: number): Promise<Fingerprint | undefined> {
     if (manifest.lastBatch?.endOffset === offset + 1) return manifest.lastBatch.fingerprint
     const { value: object } = await this.objects(manifest, offset).next()
-    if (object === undefined || object.baseOffset > offset) return null
+    if (object === undefined || object.baseOffset > offset) return undefined
     const { ranges } = await this.trailer(object)
     const index = ranges.findIndex(([endOffset]) => endOffset > offset)
     const position = ranges[index - 1]?.[1] ?? 0

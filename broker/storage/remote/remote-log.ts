@@ -4,7 +4,7 @@ import type { LogConfig } from '../log/log-config.ts'
 import type { ReadOptions, ReadResult, TimestampAndOffset } from '../log/log-types.ts'
 import type { RemoteHistory, RemoteTier } from '../log/remote-tier.ts'
 import type { UnifiedLog } from '../log/unified-log.ts'
-import { differ, fingerprintAt, withBatchAt } from './fingerprint.ts'
+import { differ, localFingerprintAt } from './fingerprint.ts'
 import { matches, type Manifest, type Trailer } from './manifest.ts'
 import type { RemoteFolder, StoredManifest } from './remote-folder.ts'
 import { RemoteReader, type RemoteReaderDependencies } from './remote-reader.ts'
@@ -94,21 +94,13 @@ export class RemoteLog implements RemoteTier {
   async verify(manifest: Manifest): Promise<boolean> {
     const key = this.#keyOf(manifest)
     if (this.#compared?.key !== key && matches(this.#log, manifest))
-      this.#compared = { key, isSame: !(await this.differsBefore(manifest, manifest.endOffset)) }
+      this.#compared = { key, isSame: !(await this.#differsAtEnd(manifest)) }
     return this.#isVerified(manifest)
   }
 
   /** The manifest ends with a batch that this log had at `cutCount`. */
   noteUploaded(manifest: Manifest, cutCount: number): void {
     this.#compared = { key: this.#keyOf(manifest, cutCount), isSame: true }
-  }
-
-  /** Whether the volume and the bucket both have the batch before `endOffset`, and it is not the same. */
-  async differsBefore(manifest: Manifest, endOffset: number): Promise<boolean> {
-    if (endOffset <= this.#log.localLogStartOffset) return false
-    const offset = endOffset - 1
-    const local = await withBatchAt(this.#log, offset, (batch) => fingerprintAt(batch, offset))
-    return differ(local, await this.folder.fingerprintAt(manifest, offset))
   }
 
   async loadEndOffset(): Promise<number> {
@@ -154,6 +146,14 @@ export class RemoteLog implements RemoteTier {
   async lastTrailer({ objects }: Manifest): Promise<Trailer | undefined> {
     const last = objects.at(-1)
     return last && (await this.folder.trailer(last))
+  }
+
+  /** Whether the volume and the bucket both have the batch before the remote end, and it is not the same. */
+  async #differsAtEnd(manifest: Manifest): Promise<boolean> {
+    const offset = manifest.endOffset - 1
+    if (offset < this.#log.localLogStartOffset) return false
+    const local = await localFingerprintAt(this.#log, offset)
+    return differ(local, (await this.folder.fingerprintAt(manifest, offset)) ?? null)
   }
 
   #isVerified(manifest: Manifest): boolean {
