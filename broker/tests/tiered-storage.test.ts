@@ -252,6 +252,20 @@ describe('tiered storage', function () {
     assert.equal(log.logStartOffset, 0)
   })
 
+  it('applies local retention to segments from before the first producer id', async () => {
+    await start({ 'local.retention.bytes': '-2' })
+    await produce(8)
+    write(log, 7, 'a')
+    write(log, 7, 'COMMIT')
+    await log.checkpoint()
+    await until(() => log.remote?.endOffset !== -1)
+    await setConfig(TIERED)
+    await whenOffloaded()
+    assert.deepEqual([log.logStartOffset, log.localLogStartOffset], [0, 6])
+    await log.truncateTo(9)
+    assert.equal(log.producerEntry(7)?.currentTxnFirstOffset, 8)
+  })
+
   it('deletes the remote records when one change turns tiering off and compaction on', async () => {
     await start()
     await produce(8)

@@ -6,6 +6,7 @@ import type { LogCore } from './log-core.ts'
 import type { FilePool } from '../segment/file-pool.ts'
 import type { LogParts } from './log-parts.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
+import { replayProducers } from '../producer/replay-producers.ts'
 import { TIERED_MARK } from './remote-tier.ts'
 
 /** The bounds on what stays on the volume; -1: none. */
@@ -52,15 +53,30 @@ export async function deleteOldSegments(log: LogCore): Promise<number> {
 }
 
 /**
- * At most `count`, such that a snapshot stands where the rest begins: a truncation rebuilds the producer state from there. A crash
- * or a full disk may have prevented the one of a roll.
+ * At most `count`, such that a snapshot stands where the rest begins: a truncation rebuilds the producer state from there. A roll
+ * before the first producer id takes none, and a crash or a full disk may have prevented it.
  */
-async function countToSnapshot({ parts, checkpointer, logStartOffset }: LogCore, count: number): Promise<number> {
+async function countToSnapshot(
+  { parts, checkpointer, logStartOffset, config }: LogCore,
+  count: number,
+): Promise<number> {
+  const { producers, segments } = parts
   await checkpointer.whenSnapshotsAreWritten()
-  const snapshots = new Set(parts.producers.snapshotOffsets())
-  if (snapshots.size === 0 && parts.producers.isEmpty) return count
-  const candidates = parts.segments.all().slice(1, count + 1)
-  return candidates.findLastIndex(({ baseOffset }) => baseOffset <= logStartOffset || snapshots.has(baseOffset)) + 1
+  const snapshots = new Set(producers.snapshotOffsets())
+  if (snapshots.size === 0 && producers.isEmpty) return count
+  const starts = segments.baseOffsets().slice(1, count + 1)
+  const covered = starts.findLastIndex((offset) => offset <= logStartOffset || snapshots.has(offset)) + 1
+  const offset = starts.at(-1)
+  if (covered > 0 || offset === undefined) return covered
+  try {
+    await producers.rebuildSnapshot(segments.first.baseOffset, offset, (state) =>
+      replayProducers(state, segments, offset, config.indexIntervalBytes),
+    )
+    return starts.length
+  } catch (error) {
+    if (!isNoSpace(error)) throw error
+    return 0
+  }
 }
 
 export async function markTiered(log: LogCore): Promise<void> {

@@ -273,6 +273,25 @@ export class ProducerStateManager {
     return offset
   }
 
+  /** Writes the snapshot of an earlier `offset`. `replay` brings a state there, from the last one since `firstOffset`. */
+  async rebuildSnapshot(
+    firstOffset: number,
+    offset: number,
+    replay: (state: ProducerStateManager) => Promise<void>,
+  ): Promise<void> {
+    const isBetween = (each: number): boolean => each >= firstOffset && each < offset
+    const past = new ProducerStateManager(this.#options)
+    past.#snapshotOffsets = this.#snapshotOffsets.filter(isBetween)
+    try {
+      await past.#loadNewestSnapshot(firstOffset)
+      await replay(past)
+      await past.takeSnapshot()
+    } finally {
+      const others = this.#snapshotOffsets.filter((each) => !isBetween(each))
+      this.#snapshotOffsets = [...past.#snapshotOffsets, ...others].sort((a, b) => a - b)
+    }
+  }
+
   /**
    * The log was loaded, or truncated to `logEndOffset`: deletes the snapshots outside of [logStartOffset, logEndOffset],
    * and, unless the state ends exactly at `logEndOffset`, starts again from the newest snapshot that is left and readable.
