@@ -48,14 +48,32 @@ export function lowestLocalStart(starts: readonly Starts[]): number {
   return Math.min(...starts.map(({ localLogStartOffset }) => localLogStartOffset))
 }
 
-/** Copies the object below the local start to the volume, if another replica has its records. Returns whether it did. */
+/** Copies to the volume what another replica has below the local start. Returns whether there was any. */
 export async function copyBack(partition: Partition, folder: RemoteFolder, context: TieringContext): Promise<boolean> {
-  const { log, key } = partition
+  const { log, entry } = partition
+  const { config, remote } = log
   const starts = needsBucket(log) ? await startsOfReplicas(partition, context) : undefined
   if (starts === undefined) return false
-  const fromOffset = Math.max(lowestLocalStart(starts), log.logStartOffset)
+  // The answers hold while tiering stays off and the entry is the same.
+  const isUnchanged = (): boolean =>
+    log.config === config && log.remote === remote && partition.entry.partitionEpoch === entry.partitionEpoch
+  const before = log.localLogStartOffset
+  for (let endOffset = Infinity; log.localLogStartOffset < endOffset && isUnchanged();) {
+    endOffset = log.localLogStartOffset
+    const fromOffset = Math.max(lowestLocalStart(starts), log.logStartOffset)
+    if (fromOffset < endOffset) await copyObject(partition, folder, fromOffset, context)
+  }
+  return log.localLogStartOffset < before
+}
+
+/** The one below the local start, from `fromOffset` on. */
+async function copyObject(
+  { log, key }: Partition,
+  folder: RemoteFolder,
+  fromOffset: number,
+  context: TieringContext,
+): Promise<void> {
   const endOffset = log.localLogStartOffset
-  if (fromOffset >= endOffset) return false
   if (!context.hasSpace())
     throw new Error(
       `${key} cannot be copied back from the bucket: free space is below ottla.disk.free.bytes.min; expand the volume`,
@@ -76,7 +94,6 @@ export async function copyBack(partition: Partition, folder: RemoteFolder, conte
     for await (const batches of readBatches(log, offset, endOffset, RANGE_BYTES)) await segment.append(batches)
     segment.addTransactions(aborts.filter(({ lastOffset }) => lastOffset >= baseOffset && lastOffset < endOffset))
   })
-  return true
 }
 
 async function listOffset(
