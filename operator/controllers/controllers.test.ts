@@ -7,6 +7,7 @@ import { NodeDisk } from '../../common/disk-node.ts'
 import { silentLogger } from '../../common/logger.ts'
 import { SeededRandom } from '../../common/random.ts'
 import { openLocalStore } from '../../store/local/local-store.ts'
+import { brokerObjectName } from '../../crds/types/broker.ts'
 import { partitionKey } from '../../crds/types/partition-slice.ts'
 import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import { until } from '../../store/testing/store-contract.ts'
@@ -50,6 +51,19 @@ describe('controllers', () => {
         partitionEpoch: 0,
       })
     }
+  })
+
+  it('wait until assigned brokers have been accepted, so that a lost disk leaves a replica to elect (R9)', async () => {
+    world.startControllers()
+    await world.startBroker(0, { directoryId: 'first' })
+    const metadata = ref(brokerObjectName(1))
+    await world.store.create({ kind: 'Broker', metadata, spec: { brokerId: 1 } })
+    await world.createTopic('early', { replicas: 2, assignments: [[0, 1]], config: { 'min.insync.replicas': '2' } })
+    await world.condition('early', (topic) => topic.status?.conditions !== undefined)
+    await world.startBroker(1)
+    await world.ready('early')
+    await world.startBroker(0, { directoryId: 'second' })
+    await untilAsync(async () => (await world.entry('early-0')).leader === 1)
   })
 
   it('wait for a broker, and for enough of them', async () => {

@@ -5,7 +5,7 @@ import { randomUuid, type Random } from '../../../common/random.ts'
 import type { ClusterState } from '../../../crds/types/cluster-state.ts'
 import { ConfigError } from '../../../config/config-def.ts'
 import type { LiveConfig } from '../../../config/live-config.ts'
-import { withInSyncReplicas } from '../../../crds/rules/in-sync-replicas.ts'
+import { effectiveMinIsr, withInSyncReplicas } from '../../../crds/rules/in-sync-replicas.ts'
 import { FENCED_EPOCH, NO_LEADER, partitionKey, type PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import { isValidClaim, TOPIC_FINALIZER, topicNameOf, topicObjectName, type Topic } from '../../../crds/types/topic.ts'
 import { newPartitionMirror } from '../../planner/mirroring/partition-states.ts'
@@ -221,8 +221,8 @@ export class TopicPlanner {
     const births: Birth[] = []
     for (const [partition, replicas] of placement.replicas) {
       const entry = newEntry(topicId, replicas, minIsr ?? 1, shared.brokers)
-      if (entry === undefined) {
-        const message = `partition ${partition}: none of the brokers [${replicas.join(', ')}] is alive`
+      if (typeof entry === 'string') {
+        const message = `partition ${partition}: ${entry}`
         return { ...moving, slices: recordOf(entries), problem: { reason: 'NoBrokers', message } }
       }
       // The packer counts what is recorded as taken, so a record stands unless its slice was filled by others.
@@ -259,23 +259,26 @@ export class TopicPlanner {
 
 /**
  * The entry of a partition without records: whoever is not there is as complete as the others, and eligible while these are too
- * few to commit anything. Of a broker without a recorded directory nobody could tell whether it comes back with the same one.
+ * few to commit anything. Of a broker without a recorded directory nobody could tell whether it comes back with the same one,
+ * so the partition waits until enough of them have one (R9). Returns why it waits, if it does.
  */
 function newEntry(
   topicId: string,
   replicas: readonly number[],
   minIsr: number,
   brokers: BrokerFacts,
-): PartitionEntry | undefined {
+): PartitionEntry | string {
   const brokerEpochs = replicas.map((brokerId) => brokers.epoch(brokerId))
   const isr = replicas.filter((_, index) => brokerEpochs[index] !== FENCED_EPOCH)
   const isKnown = (brokerId: number): boolean =>
     isr.includes(brokerId) || brokers.get(brokerId)?.spec.directoryId !== undefined
   const leader = isr[0] ?? NO_LEADER
-  if (leader === NO_LEADER) return undefined
+  if (leader === NO_LEADER) return `none of the brokers [${replicas.join(', ')}] is alive`
   const epochs = { leaderEpoch: 0, partitionEpoch: 0 }
   const entry = { topicId, replicas, brokerEpochs, leader, isr: replicas.filter(isKnown), elr: [], minIsr, ...epochs }
-  return withInSyncReplicas(entry, isr)
+  if (entry.isr.length >= effectiveMinIsr(entry)) return withInSyncReplicas(entry, isr)
+  const unknown = replicas.filter((brokerId) => !isKnown(brokerId))
+  return `the brokers [${unknown.join(', ')}] have never been accepted, and the others are fewer than min.insync.replicas; start them, or change the assignment`
 }
 
 function clusterLoad(view: SliceView): PlacementLoad {
