@@ -4,7 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { forEachConcurrently } from '../../../common/for-each-concurrently.ts'
-import type { TimerHandle } from '../../../common/timers.ts'
+import { PeriodicTask } from '../../../common/periodic-task.ts'
 import { revisionOf, type DiscoveryReport, type Mirror, type MirrorProblem } from '../../../crds/types/mirror.ts'
 import { GROUP_METADATA_TOPIC, MAX_PARTITIONS_PER_TOPIC } from '../../../crds/types/topic.ts'
 import { SUCCESS, type AdminOutcome } from '../../admin/admin-outcome.ts'
@@ -39,16 +39,16 @@ const UNFORESEEN: MirrorProblem = {
 export class Discovery {
   readonly #context: DiscoveryContext
   readonly #source: DiscoverySource
+  readonly #ticks: PeriodicTask
   #report: DiscoveryReport | undefined
   #attemptedRevision: string | undefined
   #dueAtMs = 0
-  #timer: TimerHandle | undefined
   #isClosed = false
 
   constructor(context: DiscoveryContext, source: DiscoverySource) {
     this.#context = context
     this.#source = source
-    this.#schedule(0)
+    this.#ticks = new PeriodicTask(context.timers, TICK_MS, () => this.#tick()).start(0)
   }
 
   /** Undefined on the other brokers. */
@@ -58,18 +58,13 @@ export class Discovery {
 
   close(): void {
     this.#isClosed = true
-    this.#timer?.cancel()
+    this.#ticks.cancel()
   }
 
   #isResponsible(): boolean {
     const { metadata, brokerId } = this.#context
     const serving = metadata.brokers().find(({ isFenced, isShuttingDown }) => !isFenced && !isShuttingDown)
     return !this.#isClosed && serving?.brokerId === brokerId
-  }
-
-  #schedule(delayMs: number): void {
-    if (this.#isClosed) return
-    this.#timer = this.#context.timers.schedule(delayMs, () => void this.#tick().then(() => this.#schedule(TICK_MS)))
   }
 
   async #tick(): Promise<void> {

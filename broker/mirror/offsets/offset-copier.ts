@@ -6,7 +6,8 @@
 import type { Clock } from '../../../common/clock.ts'
 import { InvariantError } from '../../../common/invariant.ts'
 import type { Logger } from '../../../common/logger.ts'
-import type { TimerHandle, Timers } from '../../../common/timers.ts'
+import { PeriodicTask } from '../../../common/periodic-task.ts'
+import type { Timers } from '../../../common/timers.ts'
 import { matchesAny } from '../../../crds/rules/name-patterns.ts'
 import { isReadOnly, MAX_SKIPPED_GROUP_NAMES, type OffsetCopyReport } from '../../../crds/types/mirror.ts'
 import { GROUP_METADATA_TOPIC } from '../../../crds/types/topic.ts'
@@ -54,19 +55,19 @@ export class OffsetCopier {
   readonly #context: OffsetCopierContext
   readonly #source: OffsetSource
   readonly #refresher: OffsetRefresher
+  readonly #rounds: PeriodicTask
   /** The last periodic one. */
   #round: OffsetRound | undefined
   #progress: Progress | undefined
   /** When the offsets were last current, or when this broker began to copy them (Unix, ms). */
   #currentMs: number | undefined
-  #timer: TimerHandle
-  #isClosed = false
 
   constructor(context: OffsetCopierContext, source: OffsetSource) {
     this.#context = context
     this.#source = source
     this.#refresher = new OffsetRefresher(context, (groupIds) => this.#copyAwaited(groupIds))
-    this.#timer = context.timers.schedule(0, () => void this.#repeat())
+    this.#rounds = new PeriodicTask(context.timers, OFFSET_COPY_INTERVAL_MS, () => this.#logFailure(this.#copy()))
+    this.#rounds.start(0)
   }
 
   /** Of the oldest copy of a group. It also grows while a round hangs. */
@@ -93,14 +94,8 @@ export class OffsetCopier {
   }
 
   close(): void {
-    this.#isClosed = true
-    this.#timer.cancel()
+    this.#rounds.cancel()
     this.#refresher.close()
-  }
-
-  async #repeat(): Promise<void> {
-    await this.#logFailure(this.#copy())
-    if (!this.#isClosed) this.#timer = this.#context.timers.schedule(OFFSET_COPY_INTERVAL_MS, () => void this.#repeat())
   }
 
   async #copyAwaited(awaitedGroups: readonly string[]): Promise<OffsetRound | undefined> {
