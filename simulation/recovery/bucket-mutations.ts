@@ -124,8 +124,15 @@ export const BUCKET_MUTATIONS = [
     'B8: a manifest without a fingerprint is believed',
     'forkedCopyWithOldManifest',
     'broker/storage/remote/remote-folder.ts',
-    'object === undefined || object.baseOffset > offset',
-    'true',
+    'if (object === undefined || object.baseOffset > offset) return undefined',
+    'return null',
+  ),
+  mutation(
+    'B8: a batch that has expired counts as the same',
+    'forkedCopyWithOldEmptyManifest',
+    'broker/storage/remote/remote-log.ts',
+    'uploaded === undefined ||',
+    'uploaded !== undefined &&',
   ),
   mutation(
     'B8: a log follows the log start of another history',

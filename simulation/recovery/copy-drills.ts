@@ -14,7 +14,7 @@ const CONFIG = {
   'local.retention.ms': '100',
   'retention.ms': '-1',
 }
-const ORDERS = { namespace: LOCAL_NAMESPACE, name: 'orders' }
+export const ORDERS = { namespace: LOCAL_NAMESPACE, name: 'orders' }
 /** Long enough for a takeover, and for local retention. */
 const SETTLE_MS = 8000
 
@@ -29,10 +29,18 @@ async function write(drill: RecoveryDrill, count: number): Promise<void> {
   await drill.client.sleep(SETTLE_MS)
 }
 
-async function fill(drill: RecoveryDrill): Promise<void> {
+export async function fill(drill: RecoveryDrill): Promise<void> {
   await drill.until('tiering', async () => isTieringFinalized(await drill.store.get('ClusterState', STATE)))
   await drill.createTopic('orders', { partitions: 1, config: CONFIG })
   await write(drill, 2)
+}
+
+/** As 0.3.0 writes manifests. */
+function dropFingerprints(drill: RecoveryDrill): void {
+  for (const [key, content] of manifestsOf(drill)) {
+    const { lastBatch, epochs, ...manifest } = decodeDocument(content, key) as Manifest
+    objectsOf(drill).set(key, encodeDocument(manifest))
+  }
 }
 
 async function expireAll(drill: RecoveryDrill): Promise<void> {
@@ -150,11 +158,14 @@ export const COPY_DRILLS = {
 
   async forkedCopyWithOldManifest(old) {
     const { copy } = await copyAndLose(old)
-    for (const [key, content] of manifestsOf(old)) {
-      const { lastBatch, ...manifest } = decodeDocument(content, key) as Manifest
-      objectsOf(old).set(key, encodeDocument(manifest))
-    }
+    dropFingerprints(old)
     await fork(old, copy)
+  },
+
+  async forkedCopyWithOldEmptyManifest(old) {
+    const { copy } = await copyAndLose(old, expireAll)
+    dropFingerprints(old)
+    await fork(old, copy, false)
   },
 
   async forkedCopyOfExpiredRecords(old) {

@@ -22,6 +22,7 @@ const CASES: Record<Exclude<BucketDrill, 'crashes'>, string> = {
   recoveredCopy: 'continues at the remote end after a recovery from an older copy',
   forkedCopy: 'keeps the records of a copy that has reused offsets and an epoch of the bucket',
   forkedCopyWithOldManifest: 'does so with a manifest of 0.3.0',
+  forkedCopyWithOldEmptyManifest: 'does so if all objects of that manifest have expired',
   forkedCopyOfExpiredRecords: "does so although the manifest's log start is above them",
   forkedCopyOfEarlierEpoch: 'does so through a claim',
   forkedCopyOfExpiredEpoch: 'does so through a claim, although the bucket no longer has those offsets',

@@ -148,12 +148,13 @@ export class RemoteLog implements RemoteTier {
     return last && (await this.folder.trailer(last))
   }
 
-  /** Whether the volume and the bucket both have the batch before the remote end, and it is not the same. */
+  /** Whether the volume has the batch before the remote end, and the bucket has another or knows none. */
   async #differsAtEnd(manifest: Manifest): Promise<boolean> {
     const offset = manifest.endOffset - 1
     if (offset < this.#log.localLogStartOffset) return false
     const local = await localFingerprintAt(this.#log, offset)
-    return differ(local, (await this.folder.fingerprintAt(manifest, offset)) ?? null)
+    const uploaded = await this.folder.fingerprintAt(manifest, offset)
+    return uploaded === undefined || differ(local, uploaded)
   }
 
   #isVerified(manifest: Manifest): boolean {
