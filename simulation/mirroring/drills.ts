@@ -164,6 +164,23 @@ const DRILLS = {
     for (const node of others) node.start()
   },
 
+  /** M20: a replica that was down during the promotion is elected uncleanly, without the abort marker and the gap. */
+  async missedPromotion(drill) {
+    const { brokers } = drill.cluster
+    const partition = drill.createTopic()
+    partition.write({ producer: FIRST, isTransactional: true, keys: ['a'] })
+    await drill.catchUp(partition)
+    const absent = brokers[drill.leader?.entry.replicas[2] ?? -1] ?? assert.fail('no follower')
+    const others = brokers.filter((node) => node !== absent)
+    absent.crash(false)
+    await drill.destination.promote({ topic: TOPIC, mode: 'Forced', offsetGap: 100 })
+    await drill.until('the topic is promoted', () => drill.copy.mirror.state === 'promoted', 1)
+    for (const node of others) node.crash(false)
+    absent.start()
+    await drill.electUncleanly()
+    for (const node of others) node.start()
+  },
+
   /** M2: a CRC that is computed anew must not hide a wrong byte. */
   async corruptResponses(drill) {
     const partition = drill.createTopic()
@@ -345,6 +362,12 @@ const DRILLS = {
     await drill.until('the follower is back', () => next.broker !== undefined && drill.leader?.entry.isr.length === 3)
     await drill.failOver()
     await drill.promote({ mode: 'Forced' })
+    // Before a replica that has seen it leads, and aborts it (M20).
+    await drill.client.sleep(2000)
+    for (const { broker } of drill.cluster.brokers) {
+      const { log } = broker?.replicas.partition(TOPIC, 0) ?? {}
+      assert.equal(log?.lastStableOffset, log?.highWatermark)
+    }
   },
 
   /** M10: the source's groups are ahead of the copy, and one of them has moved. */

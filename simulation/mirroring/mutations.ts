@@ -282,6 +282,13 @@ const ROWS = [
     replace: 'false',
     mirroring: 'missedSealing',
   },
+  {
+    name: 'M20: the leader of a promoted partition takes its log for sealed',
+    file: 'broker/mirror/copy/seal.ts',
+    find: "mirror.state === 'following'",
+    replace: "mirror.state !== 'sealing'",
+    mirroring: 'missedPromotion',
+  },
 ] as const
 
 export const MIRRORING_MUTATIONS = ROWS.map((row) => ({ ...row, brokers: 3, seeds: 5 }))
