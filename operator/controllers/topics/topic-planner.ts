@@ -176,7 +176,7 @@ export class TopicPlanner {
     }
     const stranger = located.find(({ entry }) => entry.topicId !== topicId)
     if (stranger !== undefined) {
-      const message = `${stranger.key} in slice ${stranger.slice} belongs to the topic id ${stranger.entry.topicId}`
+      const message = `${stranger.key} in slice ${stranger.slice} belongs to the topic id ${stranger.entry.topicId}, not ${topicId ?? ''}. Request a recovery, which keeps the id that has data and removes the other entries: see docs/operate/backup.md`
       return { ...living, problem: { reason: 'EntryConflict', message } }
     }
     const { topicId: known = topicId } = topic.status ?? {}
