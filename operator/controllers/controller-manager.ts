@@ -21,7 +21,7 @@ import { finalizeFeatures } from './brokers/feature-controller.ts'
 import { fillController } from './brokers/fill-controller.ts'
 import { internalTopicControllers } from './topics/internal-topic-controller.ts'
 import { leaderBalanceController } from './brokers/leader-balance-controller.ts'
-import { LivenessController } from './brokers/liveness-controller.ts'
+import { LivenessController, type NodeCheck } from './brokers/liveness-controller.ts'
 import { repairController, type RepairDelayMs } from './brokers/repair-controller.ts'
 import { reconcileMirrors } from './mirrors/mirror-controller.ts'
 import type { Notices } from './notices.ts'
@@ -52,6 +52,7 @@ export interface ControllerOptions {
   readonly findTeardown?: TeardownCheck | undefined
   /** Absent where brokers have no nodes. */
   readonly repairDelayMs?: RepairDelayMs
+  readonly isNodeReady?: NodeCheck
 }
 
 export interface Controllers {
@@ -89,6 +90,8 @@ const MIRRORS = 'mirrors'
 const RECOVERY_POLL_MS = 2000
 /** Each takes several writes: more at once would only wait for the API server. */
 const TOPICS_AT_ONCE = 50
+/** Partitions stall while an election waits for its retry. */
+const ELECTION_BACKOFF_MS = 2000
 const RECHECK_INTERVAL_MS = 30_000
 /**
  * How long changes of entries are collected before their topics are looked at: the status tells of them, and nobody's
@@ -138,6 +141,9 @@ class ControllerManager implements StandbyControllers {
     this.#livenessController = new LivenessController({
       ...shared,
       sessionTimeoutMs: options.config.get('broker.session.timeout.ms'),
+      onVerdict: () => {
+        if (this.#isActing()) this.#entryQueue.add(ENTRIES)
+      },
     })
     const brokers = (): Broker[] => [...this.#brokers.values()]
     const views = {
@@ -180,6 +186,7 @@ class ControllerManager implements StandbyControllers {
     })
     this.#entryQueue = new WorkQueue({
       name: 'entries',
+      maxBackoffMs: ELECTION_BACKOFF_MS,
       process: async () => new Map([[ENTRIES, await this.#settlementController.settle()]]),
       ...ofQueues,
     })

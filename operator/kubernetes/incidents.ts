@@ -58,6 +58,11 @@ export function brokerFinding(broker: Broker | undefined, pod: Pod): Finding | u
   return { kind: 'broker', reason: problem.reason, message: problem.message }
 }
 
+/** True also for a broker that names no node. Errors: StoreError. */
+export async function isNodeReady(api: ApiClient, { status }: Broker): Promise<boolean> {
+  return status?.node === undefined || (await nodeFinding(api, status.node)) === undefined
+}
+
 async function nodeFinding(api: ApiClient, name: string): Promise<Finding | undefined> {
   const finding = { kind: 'broker', reason: 'NodeNotReady' } as const
   try {

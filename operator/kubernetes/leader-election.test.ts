@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { silentLogger } from '../../common/logger.ts'
 import { ManualTime } from '../../common/testing/manual-time.ts'
+import { sleep } from '../../common/timers.ts'
 import type { ApiClient } from '../../store/kubernetes/api-client.ts'
 import { ApiError } from '../../store/kubernetes/api-error.ts'
 import { slowWrites } from '../../store/testing/slow-writes.ts'
@@ -14,18 +15,25 @@ describe('the election of an operator', () => {
   let isDown: ReadonlySet<string>
   let told: string[]
   let writeMs: number
+  let readMs: number
+  /** Requests hang until then, as when the API server is paused. */
+  let pausedUntilMs: number
 
   /** A replica whose way to the API can be cut. */
   function replica(identity: string, predecessors?: string): LeaderElection {
     const cut = <A extends unknown[], R>(call: (...args: A) => Promise<R>) => {
       return async (...args: A): Promise<R> => {
         if (isDown.has(identity)) throw new ApiError('Unavailable', 'no connection')
+        if (pausedUntilMs > time.monotonicMs()) await sleep(time, pausedUntilMs - time.monotonicMs())
         return await call(...args)
       }
     }
     const slowly = slowWrites(time, () => writeMs)
     const own = Object.assign(Object.create(api) as FakeApi, {
-      get: cut(api.get.bind(api)),
+      get: cut(async (...args: Parameters<ApiClient['get']>) => {
+        if (readMs > 0) await sleep(time, readMs)
+        return await api.get(...args)
+      }),
       create: cut(api.create.bind(api)),
       patch: cut((...args: Parameters<ApiClient['patch']>) => slowly(() => api.patch(...args), args[3]?.timeoutMs)),
     })
@@ -51,6 +59,8 @@ describe('the election of an operator', () => {
     isDown = new Set()
     told = []
     writeMs = 0
+    readMs = 0
+    pausedUntilMs = 0
     await time.advance(0)
   })
 
@@ -123,6 +133,44 @@ describe('the election of an operator', () => {
       assert.deepEqual(leaders, ['a'])
     }
   })
+
+  /** Ten seconds of an unhealthy API each. The replicas in `dead` stay down. */
+  const troubles: Readonly<Record<string, (dead: readonly string[]) => Promise<void>>> = {
+    'refuses for 3 s in 10': async (dead) => {
+      isDown = new Set(['a', 'b'])
+      await seconds(3)
+      isDown = new Set(dead)
+      await seconds(7)
+    },
+    'refuses for 2 s in 5': async (dead) => {
+      for (const isUp of [false, true, false, true]) {
+        isDown = new Set(isUp ? dead : ['a', 'b'])
+        await seconds(isUp ? 3 : 2)
+      }
+    },
+    'hangs for 6 s in 10': async (dead) => {
+      isDown = new Set(dead)
+      pausedUntilMs = time.monotonicMs() + 6000
+      await seconds(10)
+    },
+    'takes 2 s for a read': async (dead) => {
+      isDown = new Set(dead)
+      readMs = 2000
+      await seconds(10)
+    },
+  }
+  for (const [name, trouble] of Object.entries(troubles)) {
+    it(`keeps its leader, and replaces a dead one, while the API ${name}`, async () => {
+      replica('a')
+      await time.advance(5200)
+      replica('b')
+      for (let round = 0; round < 12; round++) await trouble([])
+      assert.deepEqual(leaders, ['a'])
+      assert.ok(!told.includes('lost the leadership'))
+      for (let round = 0; round < 2; round++) await trouble(['a'])
+      assert.deepEqual(leaders, ['a', 'b'])
+    })
+  }
 
   it('keeps a leader whose every other renewal fails', async () => {
     replica('a')

@@ -11,10 +11,11 @@ import type { LiveObject } from './api.ts'
  * Which replica of the operator leads, by a Lease.
  *
  * - Nobody's wall clock is trusted: a replica takes the Lease over when it has itself seen no change of it for its whole
- *   duration, and none of its reads has failed meanwhile: an outage of the API costs nobody the leadership.
+ *   duration. Only the time between two successful reads in a row counts: an outage of the API costs nobody the leadership,
+ *   and one that keeps coming back does not keep a dead leader (replication rule R39).
  * - The leader leads until it sees that another holds the Lease. Without the API it can do nothing, and goes on as it was when
  *   the API is back. So two may lead for a moment: everything that the controllers write tests what it was decided on.
- * - Renewals are paced from start to start, so a slow write is followed by the next at once. A takeover is an equally slow write
+ * - Tries are paced from start to start, so a slow write is followed by the next at once. A takeover is an equally slow write
  *   that tests the version, and so loses to a leader whose renewals land.
  * - In an orderly stop the Lease is given up, so that the other takes over at once.
  * - A container that starts again in its pod goes on as the leader at once, if the one before led: that one has ended.
@@ -37,6 +38,8 @@ export interface LeaderElectionOptions {
 /** Less than brokers have: when a node dies with a broker and the leader, the next one is there to judge the broker. */
 const DURATION_SECONDS = 5
 const TRY_EVERY_MS = 1500
+/** A read that hangs and then succeeds is an outage too, in which the leader could not renew. */
+const MAX_COUNTED_MS = 2500
 
 interface OperatorLease extends LiveObject {
   readonly spec: LeaseSpec & { readonly leaseTransitions?: number }
@@ -53,8 +56,10 @@ export class LeaderElection {
   #isClosed = false
   /** The Lease as it was read or written last. */
   #lease: OperatorLease | undefined
-  /** Since when it has been seen as it is. */
-  #unchangedSinceMs = 0
+  /** For how long it has been seen as it is. */
+  #unchangedMs = 0
+  /** When the last read ended; undefined after a failure. */
+  #readMs: number | undefined
   #contactMs: number
 
   constructor(options: LeaderElectionOptions) {
@@ -112,8 +117,7 @@ export class LeaderElection {
         )
       }
       this.#isFailing = true
-      // What was written may have landed, and others may have tried in vain: all begins with the next read.
-      this.#lease = undefined
+      this.#readMs = undefined
     }
     if (this.#isClosed) return
     this.#timer = timers.schedule(this.#pauseMs(clock.monotonicMs() - startMs), () => {
@@ -128,7 +132,9 @@ export class LeaderElection {
     if (this.#isLeader && this.#lease !== undefined && (await this.#take())) return true
     const lease = await this.#read()
     const isSame = lease?.metadata.resourceVersion === this.#lease?.metadata.resourceVersion
-    if (!isSame) this.#unchangedSinceMs = clock.monotonicMs()
+    const nowMs = clock.monotonicMs()
+    this.#unchangedMs = isSame ? this.#unchangedMs + Math.min(nowMs - (this.#readMs ?? nowMs), MAX_COUNTED_MS) : 0
+    this.#readMs = nowMs
     this.#lease = lease
     const holder = lease?.spec.holderIdentity ?? NO_HOLDER
     const hasEnded = holder === NO_HOLDER || (predecessors !== undefined && holder.startsWith(predecessors))
@@ -138,13 +144,13 @@ export class LeaderElection {
 
   /** What the Lease that was read last has left, if nobody renews it. */
   #leftMs(): number {
-    return this.#unchangedSinceMs + durationMs(this.#lease) - this.#options.clock.monotonicMs()
+    return durationMs(this.#lease) - this.#unchangedMs
   }
 
   #pauseMs(elapsedMs: number): number {
-    if (this.#isLeader) return Math.max(0, TRY_EVERY_MS - elapsedMs)
+    const pauseMs = Math.max(0, TRY_EVERY_MS - elapsedMs)
     const leftMs = this.#leftMs()
-    return leftMs > 0 ? Math.min(TRY_EVERY_MS, leftMs) : TRY_EVERY_MS
+    return this.#isLeader || this.#isFailing || leftMs <= 0 ? pauseMs : Math.min(pauseMs, leftMs)
   }
 
   /** Writes the Lease as its holder; false where it is no longer as it was known. Errors: StoreError. */

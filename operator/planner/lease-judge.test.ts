@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import type { HealthReport } from '../../crds/rules/health-report.ts'
 import { LeaseJudge, type JudgedBroker, type Verdict } from './lease-judge.ts'
 
 const DURATION_MS = 6000
@@ -11,7 +12,12 @@ class World {
   readonly dead = new Set<number>()
   /** Those of the dead that say that they run. */
   readonly slow = new Set<number>()
+  /** Those whose nodes are not ready. */
+  readonly notReady = new Set<number>()
+  /** Whether one broker's probes of another succeed. Without it, renewals carry no reports. */
+  reaches: ((from: number, to: number) => boolean) | undefined
   readonly #renewals = new Map<number, number>()
+  readonly #reports = new Map<number, HealthReport | undefined>()
   nowMs = 0
 
   constructor(count: number) {
@@ -27,6 +33,7 @@ class World {
         // Not all at the same second.
         if (!this.dead.has(brokerId) && (this.nowMs / 1000 + brokerId) % 2 === 0) {
           this.#renewals.set(brokerId, this.nowMs)
+          this.#reports.set(brokerId, this.#reportOf(brokerId))
         }
       }
       if (isReadable) for (const verdict of this.read()) judged.push(this.#take(verdict))
@@ -38,10 +45,23 @@ class World {
     const brokers = [...this.holders].map(([brokerId, holder]): JudgedBroker => {
       const renewTime = String(this.#renewals.get(brokerId))
       const unhealthy = this.slow.has(brokerId) ? String(Math.floor(this.nowMs / 2000)) : undefined
-      const lease = holder === 'missing' ? undefined : { holder, renewTime, durationMs: DURATION_MS, unhealthy }
+      const report = this.#reports.get(brokerId)
+      const lease = holder === 'missing' ? undefined : { holder, renewTime, durationMs: DURATION_MS, unhealthy, report }
       return { brokerId, incarnation: `i${brokerId}`, isFenced: this.fenced.has(brokerId), lease }
     })
-    return this.#judge.observe(this.nowMs, this.nowMs + 5, brokers)
+    const verdicts = this.#judge.observe(this.nowMs, this.nowMs + 5, brokers)
+    for (const { brokerId } of brokers) {
+      if (this.#judge.isAccused(brokerId)) this.#judge.sawNode(brokerId, !this.notReady.has(brokerId), this.nowMs)
+    }
+    return verdicts
+  }
+
+  #reportOf(brokerId: number): HealthReport | undefined {
+    const { reaches } = this
+    if (reaches === undefined) return undefined
+    const peers = [...this.holders.keys()].filter((peerId) => peerId !== brokerId)
+    const reachable = peers.filter((peerId) => !this.dead.has(peerId) && reaches(brokerId, peerId))
+    return { reachable, unreachable: peers.filter((peerId) => !reachable.includes(peerId)), isDiskFull: false }
   }
 
   #take({ brokerId, isAlive, reason }: Verdict): string {
@@ -244,5 +264,82 @@ describe('lease judge', () => {
       assert.deepEqual(world.run(2), ['1 LeaseTaken'], 'also of the only broker')
       assert.deepEqual(world.run(10), [], 'whoever renews it is another')
     }
+  })
+})
+
+describe('lease judge, with the reports of peers', () => {
+  function reporting(count: number): World {
+    const world = new World(count)
+    world.reaches = () => true
+    world.run(10)
+    return world
+  }
+  const outage = (world: World): string[] => world.run(60, { isReadable: false, renewedBy: [] })
+
+  for (const [count, dead] of [
+    [2, [1]],
+    [3, [1]],
+    [4, [1, 2]],
+    [9, [1, 2, 3]],
+  ] as const) {
+    it(`finds ${dead.length} of ${count} who died in an outage within 4 s, also if their last renewal was not read`, () => {
+      for (const unreadSeconds of [0, 2]) {
+        const world = reporting(count)
+        world.run(unreadSeconds, { isReadable: false })
+        outage(world)
+        for (const brokerId of dead) world.dead.add(brokerId)
+        assert.deepEqual(world.run(4).sort(), dead.map((brokerId) => `${brokerId} LeaseExpired`))
+      }
+    })
+  }
+
+  it('finds the dead although every read follows a gap, and lets them back', () => {
+    const world = reporting(3)
+    const runSlowly = (): string[] => [1, 2, 3, 4].flatMap(() => [...world.run(2, { isReadable: false }), ...world.run(1)])
+    world.dead.add(2)
+    assert.deepEqual(runSlowly(), ['2 LeaseExpired'])
+    world.dead.clear()
+    assert.deepEqual(runSlowly(), ['2 LeaseRenewed'])
+  })
+
+  it('leaves a broker its whole lease while reads succeed', () => {
+    const world = reporting(3)
+    world.dead.add(2)
+    assert.deepEqual(world.run(6), [])
+  })
+
+  it('leaves a broker alone that renews, although nobody reaches it and its node is not ready', () => {
+    const world = reporting(3)
+    world.reaches = (from, to) => from !== 2 && to !== 2
+    world.notReady.add(2)
+    assert.deepEqual([...world.run(30), ...outage(world), ...world.run(30)], [])
+  })
+
+  it('waits for a late broker that one peer reaches, although no node is ready', () => {
+    const world = reporting(3)
+    outage(world)
+    world.reaches = (from, to) => from !== 1 || to !== 3
+    world.notReady.add(1).add(2).add(3)
+    assert.deepEqual(world.run(60, { renewedBy: [1, 2] }), [])
+  })
+
+  it('waits for a late broker when all probes fail, although no node is ready for a moment', () => {
+    const world = reporting(3)
+    outage(world)
+    world.reaches = () => false
+    world.notReady.add(1).add(2).add(3)
+    assert.deepEqual(world.run(7, { renewedBy: [1, 2] }), [])
+    world.notReady.clear()
+    assert.deepEqual(world.run(50, { renewedBy: [1, 2] }), [])
+  })
+
+  it('needs no majority where the node stays not ready', () => {
+    const world = reporting(3)
+    outage(world)
+    world.dead.add(3)
+    assert.deepEqual(world.run(20, { renewedBy: [1] }), [])
+    world.notReady.add(2).add(3)
+    assert.deepEqual(world.run(8, { renewedBy: [1] }), ['3 LeaseExpired'])
+    assert.deepEqual(world.run(20, { renewedBy: [1] }), [], 'the other one is only late')
   })
 })

@@ -9,6 +9,8 @@
  * - A broker is dead when a consistent read still shows the old renewal after the lease's duration. If more than a third of
  *   the brokers, and more than one, have missed renewals together, one more duration is waited: it may be the store.
  * - Nobody is declared dead for a lapsed lease while all have missed renewals: there is no one to take over.
+ * - Whatever gaps the reads had, a broker is dead if its peers witness that: they have renewed since its lease ran out, and
+ *   report it as unreachable. That takes a connected majority of the others, or any of them while its node stays not ready.
  * - Of those that still run and have lapsed for an unhealthy disk, at most one is declared dead in one duration: what they
  *   carry moves to others, whose disks have to bear it.
  * - Another holder is the end of the incarnation, unless the new one registers in a moment: its acknowledgement then does
@@ -16,8 +18,10 @@
  * - A fenced broker is alive once its lease was seen to be renewed by the same incarnation.
  * - Others may see sooner that a process has ended ({@link LeaseJudge.sawEnd}). Were they wrong, its next renewal shows that.
  *
- * See rules R23, R24 and R27 of docs/design/replication.md.
+ * See rules R23, R24, R27 and R38 of docs/design/replication.md.
  */
+import type { HealthReport } from '../../crds/rules/health-report.ts'
+
 export interface JudgedBroker {
   readonly brokerId: number
   /** The incarnation that was acknowledged. */
@@ -34,6 +38,8 @@ export interface JudgedLease {
   readonly durationMs: number
   /** Another text is another sign that the holder runs, but is not well. */
   readonly unhealthy: string | undefined
+  /** What came with the renewal. */
+  readonly report?: HealthReport | undefined
 }
 
 export interface Verdict {
@@ -70,6 +76,14 @@ interface Track {
   takenSinceMs: number | undefined
   /** When a read last showed a change of the renewal. */
   renewedMs: number
+  /** When the last read began that did not show this renewal. */
+  renewedAfterMs: number
+  /** Peers that renew from then on are witnesses. Gaps between reads do not move it. */
+  expiresMs: number
+  /** Some witness reports it as unreachable, and none as reachable. */
+  isAccused: boolean
+  /** When its node was first and last found not ready, since this renewal. */
+  nodeDown: { readonly firstMs: number; readonly lastMs: number } | undefined
   isRenewedWhileFenced: boolean
   unhealthy: string | undefined
   /** When a read first showed this sign. */
@@ -88,6 +102,7 @@ export class LeaseJudge {
   readonly #options: LeaseJudgeOptions
   readonly #tracks = new Map<number, Track>()
   #lastReadMs = -Infinity
+  #lastStartMs = -Infinity
   /** Who was declared dead last although it runs. */
   #lastSlow: { readonly brokerId: number; readonly atMs: number } | undefined
 
@@ -96,7 +111,7 @@ export class LeaseJudge {
   }
 
   /**
-   * Takes a consistent read of all acknowledged brokers and then of their leases, which began at `startMs` and ended at
+   * Takes a consistent read of all acknowledged brokers and of their leases, which began at `startMs` and ended at
    * `endMs`; says who should be fenced and is not, and who is fenced and should not be.
    */
   observe(startMs: number, endMs: number, brokers: readonly JudgedBroker[]): Verdict[] {
@@ -107,7 +122,8 @@ export class LeaseJudge {
     for (const brokerId of this.#tracks.keys()) if (!known.has(brokerId)) this.#tracks.delete(brokerId)
     const current = brokers.filter(({ brokerId }) => (this.#tracks.get(brokerId)?.endSeenMs ?? -Infinity) < startMs)
     for (const broker of current) this.#track(broker, endMs, gapMs)
-    const lapsed = this.#lapsed(current, startMs)
+    this.#lastStartMs = startMs
+    const lapsed = this.#lapsed(current, startMs).union(this.#witnessed(current))
     const verdicts: Verdict[] = []
     for (const broker of current) {
       const { brokerId, incarnation } = broker
@@ -125,7 +141,7 @@ export class LeaseJudge {
   /** The state of a broker's lease after the read that began at `nowMs`. */
   stateOf(broker: JudgedBroker, nowMs: number): LeaseState {
     const { sinceMs = nowMs, renewedMs = -Infinity } = this.#tracks.get(broker.brokerId) ?? {}
-    const durationMs = broker.lease?.durationMs ?? this.#options.defaultDurationMs
+    const durationMs = this.#durationMs(broker)
     return {
       age: (nowMs - sinceMs) / durationMs,
       isFresh: broker.lease?.holder === broker.incarnation && nowMs - renewedMs < durationMs * SUSPECT_PART,
@@ -135,7 +151,19 @@ export class LeaseJudge {
 
   /** Takes a lease as it was read after its holder's process was seen to have ended: only another renewal shows life. */
   sawEnd(broker: JudgedBroker, nowMs: number): void {
-    this.#tracks.set(broker.brokerId, newTrack(broker, nowMs, nowMs))
+    this.#tracks.set(broker.brokerId, this.#newTrack(broker, nowMs, nowMs))
+  }
+
+  /** Whether the state of the broker's node can decide its verdict. */
+  isAccused(brokerId: number): boolean {
+    return this.#tracks.get(brokerId)?.isAccused === true
+  }
+
+  /** Takes what Kubernetes has just said of an accused broker's node. */
+  sawNode(brokerId: number, isReady: boolean, nowMs: number): void {
+    const track = this.#tracks.get(brokerId)
+    if (track === undefined) return
+    track.nodeDown = isReady ? undefined : { firstMs: track.nodeDown?.firstMs ?? nowMs, lastMs: nowMs }
   }
 
   #track(broker: JudgedBroker, nowMs: number, gapMs: number): void {
@@ -144,13 +172,18 @@ export class LeaseJudge {
     const isTaken = lease !== undefined && lease.holder !== incarnation
     const before = this.#tracks.get(brokerId)
     if (before?.incarnation !== incarnation) {
-      this.#tracks.set(brokerId, newTrack(broker, nowMs, -Infinity))
+      this.#tracks.set(brokerId, this.#newTrack(broker, nowMs, -Infinity))
       return
     }
     const isRenewed = before.renewal !== renewal && lease !== undefined
     // What was renewed within the gap may have been so before the outage.
-    if (isRenewed || gapMs > 0) before.sinceMs = nowMs + Math.min(gapMs, MAX_RETURN_MS)
-    if (isRenewed) before.renewedMs = nowMs
+    if (isRenewed || (gapMs > 0 && !isFenced)) before.sinceMs = nowMs + Math.min(gapMs, MAX_RETURN_MS)
+    if (isRenewed) {
+      before.renewedMs = nowMs
+      before.renewedAfterMs = this.#lastStartMs
+      // The last renewal before an outage is often first seen after it, so it counts from the earliest time that it can have.
+      before.expiresMs = Math.max(nowMs, this.#lastStartMs + this.#durationMs(broker))
+    }
     before.renewal = renewal
     if (before.unhealthy !== lease?.unhealthy) before.unhealthySinceMs = nowMs
     before.unhealthy = lease?.unhealthy
@@ -172,6 +205,40 @@ export class LeaseJudge {
     const running = lapsed.filter((broker) => this.#isRunning(broker, nowMs))
     const spared = new Set(running.filter((broker) => !this.#maySlowDie(broker, nowMs)))
     return new Set(lapsed.filter((broker) => !spared.has(broker)).map(({ brokerId }) => brokerId))
+  }
+
+  /** Those whose death their peers witness. */
+  #witnessed(brokers: readonly JudgedBroker[]): ReadonlySet<number> {
+    const unfenced = brokers.filter(({ isFenced }) => !isFenced)
+    const ids = new Set(unfenced.map(({ brokerId }) => brokerId))
+    const isMajorityOfOthers = (count: number): boolean => count * 2 > ids.size - 1
+    const isConnected = ({ reachable }: HealthReport): boolean =>
+      isMajorityOfOthers(1 + reachable.filter((peerId) => ids.has(peerId)).length)
+    const dead = new Set<number>()
+    for (const broker of brokers) {
+      const { brokerId } = broker
+      const track = this.#tracks.get(brokerId)
+      if (track === undefined) continue
+      const reports = broker.isFenced ? [] : this.#reportsSince(track.expiresMs, unfenced)
+      const accusations = reports.filter(({ unreachable }) => unreachable.includes(brokerId))
+      track.isAccused = accusations.length > 0 && !reports.some(({ reachable }) => reachable.includes(brokerId))
+      if (!track.isAccused) track.nodeDown = undefined
+      const durationMs = this.#durationMs(broker)
+      // After an outage of the API, any node can look not ready for a moment.
+      const isNodeDown = track.nodeDown !== undefined && track.nodeDown.lastMs - track.nodeDown.firstMs >= durationMs
+      if (!isNodeDown && !isMajorityOfOthers(accusations.filter(isConnected).length)) continue
+      track.sinceMs = Math.min(track.sinceMs, track.expiresMs - durationMs)
+      dead.add(brokerId)
+    }
+    return dead
+  }
+
+  /** The reports of those who are known to have renewed after that time. */
+  #reportsSince(sinceMs: number, brokers: readonly JudgedBroker[]): HealthReport[] {
+    return brokers.flatMap(({ brokerId, lease }) => {
+      const { renewedAfterMs = -Infinity } = this.#tracks.get(brokerId) ?? {}
+      return lease?.report !== undefined && renewedAfterMs >= sinceMs ? [lease.report] : []
+    })
   }
 
   /** It has said a short while ago that it runs, and is not well. */
@@ -196,22 +263,31 @@ export class LeaseJudge {
   #isBack({ brokerId, incarnation, lease }: JudgedBroker): boolean {
     return lease?.holder === incarnation && this.#tracks.get(brokerId)?.isRenewedWhileFenced === true
   }
+
+  #durationMs({ lease }: JudgedBroker): number {
+    return lease?.durationMs ?? this.#options.defaultDurationMs
+  }
+
+  #newTrack(broker: JudgedBroker, nowMs: number, endSeenMs: number): Track {
+    const { incarnation, lease } = broker
+    return {
+      incarnation,
+      renewal: renewalOf(lease),
+      sinceMs: nowMs,
+      takenSinceMs: lease !== undefined && lease.holder !== incarnation ? nowMs : undefined,
+      renewedMs: -Infinity,
+      renewedAfterMs: -Infinity,
+      expiresMs: nowMs + this.#durationMs(broker),
+      isAccused: false,
+      nodeDown: undefined,
+      isRenewedWhileFenced: false,
+      unhealthy: lease?.unhealthy,
+      unhealthySinceMs: nowMs,
+      endSeenMs,
+    }
+  }
 }
 
 function renewalOf(lease: JudgedLease | undefined): string {
   return lease === undefined ? '' : `${lease.holder} ${lease.renewTime}`
-}
-
-function newTrack({ incarnation, lease }: JudgedBroker, nowMs: number, endSeenMs: number): Track {
-  return {
-    incarnation,
-    renewal: renewalOf(lease),
-    sinceMs: nowMs,
-    takenSinceMs: lease !== undefined && lease.holder !== incarnation ? nowMs : undefined,
-    renewedMs: -Infinity,
-    isRenewedWhileFenced: false,
-    unhealthy: lease?.unhealthy,
-    unhealthySinceMs: nowMs,
-    endSeenMs,
-  }
 }

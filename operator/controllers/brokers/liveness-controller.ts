@@ -22,7 +22,7 @@ import type { Notices } from '../notices.ts'
  * Reads the leases of the brokers at a steady pace, and says in the condition `Fenced` of each Broker who is dead and who
  * is alive again. What follows for the entries is the settlement controller's, which sees the condition.
  *
- * A condition is written only onto the Broker object that the judgement was made of, and only right after the read: so two
+ * A condition is written only onto the Broker object that the judgement was made of, and only soon after the read: so two
  * operators may do this at once, and one that wakes up after a minute judges anew.
  *
  * A standby reads as well and writes nothing, so that it knows how old each lease is when it begins to lead.
@@ -36,12 +36,21 @@ export interface LivenessOptions {
   readonly notices?: Notices | undefined
   /** `broker.session.timeout.ms`: for brokers without a lease, and for the pace. */
   readonly sessionTimeoutMs: number
+  /** Absent where brokers have no nodes. */
+  readonly isNodeReady?: NodeCheck | undefined
+  /** A verdict was written. The watch that shows it may not have resumed yet. */
+  readonly onVerdict?: () => void
 }
+
+/** Whether the node of a broker is ready, or unknown. Errors: StoreError. */
+export type NodeCheck = (broker: Broker) => Promise<boolean>
 
 /** Reads within one session. */
 const READS_PER_SESSION = 6
 /** What two failed reads in a row may be: leases age on. */
 const MAX_GAP_READS = 2.5
+/** From the beginning of a read until its verdicts may no longer be written: longer than a read that times out. */
+const MAX_VERDICT_SESSIONS = 2.5
 const REGISTRATION_GRACE_MS = 1000
 
 export class LivenessController {
@@ -49,9 +58,10 @@ export class LivenessController {
   readonly #judge: LeaseJudge
   readonly #health: HealthController
   readonly #intervalMs: number
-  readonly #maxGapMs: number
   /** The verdicts being written, by broker id. */
   readonly #writes = new Map<number, Promise<unknown>>()
+  /** The nodes being read, by broker id. */
+  readonly #nodeReads = new Map<number, Promise<unknown>>()
   #timer: TimerHandle | undefined
   #running: Promise<void> | undefined
   #isLeading = false
@@ -63,10 +73,9 @@ export class LivenessController {
     this.#options = options
     this.#health = new HealthController(options)
     this.#intervalMs = options.sessionTimeoutMs / READS_PER_SESSION
-    this.#maxGapMs = this.#intervalMs * MAX_GAP_READS
     this.#judge = new LeaseJudge({
       defaultDurationMs: options.sessionTimeoutMs,
-      maxGapMs: this.#maxGapMs,
+      maxGapMs: this.#intervalMs * MAX_GAP_READS,
       registrationGraceMs: REGISTRATION_GRACE_MS,
     })
   }
@@ -90,7 +99,7 @@ export class LivenessController {
     this.#isClosed = true
     this.#timer?.cancel()
     await this.#running
-    await Promise.all(this.#writes.values())
+    await Promise.all([...this.#writes.values(), ...this.#nodeReads.values()])
     await this.#health.close()
   }
 
@@ -137,11 +146,13 @@ export class LivenessController {
   async #judgeAll(): Promise<void> {
     const { store, namespace, clock } = this.#options
     const startMs = clock.monotonicMs()
-    const brokers = (await store.list('Broker')).filter(({ status }) => {
+    // A Lease that is older than its Broker can show the previous holder, but a verdict on that takes a second read.
+    const [allBrokers, allLeases] = await Promise.all([store.list('Broker'), store.list('Lease')])
+    const brokers = allBrokers.filter(({ status }) => {
       return status?.acknowledged !== undefined && status.acknowledged.incarnation === status.incarnation
     })
     const leases = new Map<string, Lease>()
-    for (const lease of await store.list('Lease')) {
+    for (const lease of allLeases) {
       if (lease.metadata.namespace === namespace) leases.set(lease.metadata.name, lease)
     }
     const endMs = clock.monotonicMs()
@@ -152,19 +163,33 @@ export class LivenessController {
     )
     const observed = brokers.map((broker) => {
       const known = judged(broker, leases)
-      const report = healthReportOf(leases.get(leaseName(known.brokerId)), known.incarnation)
-      return { broker, lease: this.#judge.stateOf(known, startMs), report }
+      return { broker, lease: this.#judge.stateOf(known, startMs), report: known.lease?.report }
     })
     const mayWrite = this.#isLeading && endMs - startMs <= this.#options.sessionTimeoutMs
     // Fencing goes first: both writes test the same resourceVersion.
     this.#health.observe(startMs, observed, (id) => mayWrite && !verdicts.some(({ brokerId }) => brokerId === id))
+    for (const broker of brokers) if (this.#judge.isAccused(broker.spec.brokerId)) this.#readNodeInBackground(broker)
     if (!this.#isLeading) return
     // Whatever was read long ago says nothing about now.
-    if (clock.monotonicMs() - startMs > this.#maxGapMs) return
+    if (clock.monotonicMs() - startMs > this.#options.sessionTimeoutMs * MAX_VERDICT_SESSIONS) return
     for (const verdict of verdicts) {
       const broker = brokers.find(({ spec }) => spec.brokerId === verdict.brokerId)
       if (broker !== undefined) this.#writeInBackground(broker, verdict)
     }
+  }
+
+  #readNodeInBackground(broker: Broker): void {
+    const { isNodeReady, clock, logger } = this.#options
+    const { brokerId } = broker.spec
+    if (isNodeReady === undefined || this.#nodeReads.has(brokerId)) return
+    const read = isNodeReady(broker)
+      .then((isReady) => this.#judge.sawNode(brokerId, isReady, clock.monotonicMs()))
+      .catch((error: unknown) => {
+        if (!(error instanceof StoreError)) throw error
+        logger.debug({ err: error, brokerId }, "could not read a broker's node; retrying")
+      })
+      .finally(() => this.#nodeReads.delete(brokerId))
+    this.#nodeReads.set(brokerId, read)
   }
 
   /** Reads do not wait for the write: a slow one would look like an outage of the store, after which all Leases age anew. */
@@ -192,22 +217,27 @@ export class LivenessController {
     if (verdict.isAlive) logger.info({ brokerId }, 'unfenced a broker that renews its Lease again')
     else if (isShuttingDown(broker)) logger.info({ brokerId }, 'fenced a broker after its controlled shutdown')
     else logger.warn({ brokerId, reason: verdict.reason }, 'fenced a failed broker')
+    this.#options.onVerdict?.()
     return true
   }
 }
 
 function judged(broker: Broker, leases: ReadonlyMap<string, Lease>): JudgedBroker {
   const { brokerId } = broker.spec
-  const { spec, metadata } = leases.get(leaseName(brokerId)) ?? {}
+  const incarnation = broker.status?.acknowledged?.incarnation ?? ''
+  const lease = leases.get(leaseName(brokerId))
+  const { spec, metadata } = lease ?? {}
   return {
     brokerId,
-    incarnation: broker.status?.acknowledged?.incarnation ?? '',
+    incarnation,
     isFenced: isFenced(broker),
     lease: spec && {
       holder: spec.holderIdentity,
       renewTime: spec.renewTime,
       durationMs: spec.leaseDurationSeconds * 1000,
       unhealthy: metadata?.annotations?.[UNHEALTHY_ANNOTATION],
+      // A new holder leaves the annotations of the previous one in place.
+      report: spec.holderIdentity === incarnation ? healthReportOf(lease, incarnation) : undefined,
     },
   }
 }

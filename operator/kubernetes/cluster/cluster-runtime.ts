@@ -19,7 +19,7 @@ import { hasSameStartConfig, lastValidConfig } from './cluster-config.ts'
 import { ClusterController } from './cluster-controller.ts'
 import { concernOf } from '../cluster-view.ts'
 import type { Events } from '../events.ts'
-import type { Incident } from '../incidents.ts'
+import { isNodeReady, type Incident } from '../incidents.ts'
 import { BrokerConnections, endedIn, hasBrokenOff } from './process-end.ts'
 import type { ClientAccess } from '../security/client-access.ts'
 import { isDowngradeAllowed } from '../security/migration.ts'
@@ -124,6 +124,7 @@ export class ClusterRuntime {
       notices: events,
       findTeardown: teardownCheck(api, cluster),
       repairDelayMs: () => repairDelayMs(this.#latest),
+      isNodeReady: (broker) => isNodeReady(api, broker),
     })
     this.#queue = new WorkQueue({ name: 'clusters', process: () => this.#process(), timers, random, logger, observer })
     this.#connections = new BrokerConnections({
