@@ -25,6 +25,8 @@ export interface World {
   readonly config: Readonly<Record<string, string>>
   readonly loggerOf: (name: string) => Logger
   readonly findTeardown?: TeardownCheck
+  /** The brokers whose nodes Kubernetes takes for not ready. */
+  readonly notReady?: Set<number>
   /** With it, brokers have tiered storage. */
   readonly bucket?: SimBucket | undefined
 }

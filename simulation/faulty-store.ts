@@ -29,6 +29,10 @@ export interface StoreFaults {
   slowRate: number
   /** A watch goes silent. */
   silenceRate: number
+  /** Added to every read. */
+  readMs?: number
+  /** How long a caller waits at most for an answer that is lost. */
+  timeoutMs?: number
 }
 
 export interface StoreLink {
@@ -134,20 +138,21 @@ export class FaultyStore implements ResourceStore {
     }
     // A request on its way is not held up by what becomes of who sent it.
     const { restoreCount } = server
+    const { readMs = 0, timeoutMs = CALL_TIMEOUT_MS } = this.#faults
     const land = (isHeard: boolean): void => {
       const store = server.restoreCount === restoreCount ? server.current : undefined
       const isLost = store === undefined || (this.#link.isCut && isHeard)
       if (isLost) {
-        if (isHeard) fail(isChange ? 'UnknownOutcome' : 'Unavailable', randomInt(this.#random, 1, CALL_TIMEOUT_MS))
+        if (isHeard) fail(isChange ? 'UnknownOutcome' : 'Unavailable', randomInt(this.#random, 1, timeoutMs))
         return
       }
       const answer = (settle: () => void): void => {
         storeProcess.offEnd(onEnd)
         if (!isHeard) return
         if (this.#link.isCut) {
-          fail(isChange ? 'UnknownOutcome' : 'Unavailable', randomInt(this.#random, 1, CALL_TIMEOUT_MS))
+          fail(isChange ? 'UnknownOutcome' : 'Unavailable', randomInt(this.#random, 1, timeoutMs))
         } else {
-          process.schedule(this.#delayMs(), settle)
+          process.schedule(this.#delayMs() + (isChange ? 0 : readMs), settle)
         }
       }
       // The promise of a dead store never settles.

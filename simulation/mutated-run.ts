@@ -41,6 +41,7 @@ for (let seed = 1; seed <= mutation.seeds && found === undefined; seed++) {
             seed,
             brokers: mutation.brokers,
             cut: mutation.cut,
+            outage: mutation.outage,
             isMixed: mutation.isMixed ?? false,
             shares: mutation.shares ?? false,
             transactions: mutation.transaction ?? false,

@@ -7,6 +7,7 @@ import type { DeletionDrill } from './deletion-drills.ts'
 import { JOURNAL_MUTATIONS } from './journal-mutations.ts'
 import type { MirroringDrill } from './mirroring/drills.ts'
 import { MIRRORING_MUTATIONS } from './mirroring/mutations.ts'
+import type { Outage } from './outage-drill.ts'
 import type { BucketDrill } from './recovery/bucket-drills.ts'
 import { BUCKET_MUTATIONS } from './recovery/bucket-mutations.ts'
 import type { ShareDrill } from './share/drills.ts'
@@ -33,6 +34,8 @@ export interface Mutation extends SourceEdit {
   readonly seeds: number
   /** The cut drill that has to find it, in place of random faults. */
   readonly cut?: Cut
+  /** The outage drill that has to find it, in place of random faults. */
+  readonly outage?: Outage
   /** The restore drill that has to find it, in place of random faults. */
   readonly restore?: BucketDrill
   /** The deletion drill that has to find it, in place of random faults. */
@@ -214,6 +217,69 @@ export const MUTATIONS: readonly Mutation[] = [
     brokers: 3,
     seeds: 3,
     cut: 'intermittent',
+  },
+  {
+    name: 'R38: reports from before an outage count',
+    file: 'operator/planner/lease-judge.ts',
+    find: ' && renewedAfterMs >= sinceMs',
+    replace: '',
+    brokers: 3,
+    seeds: 3,
+    outage: 'oldReports',
+  },
+  {
+    name: 'R38: a peer that reaches a broker witnesses its death',
+    file: 'operator/planner/lease-judge.ts',
+    find: 'reports.filter(({ unreachable }) => unreachable.includes(brokerId))',
+    replace: 'reports',
+    brokers: 3,
+    seeds: 3,
+    outage: 'late',
+  },
+  {
+    name: 'R38: a peer that reaches nobody is a witness',
+    file: 'operator/planner/lease-judge.ts',
+    find: 'accusations.filter(isConnected)',
+    replace: 'accusations',
+    brokers: 3,
+    seeds: 3,
+    outage: 'allCut',
+  },
+  {
+    name: 'R38: a gap between reads restarts the wait for witnesses',
+    file: 'operator/planner/lease-judge.ts',
+    find: 'before.renewal = renewal',
+    replace: 'before.renewal = renewal; if (gapMs > 0) before.expiresMs = nowMs + 6000',
+    brokers: 3,
+    seeds: 3,
+    outage: 'slow',
+  },
+  {
+    name: 'R38: a verdict is dropped after a slow read',
+    file: 'operator/controllers/brokers/liveness-controller.ts',
+    find: 'MAX_VERDICT_SESSIONS = 2.5',
+    replace: 'MAX_VERDICT_SESSIONS = 0.5',
+    brokers: 3,
+    seeds: 3,
+    outage: 'verySlow',
+  },
+  {
+    name: 'R38: a node that is not ready for a moment counts',
+    file: 'operator/planner/lease-judge.ts',
+    find: ' && track.nodeDown.lastMs - track.nodeDown.firstMs >= durationMs',
+    replace: '',
+    brokers: 3,
+    seeds: 3,
+    outage: 'allCut',
+  },
+  {
+    name: 'R38: a broker whose node is down keeps its grace period',
+    file: 'operator/planner/lease-judge.ts',
+    find: '!isNodeDown && ',
+    replace: '',
+    brokers: 3,
+    seeds: 3,
+    outage: 'noMajority',
   },
   {
     name: 'a Topic that is deleted with its CRD is erased',

@@ -31,6 +31,7 @@ export class OperatorNode {
       random,
       logger: loggerOf(this.name),
       findTeardown: this.#world.findTeardown,
+      isNodeReady: ({ spec }) => Promise.resolve(this.#world.notReady?.has(spec.brokerId) !== true),
       config: new BrokerConfig({ staticBroker: config }),
     })
   }

@@ -22,6 +22,7 @@ import { MirroringRun } from './mirroring/mirroring-run.ts'
 import { Mixing } from './mixing.ts'
 import { SimNetwork } from './network.ts'
 import { OperatorNode } from './operator-node.ts'
+import { OUTAGES, runOutageDrill, type Outage } from './outage-drill.ts'
 import { Probe } from './probe.ts'
 import { Scheduler } from './scheduler.ts'
 import { SHARE_BROKER_CONFIGS } from './share/context.ts'
@@ -52,6 +53,8 @@ export interface SimulationOptions {
   readonly hasRestores?: boolean
   /** Runs only this cut drill, without random faults. Needs three brokers or more. */
   readonly cut?: Cut | undefined
+  /** Runs only this outage drill, without random faults. Needs two brokers or more. */
+  readonly outage?: Outage | undefined
   /** Whether transactional clients run; default: with every third seed. Or a drill to run alone, on three brokers. */
   readonly transactions?: boolean | TransactionDrill
   /** Whether share groups read the topics; default: with seeds 13 to 15 of every 16. Or a drill to run alone, on three brokers. */
@@ -131,7 +134,8 @@ class Run {
     this.#isDrill = isDrill
     // Atomicity is not promised after a restore.
     const mayTransact = options.hasRestores !== true && !isDrill
-    const mayTier = !isDrill && options.cut === undefined
+    const hasAdmin = (options.cut ?? options.outage) === undefined
+    const mayTier = !isDrill && hasAdmin
     const isDrawn = (options.transactions ?? options.tiering ?? options.shares ?? options.mirroring) === undefined
     const isMixed = options.isMixed ?? (options.seed % 27 === 0 && isDrawn && mayTransact && mayTier)
     this.#isMixed = isMixed
@@ -158,7 +162,6 @@ class Run {
     const network = new SimNetwork(this.#scheduler, random)
     const brokerCount = options.brokers ?? [isMixed ? 4 : 1, 3, 3, 3, 4][randomInt(random, 0, 4)] ?? 3
     this.#ledger.hasCopies = brokerCount > 1
-    const hasAdmin = options.cut === undefined
     this.#hasMoves = hasAdmin && brokerCount > 1 && (isMixed || random.next() < 0.4)
     this.#hasDeletions = hasAdmin && random.next() < 0.3
     this.#hasTrims = hasAdmin && random.next() < 0.3
@@ -173,6 +176,7 @@ class Run {
       random,
       storeFaults: { ...NO_STORE_FAULTS },
       diskFaults: { errorRate: 0, slowRate: 0 },
+      notReady: new Set(),
       config: {
         'default.replication.factor': String(replicas),
         'min.insync.replicas': String(minIsr),
@@ -249,12 +253,12 @@ class Run {
     if (typeof this.#tiering === 'string') await tiering?.runDrill(this.#tiering)
     if (typeof this.#shares === 'string') await shares?.runDrill(this.#shares)
     if (typeof this.#mirroring === 'string') await mirroring?.runDrill(this.#mirroring)
-    const cut = this.#options.cut ?? this.#drawCut()
-    if (cut !== undefined) {
-      const cluster = { world: this.#world, brokers: this.#brokers, topics: this.#topics }
-      await runCutDrill(cut, { ...cluster, ledger: this.#ledger, workload: this.#workload, probe, hasFailed })
-    }
-    const hasFaults = this.#options.cut === undefined && !this.#isDrill
+    const hasFaults = (this.#options.cut ?? this.#options.outage) === undefined && !this.#isDrill
+    const { cut, outage } = hasFaults ? this.#drawDrill() : this.#options
+    const cluster = { world: this.#world, brokers: this.#brokers, operators: this.#operators, topics: this.#topics }
+    const targets = { ...cluster, ledger: this.#ledger, workload: this.#workload, probe, hasFailed }
+    if (cut !== undefined) await runCutDrill(cut, targets)
+    if (outage !== undefined) await runOutageDrill(outage, { ...targets, transactions: transactions?.history })
     const healMs = this.#scheduler.nowMs + (hasFaults ? SAFETY_MS : 0)
     const faults = new FaultPlan({
       world: this.#world,
@@ -365,11 +369,14 @@ class Run {
       void this.#admin.administer(this.#client(), plan, this.#brokers.length)
   }
 
-  /** Some runs begin with a cut drill, if no admin moves leaders or pauses producers in them. */
-  #drawCut(): Cut | undefined {
-    if (this.#transactions !== false || this.#tiering !== false || this.#mirroring !== false) return undefined
-    if (this.#brokers.length < 3 || this.#hasMoves || this.#hasDeletions || this.#hasTrims) return undefined
-    return this.#random.next() < 0.5 ? CUTS[randomInt(this.#random, 0, CUTS.length - 1)] : undefined
+  /** Some runs begin with a cut or outage drill, if no admin moves leaders or pauses producers in them. */
+  #drawDrill(): Pick<SimulationOptions, 'cut' | 'outage'> {
+    if (this.#tiering !== false || this.#mirroring !== false) return {}
+    if (this.#brokers.length < 3 || this.#hasMoves || this.#hasDeletions || this.#hasTrims) return {}
+    if (this.#transactions === false && this.#random.next() < 0.5) {
+      return { cut: CUTS[randomInt(this.#random, 0, CUTS.length - 1)] }
+    }
+    return this.#options.seed % 2 === 0 ? { outage: OUTAGES[randomInt(this.#random, 0, OUTAGES.length - 1)] } : {}
   }
 
   async #begin(): Promise<void> {

@@ -288,14 +288,18 @@ describe('lease judge, with the reports of peers', () => {
         world.run(unreadSeconds, { isReadable: false })
         outage(world)
         for (const brokerId of dead) world.dead.add(brokerId)
-        assert.deepEqual(world.run(4).sort(), dead.map((brokerId) => `${brokerId} LeaseExpired`))
+        assert.deepEqual(
+          world.run(4).sort(),
+          dead.map((brokerId) => `${brokerId} LeaseExpired`),
+        )
       }
     })
   }
 
   it('finds the dead although every read follows a gap, and lets them back', () => {
     const world = reporting(3)
-    const runSlowly = (): string[] => [1, 2, 3, 4].flatMap(() => [...world.run(2, { isReadable: false }), ...world.run(1)])
+    const runSlowly = (): string[] =>
+      [1, 2, 3, 4].flatMap(() => [...world.run(2, { isReadable: false }), ...world.run(1)])
     world.dead.add(2)
     assert.deepEqual(runSlowly(), ['2 LeaseExpired'])
     world.dead.clear()

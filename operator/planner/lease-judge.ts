@@ -97,6 +97,8 @@ const MAX_RETURN_MS = 60_000
 
 /** A renewal that is this part of the duration late was missed: renewals come three times as often. */
 const SUSPECT_PART = 2 / 3
+/** Until then, a broker's next renewal may be on its way. */
+const OVERDUE_PART = 1 / 2
 
 export class LeaseJudge {
   readonly #options: LeaseJudgeOptions
@@ -123,7 +125,7 @@ export class LeaseJudge {
     const current = brokers.filter(({ brokerId }) => (this.#tracks.get(brokerId)?.endSeenMs ?? -Infinity) < startMs)
     for (const broker of current) this.#track(broker, endMs, gapMs)
     this.#lastStartMs = startMs
-    const lapsed = this.#lapsed(current, startMs).union(this.#witnessed(current))
+    const lapsed = this.#lapsed(current, startMs).union(this.#witnessed(current, startMs))
     const verdicts: Verdict[] = []
     for (const broker of current) {
       const { brokerId, incarnation } = broker
@@ -208,7 +210,7 @@ export class LeaseJudge {
   }
 
   /** Those whose death their peers witness. */
-  #witnessed(brokers: readonly JudgedBroker[]): ReadonlySet<number> {
+  #witnessed(brokers: readonly JudgedBroker[], nowMs: number): ReadonlySet<number> {
     const unfenced = brokers.filter(({ isFenced }) => !isFenced)
     const ids = new Set(unfenced.map(({ brokerId }) => brokerId))
     const isMajorityOfOthers = (count: number): boolean => count * 2 > ids.size - 1
@@ -219,11 +221,12 @@ export class LeaseJudge {
       const { brokerId } = broker
       const track = this.#tracks.get(brokerId)
       if (track === undefined) continue
-      const reports = broker.isFenced ? [] : this.#reportsSince(track.expiresMs, unfenced)
+      const durationMs = this.#durationMs(broker)
+      const isOverdue = !broker.isFenced && nowMs - track.renewedMs >= durationMs * OVERDUE_PART
+      const reports = isOverdue ? this.#reportsSince(track.expiresMs, unfenced) : []
       const accusations = reports.filter(({ unreachable }) => unreachable.includes(brokerId))
       track.isAccused = accusations.length > 0 && !reports.some(({ reachable }) => reachable.includes(brokerId))
       if (!track.isAccused) track.nodeDown = undefined
-      const durationMs = this.#durationMs(broker)
       // After an outage of the API, any node can look not ready for a moment.
       const isNodeDown = track.nodeDown !== undefined && track.nodeDown.lastMs - track.nodeDown.firstMs >= durationMs
       if (!isNodeDown && !isMajorityOfOthers(accusations.filter(isConnected).length)) continue
