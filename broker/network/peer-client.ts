@@ -1,5 +1,5 @@
 /** Connections from broker to broker over sockets. */
-import { connect, type Socket, type TcpNetConnectOpts } from 'node:net'
+import { connect, type LookupFunction, type Socket, type TcpNetConnectOpts } from 'node:net'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { Endpoint } from '../../crds/types/broker.ts'
 import { decodeResponse, encodeRequest, responseCorrelationId } from '../protocol/frame.ts'
@@ -7,6 +7,7 @@ import type { Input, Message } from '../protocol/schema.ts'
 import type { PeerEndpoint } from '../peers/peer-endpoint.ts'
 import type { PeerApi, PeerConnection, PeerNetwork, PeerOutcome } from '../peers/peer-network.ts'
 import { type Frame, FrameDecoder, FrameError } from './frame-decoder.ts'
+import { lookupWithFallback } from './lookup-fallback.ts'
 import { queueWrite, tryWrite } from './socket-writes.ts'
 
 /** Opens a TLS connection; undefined if this peer is reached in plaintext. */
@@ -22,6 +23,8 @@ export interface PeerClientOptions {
   readonly connectSecurely?: ConnectSecurely
   /** Maps a peer's advertised address to the one to connect to. */
   readonly resolve?: ((advertised: Endpoint) => Endpoint) | undefined
+  /** Default: the system's resolver. */
+  readonly lookup?: LookupFunction
 }
 
 const READ_BUFFER_BYTES = 1024 * 1024
@@ -32,7 +35,7 @@ export class PeerClient implements PeerNetwork {
   readonly #readBuffer = Buffer.allocUnsafeSlow(READ_BUFFER_BYTES)
 
   constructor(options: PeerClientOptions) {
-    this.#options = options
+    this.#options = { ...options, lookup: lookupWithFallback(options.timers, options.lookup) }
   }
 
   connect(advertised: PeerEndpoint): PeerConnection {
@@ -104,7 +107,8 @@ export class SocketPeerConnection implements PeerConnection {
         return true
       },
     }
-    const options = { host, port, noDelay: true, onread }
+    const { lookup } = this.#options
+    const options = { host, port, noDelay: true, onread, ...(lookup && { lookup }) }
     const socket = this.#options.connectSecurely?.(this.#endpoint, options) ?? connect(options)
     const onEnd = (error?: Error): void => {
       if (this.#socket === socket) this.#break(error ?? new Error('the peer closed the connection'))
