@@ -21,6 +21,16 @@ describe('the metrics of a broker', () => {
     assert.equal(text.split('\n').at(-1), `ottla_build_info{version="${VERSION}"} 1`)
   })
 
+  it('count unreachable peers, except those that are fenced already', async () => {
+    const metadata = { brokers: () => [0, 1, 2, 3].map((brokerId) => ({ brokerId, isFenced: brokerId === 3 })) }
+    const replication = { reachability: () => ({ reachable: [1], unreachable: [2, 3] }) }
+    const broker = Object.create({ transactions: {}, groups: {}, metadata, replication }) as Broker
+    const server = Object.create(null) as SocketServer
+    const registry = createBrokerMetrics({ broker, server, memory: new MemoryBudget(1, 1) })
+    const text = await registry.getSingleMetricAsString('ottla_broker_unreachable_peers')
+    assert.equal(text.split('\n').at(-1), 'ottla_broker_unreachable_peers 1')
+  })
+
   it('keep nothing of it once it is stopped, while others of its process go on', async () => {
     setFlagsFromString('--expose-gc')
     const collectGarbage = runInNewContext('gc') as () => void

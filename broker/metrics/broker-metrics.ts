@@ -41,6 +41,16 @@ export function createBrokerMetrics(sources: MetricsSources): Registry {
   gauge(registry, 'ottla_broker_api_contact_age_seconds', 'Time since the last successful write of the Lease', () => {
     return sources.broker.storeContactAgeMs / 1000
   })
+  gauge(
+    registry,
+    'ottla_broker_unreachable_peers',
+    'Unfenced brokers that do not answer the probes of this one',
+    () => {
+      const { metadata, replication } = sources.broker
+      const { unreachable } = replication.reachability()
+      return metadata.brokers().filter(({ brokerId, isFenced }) => !isFenced && unreachable.includes(brokerId)).length
+    },
+  )
   return Registry.merge([metricsOfProcess(), registry])
 }
 

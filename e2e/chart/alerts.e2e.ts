@@ -284,6 +284,17 @@ const CASES: readonly Case[] = [
     silent: [10, 21, 30, 41],
   },
   {
+    alert: 'OttlaFailoverBlocked',
+    // The API is down from minute 10 to 29, and a peer from minute 20 to 39. From minute 45 on, one broker is cut off from both.
+    series: {
+      [`ottla_broker_api_contact_age_seconds{${OF_BROKER}}`]: '2x9 60+60x19 2x14 60+60x15',
+      [`ottla_broker_api_contact_age_seconds{${OF_OTHER}}`]: '2x9 60+60x19 2x30',
+      [`ottla_broker_unreachable_peers{${OF_BROKER}}`]: '0x19 1x19 0x4 2x15',
+    },
+    fires: [21, 29],
+    silent: [15, 20, 31, 39, 55],
+  },
+  {
     alert: 'OttlaNotReady',
     series: {
       'ottla_operator_topics{namespace="shop",ready="false"}': '0x9 2x29 0x20',

@@ -359,6 +359,22 @@ groups:
             Check the control plane, admission webhooks, RBAC and the node's network.
           runbook: docs/operate/monitoring.md#ottlaapicontactlost
 
+      - alert: OttlaFailoverBlocked
+        # OttlaBrokerDown and OttlaUnderMinIsr stay silent: they read metadata, which stands still without the API.
+        # A broker on a node that is cut off reports both too, but its peers still have contact.
+        expr: >-
+          max by (namespace, ottla_cluster) (ottla_broker_unreachable_peers) > 0
+          and
+          min by (namespace, ottla_cluster) (ottla_broker_api_contact_age_seconds) > 15
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: 'A broker of {{ $labels.ottla_cluster }} is unreachable while the Kubernetes API is down'
+          description: >-
+            Producers with acks=all, offset commits and transactions stall on its partitions until the API returns. Restore the
+            control plane first, and restart no broker.
+          runbook: docs/operate/monitoring.md#ottlafailoverblocked
+
       - alert: OttlaNodeDown
         expr: >-
           max by (namespace, broker_pod, broker_node) (
