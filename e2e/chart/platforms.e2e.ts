@@ -122,11 +122,17 @@ describe('the chart on different platforms', () => {
   })
 
   it('gives API priority to all-namespace requests and to the Leases of listed Clusters', async () => {
-    const { spec } = await renderOne('FlowSchema', 'apiPriority.clusters=[{"name":"pay","namespace":"shop"}]')
+    const rendered = await render('apiPriority.clusters=[{"name":"pay","namespace":"shop"}]')
+    const [general, leases] = rendered.filter(({ kind }) => kind === 'FlowSchema')
     const ofAnyAccount = { resourceRules: [{ resources: ['*'] }] }
     const subjects = [{ serviceAccount: { name: 'pay-broker', namespace: 'shop' } }]
-    const resourceRules = ['*', 'leases'].map((resource) => ({ resources: [resource], clusterScope: true }))
-    assert.partialDeepStrictEqual(spec, { rules: [ofAnyAccount, { subjects, resourceRules }] })
+    const ruleFor = (resource: string): object => ({
+      subjects,
+      resourceRules: [{ resources: [resource], clusterScope: true }],
+    })
+    assert.partialDeepStrictEqual(general?.spec, { rules: [ofAnyAccount, ruleFor('*')] })
+    assert.partialDeepStrictEqual(leases?.spec, { rules: [ruleFor('leases')] })
+    assert.doesNotMatch(JSON.stringify(general), /leases/)
   })
 
   it('can leave the built-in roles alone', async () => {

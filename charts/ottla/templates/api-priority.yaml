@@ -1,3 +1,15 @@
+{{- define "ottla.priorityAccounts" -}}
+- kind: ServiceAccount
+  serviceAccount: { name: {{ include "ottla.name" . }}-operator, namespace: {{ .Release.Namespace | quote }} }
+{{- if .Values.cluster.enabled }}
+- kind: ServiceAccount
+  serviceAccount: { name: {{ .Values.cluster.name }}-broker, namespace: {{ .Values.cluster.namespace | quote }} }
+{{- end }}
+{{- range .Values.apiPriority.clusters }}
+- kind: ServiceAccount
+  serviceAccount: { name: {{ .name }}-broker, namespace: {{ .namespace | quote }} }
+{{- end }}
+{{- end }}
 {{- if .Values.apiPriority.enabled }}
 {{- $name := include "ottla.globalName" . -}}
 apiVersion: flowcontrol.apiserver.k8s.io/v1
@@ -38,17 +50,7 @@ spec:
           {{- end }}
           verbs: ['*']
           namespaces: ['*']
-    - subjects:
-        - kind: ServiceAccount
-          serviceAccount: { name: {{ include "ottla.name" . }}-operator, namespace: {{ .Release.Namespace | quote }} }
-        {{- if .Values.cluster.enabled }}
-        - kind: ServiceAccount
-          serviceAccount: { name: {{ .Values.cluster.name }}-broker, namespace: {{ .Values.cluster.namespace | quote }} }
-        {{- end }}
-        {{- range .Values.apiPriority.clusters }}
-        - kind: ServiceAccount
-          serviceAccount: { name: {{ .name }}-broker, namespace: {{ .namespace | quote }} }
-        {{- end }}
+    - subjects: {{- include "ottla.priorityAccounts" . | nindent 8 }}
       # clusterScope matches lists and watches across all namespaces.
       resourceRules:
         - apiGroups: [ottla.dev]
@@ -56,6 +58,20 @@ spec:
           verbs: ['*']
           namespaces: ['*']
           clusterScope: true
+---
+# The brokers of a Cluster share an account, so without flows of their own, renewals would queue behind all of their lists.
+apiVersion: flowcontrol.apiserver.k8s.io/v1
+kind: FlowSchema
+metadata:
+  name: {{ $name }}-leases
+  labels: {{- include "ottla.labels" . | nindent 4 }}
+spec:
+  priorityLevelConfiguration: { name: {{ $name }} }
+  matchingPrecedence: 500
+  distinguisherMethod: { type: ByUser }
+  rules:
+    - subjects: {{- include "ottla.priorityAccounts" . | nindent 8 }}
+      resourceRules:
         - apiGroups: [coordination.k8s.io]
           resources: [leases]
           verbs: ['*']

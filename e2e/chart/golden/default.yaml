@@ -366,6 +366,28 @@ spec:
           verbs: ['*']
           namespaces: ['*']
           clusterScope: true
+---
+# Source: ottla/templates/api-priority.yaml
+# The brokers of a Cluster share an account, so without flows of their own, renewals would queue behind all of their lists.
+apiVersion: flowcontrol.apiserver.k8s.io/v1
+kind: FlowSchema
+metadata:
+  name: ottla-ottla-system-leases
+  labels:
+    app.kubernetes.io/name: ottla
+    app.kubernetes.io/instance: ottla
+    app.kubernetes.io/managed-by: Helm
+spec:
+  priorityLevelConfiguration: { name: ottla-ottla-system }
+  matchingPrecedence: 500
+  distinguisherMethod: { type: ByUser }
+  rules:
+    - subjects:
+        - kind: ServiceAccount
+          serviceAccount: { name: ottla-operator, namespace: "ottla-system" }
+        - kind: ServiceAccount
+          serviceAccount: { name: ottla-broker, namespace: "kafka" }
+      resourceRules:
         - apiGroups: [coordination.k8s.io]
           resources: [leases]
           verbs: ['*']
