@@ -81,6 +81,11 @@ export class Drill {
     return this.#load.untilAllServed()
   }
 
+  /** Every time so far in which a partition acknowledged nothing to a producer. */
+  async pauses(): Promise<readonly Span[]> {
+    return (await this.#load.waits()).pauses
+  }
+
   /** `trouble` ends when what it broke was given back, and brokers that went away have noticed. */
   async incident(incident: Incident, trouble: () => Promise<void>): Promise<void> {
     const beginMs = Date.now()
