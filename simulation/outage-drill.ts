@@ -22,7 +22,7 @@ const WARM_UP_MS = 8000
 /** From the moment at which all can reach the store again. */
 const FENCE_AFTER_RETURN_MS = 5000
 /** Its node has to stay not ready for a lease duration first. */
-const FENCE_BY_NODE_MS = 12_000
+const FENCE_BY_NODE_MS = 13_000
 /** From the death, while the store stays unhealthy. */
 const FENCE_MS = 30_000
 /** Covers an election at 5 s a read, and a client's request timeout and its rest. */

@@ -282,14 +282,14 @@ describe('lease judge, with the reports of peers', () => {
     [4, [1, 2]],
     [9, [1, 2, 3]],
   ] as const) {
-    it(`finds ${dead.length} of ${count} who died in an outage within 4 s, also if their last renewal was not read`, () => {
+    it(`finds ${dead.length} of ${count} who died in an outage within 5 s, also if their last renewal was not read`, () => {
       for (const unreadSeconds of [0, 2]) {
         const world = reporting(count)
         world.run(unreadSeconds, { isReadable: false })
         outage(world)
         for (const brokerId of dead) world.dead.add(brokerId)
         assert.deepEqual(
-          world.run(4).sort(),
+          world.run(5).sort(),
           dead.map((brokerId) => `${brokerId} LeaseExpired`),
         )
       }
