@@ -4,6 +4,8 @@
  * After each event everything that follows from it without time passing (promises, `setImmediate`) is run to its end, so
  * that the order of all code is the order of the events.
  */
+// Not the global, which the scale benchmark replaces.
+import { setImmediate } from 'node:timers'
 import type { TimerHandle } from '../common/timers.ts'
 
 interface Event extends TimerHandle {

@@ -11,9 +11,13 @@ const ticksPerSecond = 100
 /** A sentence for the head of the report: no names or addresses. */
 export async function describeMachine(): Promise<string> {
   const java = (await runProgramOk('java', ['-version'])).stderr.split('\n')[0] ?? ''
+  return `${describeHardware()}, ${java}`
+}
+
+export function describeHardware(): string {
   const model = cpus()[0]?.model.trim() ?? 'unknown processor'
   const memoryGb = Math.round(totalmem() / 1024 ** 3)
-  return `${availableParallelism()} cores (${model}), ${memoryGb} GB memory, Linux ${release()}, Node ${process.version}, ${java}`
+  return `${availableParallelism()} cores (${model}), ${memoryGb} GB memory, Linux ${release()}, Node ${process.version}`
 }
 
 /** CPU seconds of a process with all its threads and living descendants. */

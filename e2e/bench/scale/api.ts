@@ -18,9 +18,7 @@ export interface Usage {
 export interface Api {
   readonly connection: Connection
   readonly transport: Transport
-  /** Stores the resources of a settled cluster, its ClusterState first. */
-  load(objects: AsyncIterable<ApiObject> | Iterable<ApiObject>): Promise<void>
-  /** Calls `listener` with each Broker, Topic and PartitionSlice that is stored from now on. */
+  /** Calls `listener` with each Broker, Topic and PartitionSlice that is stored, and with each change. */
   observe(listener: (object: ApiObject) => void): void
   /** Runs `work` in the operator. */
   asOperator(work: () => void): void
@@ -31,6 +29,8 @@ export interface Target {
   readonly verb: 'get' | 'list' | 'watch' | 'create' | 'patch'
   readonly plural: string
   readonly name: string | undefined
+  /** Of a list that selects one object. */
+  readonly selectedName: string | undefined
   readonly isStatus: boolean
   readonly isMetadataOnly: boolean
 }
@@ -42,5 +42,6 @@ export function targetOf({ method, url, headers }: HttpRequest): Target {
   const verb = ({ GET: read, POST: 'create', PATCH: 'patch', PUT: undefined, DELETE: undefined } as const)[method]
   if (plural === undefined || verb === undefined) throw new Error(`unexpected request: ${method} ${url.pathname}`)
   const isMetadataOnly = headers['accept']?.includes('PartialObjectMetadata') ?? false
-  return { verb, plural, name, isStatus: subresource === 'status', isMetadataOnly }
+  const selectedName = url.searchParams.get('fieldSelector')?.replace('metadata.name=', '')
+  return { verb, plural, name, selectedName, isStatus: subresource === 'status', isMetadataOnly }
 }

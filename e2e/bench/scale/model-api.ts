@@ -27,6 +27,8 @@ const CORES = 4
 /** etcd's fsync, which takes no CPU. */
 const COMMIT_MS = 5
 const BOOKMARK_MS = 60_000
+/** How much of a list a client reads in one turn. */
+const CHUNK_BYTES = 256 * 1024
 
 /** In buffers, so that the operator's garbage collections do not trace them and their memory is known. */
 interface Stored {
@@ -75,12 +77,13 @@ export class ModelApi implements Api, Transport {
     return plurals.flatMap((plural) => [...this.#collection(plural).objects.values()].map(({ json }) => json))
   }
 
-  async load(objects: AsyncIterable<ApiObject> | Iterable<ApiObject>): Promise<void> {
+  async load(objects: AsyncIterable<ApiObject>): Promise<void> {
     for await (const object of objects) this.#put(RESOURCES[object.kind].custom?.plural ?? 'leases', object)
   }
 
   observe(listener: (object: ApiObject) => void): void {
     this.#listener = listener
+    for (const json of this.dump()) listener(JSON.parse(json.toString()) as ApiObject)
   }
 
   asOperator(work: () => void): void {
@@ -133,22 +136,29 @@ export class ModelApi implements Api, Transport {
     return plural === 'leases' ? cpuMs : endMs - nowMs
   }
 
-  #list({ plural, isMetadataOnly }: Target, query: URLSearchParams, respond: (response: HttpResponse) => void): void {
+  #list(target: Target, query: URLSearchParams, respond: (response: HttpResponse) => void): void {
+    const { plural, selectedName, isMetadataOnly } = target
+    const { objects } = this.#collection(plural)
+    const selected = (): Stored[] =>
+      selectedName === undefined ? [...objects.values()] : [objects.get(selectedName) ?? []].flat()
     const token = query.get('continue') ?? ''
-    const { version = this.#version, rest = [...this.#collection(plural).objects.values()] } =
-      this.#snapshots.get(token) ?? {}
+    const { version = this.#version, rest = selected() } = this.#snapshots.get(token) ?? {}
     this.#snapshots.delete(token)
     const page = rest.slice(0, Number(query.get('limit') ?? Infinity))
     const next = page.length < rest.length ? randomUUID() : ''
     if (next !== '') this.#snapshots.set(next, { version, rest: rest.slice(page.length) })
     const kb = page.reduce((sum, { json }) => sum + json.length, 0) / 1000
     const cpuMs = COST_MS.read + (isMetadataOnly ? COST_MS.listedMetadata * page.length : COST_MS.listedKb * kb)
-    function* body(): Iterable<string> {
-      yield `{"metadata":{"resourceVersion":"${version}","continue":"${next}"},"items":[`
+    async function* body(): AsyncIterable<string> {
+      let chunk = `{"metadata":{"resourceVersion":"${version}","continue":"${next}"},"items":[`
       for (const [index, { json, metadata }] of page.entries()) {
-        yield `${index === 0 ? '' : ','}${(isMetadataOnly ? metadata : json).toString()}`
+        chunk += `${index === 0 ? '' : ','}${(isMetadataOnly ? metadata : json).toString()}`
+        if (chunk.length < CHUNK_BYTES) continue
+        yield chunk
+        chunk = ''
+        await new Promise(setImmediate)
       }
-      yield ']}'
+      yield `${chunk}]}`
     }
     this.#time.after(this.#charge(plural, cpuMs), () => respond(ok(body())))
   }
@@ -207,7 +217,8 @@ export class ModelApi implements Api, Transport {
     const since = Number(query.get('resourceVersion'))
     const due = [...objects.values().filter(({ version }) => version > since)].sort((a, b) => a.version - b.version)
     const endMs = this.#time.nowMs + 1000 * Number(query.get('timeoutSeconds') ?? Infinity)
-    let bookmarkMs = this.#time.nowMs + BOOKMARK_MS
+    // The last bookmark comes just before the end.
+    let bookmarkMs = Math.min(this.#time.nowMs + BOOKMARK_MS, endMs)
     let wake: (() => void) | undefined
     const wakeReader = (): void => {
       wake?.()
@@ -220,16 +231,17 @@ export class ModelApi implements Api, Transport {
     watchers.add(tell)
     signal.addEventListener('abort', wakeReader)
     try {
-      while (this.#time.nowMs < endMs) {
+      while (true) {
         signal.throwIfAborted()
         if (due.length > 0) {
           yield `{"type":"MODIFIED","object":${due.shift()?.json.toString()}}\n`
         } else if (this.#time.nowMs >= bookmarkMs) {
-          bookmarkMs = this.#time.nowMs + BOOKMARK_MS
           yield `{"type":"BOOKMARK","object":{"metadata":{"resourceVersion":"${this.#version}"}}}\n`
+          if (bookmarkMs === endMs) return
+          bookmarkMs = Math.min(this.#time.nowMs + BOOKMARK_MS, endMs)
         }
         // Each event is a turn of its own.
-        const timer = setTimeout(wakeReader, due.length > 0 ? 0 : Math.min(bookmarkMs, endMs) - this.#time.nowMs + 1)
+        const timer = setTimeout(wakeReader, due.length > 0 ? 0 : bookmarkMs - this.#time.nowMs + 1)
         await new Promise<void>((resolve) => (wake = this.#time.bind(resolve)))
         clearTimeout(timer)
       }

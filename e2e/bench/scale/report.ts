@@ -7,8 +7,12 @@ export interface Result {
   readonly rows: readonly Row[]
 }
 
-/** A leader and a standby. The standby's watches are charged as a broker's. */
+/** A leader and a standby, whose watches are charged as a broker's. */
 const OPERATORS = 2
+/** The share of writes that a real API server may see twice, after a timeout. */
+const REPEATED_WRITES = 0.05
+/** The operator lists all slices this often in any case, and a failover may or may not meet that. */
+const RECHECK_SECONDS = 30
 
 const number = (value: number | undefined, digits = 0): string =>
   value?.toLocaleString('en-US', { minimumFractionDigits: digits, maximumFractionDigits: digits }) ?? '-'
@@ -53,6 +57,42 @@ export function modelTable(results: readonly Result[]): string {
   )
 }
 
+/** The same events on the model and on a real API server. */
+export function comparisonTable(model: Result, real: Result): string {
+  const line = (name: string, step: Row['step'], valueOf: (row: Row) => number, digits = 0): string[] => [
+    name,
+    ...[rowOf(model, step), rowOf(real, step)].map((row) => number(row && valueOf(row), digits)),
+  ]
+  return table(
+    [shapeName(model.shape), 'Model', 'Real API server'],
+    [
+      line('A broker dies: slice writes', 'death', ({ sliceWrites }) => sliceWrites),
+      line('A broker dies: lists of all slices', 'death', ({ sliceLists }) => sliceLists),
+      line('A broker dies: CPU seconds of the API server and etcd', 'death', ({ apiCpuMs }) => apiCpuMs / 1000, 1),
+      line('A broker dies: seconds', 'death', ({ seconds }) => seconds, 1),
+      line("Cores at rest, without the brokers' watches", 'rest', cores, 2),
+    ],
+  )
+}
+
+/** Why the counts of a death on a real API server contradict the model's, if they do. */
+export function disagreement(model: Result, real: Result): string | undefined {
+  const [expected, found] = [rowOf(model, 'death'), rowOf(real, 'death')]
+  if (expected === undefined || found === undefined) return 'no death was measured'
+  if (Math.abs(found.sliceWrites - expected.sliceWrites) > expected.sliceWrites * REPEATED_WRITES) {
+    return `${found.sliceWrites} slice writes, but ${expected.sliceWrites} in the model`
+  }
+  const periodicLists = Math.ceil(Math.max(found.seconds, expected.seconds) / RECHECK_SECONDS)
+  if (Math.abs(found.sliceLists - expected.sliceLists) > periodicLists) {
+    return `${found.sliceLists} lists of all slices, but ${expected.sliceLists} in the model`
+  }
+  return undefined
+}
+
+function cores({ apiCpuMs, seconds }: Row): number {
+  return apiCpuMs / 1000 / seconds
+}
+
 function rowOf({ rows }: Result, step: Row['step']): Row | undefined {
   return rows.find((row) => row.step === step)
 }
@@ -64,7 +104,6 @@ function most({ rows }: Result, valueOf: (row: Row) => number): number {
 
 function coresAtRest(result: Result): number | undefined {
   const [rest, watches] = [rowOf(result, 'rest'), rowOf(result, 'watches')]
-  const cores = ({ apiCpuMs, seconds }: Row): number => apiCpuMs / 1000 / seconds
   return rest && watches && cores(rest) + cores(watches) * (result.shape.brokers + OPERATORS)
 }
 

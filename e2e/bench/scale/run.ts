@@ -1,5 +1,5 @@
 /**
- * One run on one shape, in a process of its own, so that its peak memory is its own. `main.ts` forks it with a {@link Job}, and
+ * One run on one shape, in a process of its own, so that its peak memory is its own. `main.ts` starts it with a {@link Job}, and
  * gets a {@link Row} for each event.
  */
 import { createReadStream, renameSync } from 'node:fs'
@@ -9,6 +9,7 @@ import { createInterface } from 'node:readline'
 import { limitHeapGrowth } from '../../../common/heap.ts'
 import type { ApiObject } from './api.ts'
 import { ModelApi } from './model-api.ts'
+import { RealApi } from './real-api.ts'
 import { ScaleCluster, type Figures, type Shape } from './scale-cluster.ts'
 import { VirtualTime } from './virtual-time.ts'
 
@@ -20,6 +21,8 @@ export interface Job {
   readonly events: readonly EventName[]
   /** The cluster's resources, one JSON object a line. */
   readonly file: string
+  /** Against the API server of api-server.sh, which runs only `rest` and `death`. */
+  readonly isReal?: boolean
 }
 
 export interface Row extends Figures {
@@ -65,10 +68,11 @@ function reporter(cluster: ScaleCluster, storedBytes: () => number): Report {
 async function runModel({ shape, events, file }: Job): Promise<void> {
   using time = new VirtualTime(true)
   const api = new ModelApi(time, shape.brokers)
+  const creates = events.includes('create')
+  if (!creates) await api.load(readObjects(file))
   const cluster = new ScaleCluster(api, shape)
   const report = reporter(cluster, () => api.storedBytes)
-  if (!events.includes('create')) {
-    await api.load(readObjects(file))
+  if (!creates) {
     await time.run(() => runEvents(cluster, events, report))
     return
   }
@@ -81,6 +85,19 @@ async function runModel({ shape, events, file }: Job): Promise<void> {
   renameSync(`${file}.part`, file)
 }
 
+async function runReal({ shape, events, file }: Job): Promise<void> {
+  using api = new RealApi(process.env)
+  await api.load(readObjects(file))
+  const cluster = new ScaleCluster(api, shape)
+  const report = reporter(cluster, () => 0)
+  report('start', await cluster.start())
+  await cluster.untilQuiet()
+  if (events.includes('rest')) report('rest', await cluster.rest())
+  report('death', await cluster.death())
+  await cluster.close()
+}
+
 limitHeapGrowth()
-await runModel(JSON.parse(process.argv[2] ?? '') as Job)
+const job = JSON.parse(process.argv[2] ?? '') as Job
+await (job.isReal === true ? runReal(job) : runModel(job))
 process.disconnect?.()

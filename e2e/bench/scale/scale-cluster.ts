@@ -54,8 +54,8 @@ const POLL_MS = 50
 const QUIET_MS = 3000
 const EVENT_TIMEOUT_MS = 3_600_000
 const REST_MS = 60_000
-/** Long enough for the rarest comparison of a watch with a list to come several times. */
-const WATCH_REST_MS = 3_600_000
+/** Long enough for the rarest comparison of a watch with a list to come. */
+const WATCH_REST_MS = 6 * 3_600_000
 
 /** Not a `TimingWheel`, whose every tick would be an event of the simulation. */
 const timers: Timers = {
@@ -87,12 +87,13 @@ export class ScaleCluster {
     this.#transport = {
       dropConnections: () => api.transport.dropConnections(),
       send: (request, signal) => {
-        const { verb, plural, isMetadataOnly } = targetOf(request)
+        const { verb, plural, selectedName, isMetadataOnly } = targetOf(request)
         const isWrite = request.method !== 'GET'
-        const isList = verb === 'list' && !isMetadataOnly && !request.url.searchParams.has('continue')
+        const isList = verb === 'list' && selectedName === undefined && !isMetadataOnly
         if (plural === 'topics' && isWrite) this.#counts.topicWrites++
         if (plural === 'partitionslices' && isWrite) this.#counts.sliceWrites++
-        if (plural === 'partitionslices' && isList) this.#counts.sliceLists++
+        if (plural === 'partitionslices' && isList && !request.url.searchParams.has('continue'))
+          this.#counts.sliceLists++
         return api.transport.send(request, signal)
       },
     }

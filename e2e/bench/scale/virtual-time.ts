@@ -1,11 +1,12 @@
 /**
- * Runs code that uses Node's own timers on simulated time. While an instance exists, it replaces `setTimeout` and
+ * Runs code that uses Node's own timers on simulated time. While an instance exists, it replaces `setTimeout`, `setImmediate` and
  * `performance.now` in the whole process.
  *
  * The operator has one thread: its turns run one after the other, and each takes as much simulated time as it took CPU. A timer
  * that it sets is another of its turns. All other code takes no time.
  */
 import { syncBuiltinESMExports } from 'node:module'
+import { setImmediate } from 'node:timers'
 import promisedTimers from 'node:timers/promises'
 
 import type { TimerHandle } from '../../../common/timers.ts'
@@ -40,6 +41,7 @@ export class VirtualTime {
       return { cancel }
     }
     this.#replace(globalThis, 'setTimeout', start)
+    this.#replace(globalThis, 'setImmediate', (fire: () => void) => start(fire))
     this.#replace(globalThis, 'clearTimeout', (timer?: NodeJS.Timeout | TimerHandle) => {
       if (timer !== undefined && 'cancel' in timer) timer.cancel()
       else clearRealTimeout(timer)
