@@ -13,6 +13,8 @@ export interface FaultTargets {
   readonly hasRestores: boolean
   /** Records count before they are flushed: what takes them from a disk may take acknowledged ones. */
   readonly isFlushRelaxed: boolean
+  /** Default: yes. */
+  readonly mayLoseDisk?: boolean
   /** A disk may also go back to an older copy. */
   readonly hasOlderDisks: boolean
   /** The metadata goes back to a backup. */
@@ -282,10 +284,10 @@ export class FaultPlan {
 
   start(): void {
     this.#next()
-    const { world, brokers, isFlushRelaxed, hasOlderDisks } = this.#targets
+    const { world, brokers, isFlushRelaxed, hasOlderDisks, mayLoseDisk = true } = this.#targets
     // What is promised after a restored backup is promised while no disk is lost.
     const isPromised = !isFlushRelaxed && !this.#kinds.includes(FAULTS['restoreStore'] as Fault)
-    if (brokers.length < 3 || !isPromised) return
+    if (brokers.length < 3 || !isPromised || !mayLoseDisk) return
     const dice = world.random.next()
     if (dice < (hasOlderDisks ? 0.2 : 0.6)) return
     const [fault, latestMs] = dice < 0.6 ? [restoreOlderDisk, 30_000] : [loseDisk, 50_000]

@@ -1,5 +1,5 @@
 /**
- * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--shares] [--tiered] [--mirrored] [--mixed] [--trace]`. Several runs are shared out to as many processes as there
+ * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--shares] [--tiered] [--mirrored] [--mixed] [--copied] [--trace]`. Several runs are shared out to as many processes as there
  * are cores, one seed at a time.
  */
 import { fork } from 'node:child_process'
@@ -23,13 +23,20 @@ const { values } = parseArgs({
     tiered: { type: 'boolean', default: false },
     mirrored: { type: 'boolean', default: false },
     mixed: { type: 'boolean', default: false },
+    copied: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
   },
 })
 
+const PARTS = ['tiered', 'shares', 'mirrored', 'mixed', 'copied', 'restores'] as const
+
 async function runSeed(seed: number): Promise<Outcome> {
+  const isCopied =
+    values.copied || (seed % 32 === 4 && !PARTS.some((name) => values[name]) && values.brokers === undefined)
   // A process that only shares out seeds need not load a broker.
-  const { simulate } = await import('./simulation.ts')
+  const simulate = isCopied
+    ? (await import('./recovery/copy-run.ts')).simulateCopy
+    : (await import('./simulation.ts')).simulate
   const result = await simulate({
     seed,
     hasRestores: values.restores,
@@ -48,9 +55,7 @@ async function runSeed(seed: number): Promise<Outcome> {
 function report({ seed, violation, summary }: SimulationResult): string {
   const what =
     violation instanceof InvariantViolation ? `${violation.invariant}: ${violation.message}` : violation?.stack
-  const flags = (['tiered', 'shares', 'mirrored', 'mixed', 'restores'] as const)
-    .map((name) => (values[name] ? ` --${name}` : ''))
-    .join('')
+  const flags = PARTS.map((name) => (values[name] ? ` --${name}` : '')).join('')
   return `seed ${seed}: FAILED: ${what ?? ''} (${summary})\nto repeat: npm run simulate -- --seed ${seed}${flags} --trace`
 }
 

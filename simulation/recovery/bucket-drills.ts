@@ -15,7 +15,7 @@ import type { SimBucket } from '../tiering/bucket.ts'
 import { COPY_DRILLS } from './copy-drills.ts'
 import { RecoveryDrill, STATE } from './recovery-drill.ts'
 
-const CONFIG = {
+export const CONFIG = {
   'ottla.remote.backup.interval.ms': '3000',
   'ottla.remote.upload.interval.ms': '0',
   'remote.log.manager.task.interval.ms': '1000',

@@ -63,8 +63,9 @@ export class RecoveryDrill {
     script: (drill: RecoveryDrill) => Promise<void>,
     seed = 1,
     bucketConfig?: Record<string, string>,
+    traceLines?: number,
   ): Promise<void> {
-    const drill = new RecoveryDrill(brokerCount, new SeededRandom(seed), bucketConfig)
+    const drill = new RecoveryDrill(brokerCount, new SeededRandom(seed), bucketConfig, undefined, traceLines)
     const finished = drill.#begin().then(() => script(drill))
     let isFinished = false
     void Promise.allSettled([finished]).then(() => (isFinished = true))
@@ -77,11 +78,12 @@ export class RecoveryDrill {
     random: Random,
     bucketConfig?: Record<string, string>,
     former?: RecoveryDrill,
+    traceLines = 20,
   ) {
     this.#scheduler = former ? former.#scheduler : new Scheduler()
     this.#written = new Map(former ? structuredClone(former.#written) : [])
     Object.assign(this.config, bucketConfig)
-    const trace = former?.world.trace ?? new Trace(this.#scheduler, 20)
+    const trace = former?.world.trace ?? new Trace(this.#scheduler, traceLines)
     const network = new SimNetwork(this.#scheduler, random)
     this.world = {
       network,

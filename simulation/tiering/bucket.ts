@@ -33,6 +33,7 @@ export const NO_BUCKET_FAULTS: BucketFaults = { throttleRate: 0, lostReplyRate: 
 
 export interface BucketRequest {
   readonly sender: string
+  readonly process: SimProcess
   readonly call: ObjectStoreCall
   readonly key: string
 }
@@ -94,7 +95,7 @@ export class SimBucket {
   /** Carries one request to the bucket, and its reply back to the process. */
   send<T>(process: SimProcess, call: ObjectStoreCall, key: string, run: () => Promise<T>): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>()
-    const request = { sender: process.name, call, key }
+    const request = { sender: process.name, process, call, key }
     const random = this.#random
     const isWrite = WRITES.includes(call)
     // A probe needs a dozen successes in a row, and nothing is uploaded before it has passed.
