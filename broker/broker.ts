@@ -30,7 +30,8 @@ import { watchTimeline } from './recovery/timeline-watch.ts'
 import { silenceMsOf } from './replication/replica-lag.ts'
 import { ReplicaManager } from './replication/replica-manager.ts'
 import { Replication } from './replication/replication.ts'
-import { logConfigFrom } from './storage/log/log-config.ts'
+import { LogConfigs } from './replication/log-configs.ts'
+import type { LogConfig } from './storage/log/log-config.ts'
 import type { CleanerConfig } from './storage/log-cleaner/cleaner-config.ts'
 import type { KernelHost } from './storage/log-cleaner/kernel-host.ts'
 import { LogManager } from './storage/log-manager.ts'
@@ -186,10 +187,10 @@ export class Broker {
       windowMs: config.get('quota.window.size.seconds') * 1000,
     })
     let limitsTimestamps = true
-    const logConfigOf = (topicName: string): ReturnType<typeof logConfigFrom> => {
+    const logConfigs = new LogConfigs(configs, maxDecompressedBytes)
+    const logConfigOf = (topicName: string): LogConfig => {
       const own = metadata.topicConfig(topicName)
-      const topic = configs.current.topic(metadata.isOwnerKnown(topicName) ? own : { ...own, ...KEEP_ALL })
-      return { ...logConfigFrom((key) => topic.text(key)), limitsTimestamps, maxDecompressedBytes }
+      return logConfigs.of(metadata.isOwnerKnown(topicName) ? own : { ...own, ...KEEP_ALL }, limitsTimestamps)
     }
     const logs = new LogManager(
       { disk, clock, timers, random, logger },

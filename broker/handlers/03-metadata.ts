@@ -1,4 +1,5 @@
 /** Metadata, versions 0 to 13: brokers, topics by name or id (KIP-516), and auto-creation of topics. */
+import { createTurnQueue } from '../../common/turn-queue.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import { metadataApi, type MetadataRequest, type MetadataResponseInput } from '../protocol/messages/03-metadata.ts'
 import { ZERO_UUID } from '../protocol/wire/uuid.ts'
@@ -17,6 +18,11 @@ import type { QuotaClient } from '../quota/client-quotas.ts'
 
 type TopicResponse = NonNullable<MetadataResponseInput['topics']>[number]
 
+interface Wanted {
+  readonly names: readonly string[]
+  readonly topicIds: readonly string[]
+}
+
 const FIRST_VERSION_WITH_LISTENER_ERROR = 6
 const FIRST_VERSION_WITH_NULL_NAMES = 12
 /** How long a request waits for a topic that it creates, before it answers that the topic is not there yet. */
@@ -24,8 +30,12 @@ const AUTO_CREATION_WAIT_MS = 5000
 /** Topics that one request creates. Clients ask again for what is unknown, so others of a longer list come after them. */
 const MAX_AUTO_CREATED_TOPICS = 100
 const MAX_AUTO_CREATED_PARTITIONS = 10_000
+/** A response with more partitions takes several milliseconds, and waits for its turn. */
+const MAX_PARTITIONS_AT_ONCE = 5000
 
 export function metadataHandler(broker: BrokerContext): ApiHandler {
+  const largeResponses = createTurnQueue()
+
   const describe = (name: string, includeOperations: boolean, context: RequestContext): TopicResponse => {
     // A client that hears of a part of the partitions keeps to them for minutes: it writes keys elsewhere, and reads no others.
     const topic = broker.metadata.isBeingMade(name) ? undefined : broker.metadata.topic(name)
@@ -61,24 +71,40 @@ export function metadataHandler(broker: BrokerContext): ApiHandler {
     return describe(name, includeOperations, context)
   }
 
-  const handle = async (request: MetadataRequest, context: RequestContext): Promise<MetadataResponseInput> => {
+  const handle = async (request: MetadataRequest, context: RequestContext): Promise<MetadataResponseInput | null> => {
     const usesIds = request.topics?.some(({ name, topicId }) => name === null || topicId !== ZERO_UUID) === true
     if (usesIds && context.apiVersion < FIRST_VERSION_WITH_NULL_NAMES) throw new KafkaError(ErrorCode.INVALID_REQUEST)
     const isAll = request.topics === null || (context.apiVersion === 0 && request.topics.length === 0)
-    const { names, topicIds } = wantedTopics(isAll ? [] : request.topics)
-    const includeOperations = request.includeTopicAuthorizedOperations
+    const wanted = isAll ? undefined : wantedTopics(request.topics)
     if (request.allowAutoTopicCreation && broker.config.get('auto.create.topics.enable')) {
-      await autoCreate(broker, names, context)
+      await autoCreate(broker, wanted?.names ?? [], context)
     }
-    const topics = isAll
-      ? broker.metadata
-          .topics()
-          .filter(({ name }) => !broker.metadata.isBeingMade(name))
-          .map(({ name }) => describe(name, includeOperations, context))
-      : [
-          ...topicIds.map((topicId) => describeById(topicId, includeOperations, context)),
-          ...names.map((name) => describe(name, includeOperations, context)),
-        ]
+    if (partitionCountOf(broker, wanted) <= MAX_PARTITIONS_AT_ONCE) return respond(request, wanted, context)
+    return await largeResponses(async () => {
+      if (context.signal.isClosed) return null
+      const response = respond(request, wanted, context)
+      // Authorization and encoding get a turn of their own.
+      await new Promise(setImmediate)
+      return response
+    })
+  }
+
+  const respond = (
+    request: MetadataRequest,
+    wanted: Wanted | undefined,
+    context: RequestContext,
+  ): MetadataResponseInput => {
+    const includeOperations = request.includeTopicAuthorizedOperations
+    const topics =
+      wanted === undefined
+        ? broker.metadata
+            .topics()
+            .filter(({ name }) => !broker.metadata.isBeingMade(name))
+            .map(({ name }) => describe(name, includeOperations, context))
+        : [
+            ...wanted.topicIds.map((topicId) => describeById(topicId, includeOperations, context)),
+            ...wanted.names.map((name) => describe(name, includeOperations, context)),
+          ]
     return {
       brokers: broker.metadata.aliveBrokers(context.listener).map(({ brokerId, endpoint, rack }) => ({
         nodeId: brokerId,
@@ -114,10 +140,17 @@ export function metadataHandler(broker: BrokerContext): ApiHandler {
  * Java client has empty ones there. Each topic once: a request that names a large topic many times would get a response
  * without bounds.
  */
-function wantedTopics(topics: NonNullable<MetadataRequest['topics']>): { names: string[]; topicIds: string[] } {
+function wantedTopics(topics: NonNullable<MetadataRequest['topics']>): Wanted {
   const topicIds = new Set(topics.map(({ topicId }) => topicId).filter((topicId) => topicId !== ZERO_UUID))
   if (topicIds.size > 0) return { names: [], topicIds: [...topicIds] }
   return { names: [...new Set(topics.map(({ name }) => name ?? ''))], topicIds: [] }
+}
+
+/** Undefined: all topics. */
+function partitionCountOf({ metadata }: BrokerContext, wanted: Wanted | undefined): number {
+  if (wanted === undefined) return metadata.partitionCount
+  const names = [...wanted.names, ...wanted.topicIds.map((topicId) => metadata.topicNameById(topicId) ?? '')]
+  return names.reduce((count, name) => count + (metadata.topic(name)?.partitions.size ?? 1), 0)
 }
 
 async function autoCreate(broker: BrokerContext, names: readonly string[], client: QuotaClient): Promise<void> {

@@ -1,4 +1,7 @@
 /** DescribeConfigs, versions 1 to 4, of topics, brokers and groups: values, where each comes from, synonyms and documentation (KIP-226, KIP-569). */
+import { mapInTurns } from '../../common/map-in-turns.ts'
+import { createTurnQueue } from '../../common/turn-queue.ts'
+import { elementOf, preEncoded } from '../protocol/codec.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import {
   describeConfigsApi,
@@ -8,7 +11,7 @@ import {
 import { topicNameProblem } from '../../crds/types/topic.ts'
 import { describeGroupConfigs } from '../../config/group-configs.ts'
 import { CONFIG_SOURCE_CODES, CONFIG_TYPE_CODES, type DescribedConfig } from '../../config/resolve.ts'
-import { defineApi, type ApiHandler } from '../network/api-handler.ts'
+import { defineApi, type ApiHandler, type RequestContext } from '../network/api-handler.ts'
 import type { BrokerContext } from './support/broker-context.ts'
 import { ConfigResourceType, parseBrokerId } from '../admin/config-resources.ts'
 import { describeIdentity } from './support/identity-configs.ts'
@@ -16,8 +19,15 @@ import { distinctBy, mergeBy } from '../../common/duplicates.ts'
 
 type Wanted = DescribeConfigsRequest['resources'][number]
 type Result = NonNullable<DescribeConfigsResponseInput['results']>[number]
+type Configs = NonNullable<Result['configs']>
+
+const CONFIG_ELEMENT = elementOf(describeConfigsApi.response, 'results', 'configs')
+/** A request for more waits for its turn, and is answered over many. */
+const MAX_RESOURCES_AT_ONCE = 50
 
 export function describeConfigsHandler(broker: BrokerContext): ApiHandler {
+  const largeResponses = createTurnQueue()
+
   const describe = (wanted: Wanted): DescribedConfig[] | { errorCode: number; errorMessage: string } => {
     const { resourceType, resourceName, configurationKeys } = wanted
     const keys = configurationKeys ?? undefined
@@ -84,8 +94,30 @@ export function describeConfigsHandler(broker: BrokerContext): ApiHandler {
     }
   }
 
+  /** Most topics have the same settings as many others, and so share one encoded list of their configs. */
+  const answerInTurns = async (
+    request: DescribeConfigsRequest,
+    { apiVersion, signal }: RequestContext,
+  ): Promise<DescribeConfigsResponseInput | null> => {
+    if (signal.isClosed) return null
+    const shared = new Map<string, Configs>()
+    const results = await mapInTurns(merged(request.resources), (wanted): Result => {
+      const { resourceType, resourceName, configurationKeys } = wanted
+      const isTopic = resourceType === ConfigResourceType.Topic && broker.metadata.topic(resourceName) !== undefined
+      if (!isTopic) return answer(wanted, request)
+      const key = JSON.stringify([broker.metadata.topicConfig(resourceName), configurationKeys])
+      const configs = shared.get(key) ?? preEncoded(CONFIG_ELEMENT, apiVersion, answer(wanted, request).configs ?? [])
+      shared.set(key, configs)
+      return { resourceType, resourceName, errorCode: ErrorCode.NONE, configs }
+    })
+    return { results }
+  }
+
   return defineApi(describeConfigsApi, {
-    handle: (request) => ({ results: merged(request.resources).map((wanted) => answer(wanted, request)) }),
+    handle: (request, context) =>
+      request.resources.length > MAX_RESOURCES_AT_ONCE
+        ? largeResponses(() => answerInTurns(request, context))
+        : { results: merged(request.resources).map((wanted) => answer(wanted, request)) },
     errorResponse: (request, errorCode, errorMessage) => ({
       results: request.resources.map(({ resourceType, resourceName }) => ({
         resourceType,

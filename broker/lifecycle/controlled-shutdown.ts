@@ -9,6 +9,7 @@
  */
 import type { Logger } from '../../common/logger.ts'
 import { sleep, type Timers } from '../../common/timers.ts'
+import { NO_LEADER } from '../../crds/types/partition-slice.ts'
 import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { throughOutages } from './broker-lifecycle.ts'
@@ -43,10 +44,31 @@ export interface ControlledShutdownOptions {
 
 /** Resolves once the broker may stop: at once where there is nobody to hand over to, after `timeoutMs` at the latest, and a little more where the store is away. */
 export async function controlledShutdown(options: ControlledShutdownOptions): Promise<void> {
-  const { store, status, metadata, timers, timeoutMs, logger, brokerId, incarnation } = options
+  const { metadata, brokerId } = options
   const isAlone = metadata.brokers().every((broker) => broker.isFenced || broker.brokerId === brokerId)
   if (isAlone) return
-  const ledBefore = [...metadata.keys()].filter((key) => metadata.entry(key)?.leader === brokerId)
+  // Each change of the metadata checks these again, so they are kept apart from all others.
+  const remaining = new Set<string>()
+  const track = (keys: Iterable<string>): void => {
+    for (const key of keys) {
+      const entry = metadata.entry(key)
+      if (entry?.leader === brokerId || entry?.isr.includes(brokerId) === true) remaining.add(key)
+      else remaining.delete(key)
+    }
+  }
+  track(metadata.keys())
+  const unsubscribe = metadata.subscribe(({ partitions }) => track(partitions))
+  try {
+    await handOver(options, remaining)
+  } finally {
+    unsubscribe()
+  }
+}
+
+/** `remaining`: the keys of the partitions that this broker leads or is in the ISR of. */
+async function handOver(options: ControlledShutdownOptions, remaining: ReadonlySet<string>): Promise<void> {
+  const { store, status, metadata, timers, timeoutMs, logger, brokerId, incarnation } = options
+  const ledBefore = [...remaining].filter((key) => metadata.entry(key)?.leader === brokerId)
   try {
     await throughOutages(store, timers, logger, () => status.write({ shuttingDown: incarnation }), MAX_OUTAGE_MS)
   } catch (error) {
@@ -59,8 +81,8 @@ export async function controlledShutdown(options: ControlledShutdownOptions): Pr
   }
   for (let leftMs = timeoutMs; leftMs > 0; leftMs -= SILENCE_CHECK_MS) {
     const deadline = { timers, timeoutMs: Math.min(leftMs, SILENCE_CHECK_MS) }
-    const isMember = leftMs > timeoutMs - MAX_MEMBER_MS ? () => isNeededByLeaders(options) : () => false
-    if (!(await metadata.waitFor(() => !leadsForOthers(options) && !isMember(), deadline))) continue
+    const isMember = leftMs > timeoutMs - MAX_MEMBER_MS ? () => isNeededByLeaders(options, remaining) : () => false
+    if (!(await metadata.waitFor(() => !leadsForOthers(options, remaining) && !isMember(), deadline))) continue
     const isHandedOver = ledBefore.some((key) => metadata.entry(key)?.leader !== brokerId)
     if (isHandedOver) await sleep(timers, REDIRECT_MS)
     return
@@ -74,10 +96,10 @@ function successors({ metadata, brokerId }: ControlledShutdownOptions): Readonly
   return new Set(live.map((broker) => broker.brokerId).filter((id) => id !== brokerId))
 }
 
-function leadsForOthers(options: ControlledShutdownOptions): boolean {
+function leadsForOthers(options: ControlledShutdownOptions, remaining: ReadonlySet<string>): boolean {
   const { metadata, brokerId, isSilent } = options
   const live = successors(options)
-  for (const key of metadata.keys()) {
+  for (const key of remaining) {
     const entry = metadata.entry(key)
     if (entry?.leader !== brokerId) continue
     const canTakeOver = (id: number): boolean =>
@@ -88,9 +110,8 @@ function leadsForOthers(options: ControlledShutdownOptions): boolean {
 }
 
 /** A living leader commits nothing without this broker, until the operator has taken it out of the ISR. */
-function isNeededByLeaders(options: ControlledShutdownOptions): boolean {
-  const { metadata, brokerId, isLeaderAnswering } = options
+function isNeededByLeaders(options: ControlledShutdownOptions, remaining: ReadonlySet<string>): boolean {
+  const { metadata, isLeaderAnswering } = options
   const live = new Set([...successors(options)].filter(isLeaderAnswering))
-  const entries = [...metadata.keys()].map((key) => metadata.entry(key))
-  return entries.some((entry) => entry !== undefined && live.has(entry.leader) && entry.isr.includes(brokerId))
+  return remaining.values().some((key) => live.has(metadata.entry(key)?.leader ?? NO_LEADER))
 }

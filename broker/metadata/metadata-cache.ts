@@ -92,6 +92,8 @@ export class MetadataCache {
   ])
   readonly #synced = Promise.withResolvers<undefined>()
   #brokerImages: readonly BrokerImage[] | undefined
+  #brokerImagesById: ReadonlyMap<number, BrokerImage> | undefined
+  #sortedTopics: readonly TopicImage[] | undefined
   #cluster: ClusterState | undefined
 
   constructor(logger: Logger) {
@@ -147,8 +149,8 @@ export class MetadataCache {
   }
 
   /** All topics that have entries, sorted by name. */
-  topics(): TopicImage[] {
-    return [...this.#topics.values()].sort((a, b) => (a.name < b.name ? -1 : 1))
+  topics(): readonly TopicImage[] {
+    return (this.#sortedTopics ??= [...this.#topics.values()].sort((a, b) => (a.name < b.name ? -1 : 1)))
   }
 
   /** Names of all topics that have entries, in no order. */
@@ -158,6 +160,10 @@ export class MetadataCache {
 
   get topicCount(): number {
     return this.#topics.size
+  }
+
+  get partitionCount(): number {
+    return this.#entries.size
   }
 
   partition(topicName: string, partition: number): PartitionEntry | undefined {
@@ -290,6 +296,11 @@ export class MetadataCache {
     return this.#brokerImages
   }
 
+  broker(brokerId: number): BrokerImage | undefined {
+    this.#brokerImagesById ??= new Map(this.brokers().map((image) => [image.brokerId, image]))
+    return this.#brokerImagesById.get(brokerId)
+  }
+
   /** Brokers that are alive and reachable at `listener`. */
   aliveBrokers(
     listener: string,
@@ -316,6 +327,7 @@ export class MetadataCache {
       if (before !== undefined && isOnlyMirrorProgress(before, event.object)) return
     } else this.#brokers.delete(event.object.spec.brokerId)
     this.#brokerImages = undefined
+    this.#brokerImagesById = undefined
     this.#changed('Broker', event.type === 'sync', { brokersChanged: true })
   }
 
@@ -424,6 +436,7 @@ export class MetadataCache {
       // Entries of a deleted predecessor may still be in another slice; the newest topic id seen names the topic.
       topic = { name: parsed.topicName, topicId: entry.topicId, partitions: new Map() }
       this.#topics.set(parsed.topicName, topic)
+      this.#sortedTopics = undefined
       this.#topicsByMetricName.set(metricName(parsed.topicName), parsed.topicName)
       this.#topicNamesById.set(entry.topicId, parsed.topicName)
     }
@@ -453,6 +466,7 @@ export class MetadataCache {
       topic.partitions.delete(known.partition)
       if (topic.partitions.size === 0) {
         this.#topics.delete(known.topicName)
+        this.#sortedTopics = undefined
         this.#topicsByMetricName.delete(metricName(known.topicName))
       }
     }

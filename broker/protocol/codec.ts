@@ -7,7 +7,7 @@ import { generateDecoder, generateEncoder, type GeneratedCode } from './codegen.
 import { includes, type DecodedFields, type Fields, type InputFields, type Message } from './schema.ts'
 import { EncodeError, ProtocolError } from './wire/errors.ts'
 import type { Reader } from './wire/reader.ts'
-import type { Writer } from './wire/writer.ts'
+import { Writer } from './wire/writer.ts'
 
 /** What the code of an encoder calls when a value can't be encoded in its version. */
 interface EncodeFailures {
@@ -58,6 +58,27 @@ export function encodeMessage<F extends Fields>(
   const { encoders } = codecsOf(message)
   const encoder = (encoders[version] ??= compileEncoder(message, version))
   encoder.encode(writer, input, encoder.failures)
+}
+
+/**
+ * Encodes the elements of an array of structs now, and returns the array. A message of the same version then takes those bytes,
+ * so a large one can be encoded over many turns, and share what it repeats. `element` describes one struct.
+ */
+export function preEncoded<Items extends readonly object[]>(element: Message, version: number, items: Items): Items {
+  const writer = new Writer()
+  for (const item of items) encodeMessage(element, version, writer, item)
+  return Object.defineProperty(items, 'encoded', { value: writer.finish() })
+}
+
+/** Describes the structs of the nested array at `path`, for {@link preEncoded}. */
+export function elementOf(message: Message, ...path: readonly string[]): Message {
+  let { fields } = message
+  for (const name of path) {
+    const type = fields[name]?.type
+    invariant(type?.kind === 'array' && type.element.kind === 'struct', `${name} is an array of structs`)
+    fields = type.element.fields
+  }
+  return { ...message, fields }
 }
 
 function codecsOf(message: Message): Codecs {

@@ -269,9 +269,11 @@ class EncoderGenerator {
       element.kind === 'struct'
         ? `${this.#structFunction(element.fields, `${path}.`)}(w, ${value}, e)`
         : this.#writePrimitive(elementField(element), false, value)
+    // See `preEncoded`.
+    const shortcut = element.kind === 'struct' ? 'if (a.encoded !== undefined) return w.encoded(a.encoded)\n' : ''
     return this.#unit.addFunction(
       'w, a, e',
-      `const n = a.length\n${writeLength}(n)\nfor (let i = 0; i < n; i++) ${write}\n`,
+      `const n = a.length\n${writeLength}(n)\n${shortcut}for (let i = 0; i < n; i++) ${write}\n`,
     )
   }
 

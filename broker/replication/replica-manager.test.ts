@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { ManualTime } from '../../common/testing/manual-time.ts'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
 import type { Kind, Kinds } from '../../store/resource-store.ts'
 import type { Topic } from '../../crds/types/topic.ts'
@@ -143,4 +144,17 @@ describe('ReplicaManager', () => {
       assert.notEqual(replicas.partition('t', 0)?.isLeader, true)
     })
   }
+
+  it("settles other brokers' entries without a turn at the disk", async () => {
+    const { replicas, tell } = await startReplicas(new MemoryDisk())
+    const keys = Array.from({ length: 200 }, (_, index) => `other-${index}`)
+    const others = keys.map((key) => [key, entryOf({ replicas: [2], leader: 2 })] as const)
+    tell('PartitionSlice', sliceOf({ 'own-0': entryOf(), ...Object.fromEntries(others) }))
+    const time = new ManualTime()
+    const settled = replicas.whenSettled(keys, { timers: time, timeoutMs: 1 })
+    assert.equal(time.pendingCount, 0)
+    assert.equal(await settled, true)
+    await replicas.whenSettled(['own-0'])
+    assert.equal(replicas.partitionCount, 1)
+  })
 })

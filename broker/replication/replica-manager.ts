@@ -332,11 +332,15 @@ export class ReplicaManager {
       this.#stop(existing, isGone ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.NOT_LEADER_OR_FOLLOWER)
       return false
     }
-    if (!this.#isAssigned(entry)) return false
-    // An entry that was not acknowledged for this incarnation is not obeyed; its change will come.
-    if (entry.brokerEpochs[entry.replicas.indexOf(this.#dependencies.brokerId)] !== this.#brokerEpoch) return true
     const { topicName, partition } = splitKey(key)
     const log = this.#dependencies.logs.getLog(topicName, partition)
+    if (!this.#isAssigned(entry)) {
+      // Most entries are other brokers', and need no turn at the disk.
+      if (log === undefined) this.#failures.delete(key)
+      return log === undefined
+    }
+    // An entry that was not acknowledged for this incarnation is not obeyed; its change will come.
+    if (entry.brokerEpochs[entry.replicas.indexOf(this.#dependencies.brokerId)] !== this.#brokerEpoch) return true
     if (log?.topicId !== entry.topicId) return false
     this.#open(key, topicName, partition, log, entry)
     return true

@@ -1,4 +1,4 @@
-import type { BrokerImage, MetadataCache } from '../../metadata/metadata-cache.ts'
+import type { MetadataCache } from '../../metadata/metadata-cache.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
 
@@ -21,11 +21,13 @@ export function describePartition(
   listener: string,
   missingListenerError: number = ErrorCode.LEADER_NOT_AVAILABLE,
 ): PartitionDescription {
-  const findAlive = (brokerId: number): BrokerImage | undefined =>
-    metadata.brokers().find((broker) => broker.brokerId === brokerId && !broker.isFenced)
-  const leader = findAlive(entry.leader)
-  const hasLeader = leader?.endpoints[listener] !== undefined
-  const leaderError = leader === undefined ? ErrorCode.LEADER_NOT_AVAILABLE : missingListenerError
+  const isOffline = (brokerId: number): boolean => {
+    const broker = metadata.broker(brokerId)
+    return broker?.isFenced !== false || broker.endpoints[listener] === undefined
+  }
+  const hasLeader = !isOffline(entry.leader)
+  const leaderError =
+    metadata.broker(entry.leader)?.isFenced === false ? missingListenerError : ErrorCode.LEADER_NOT_AVAILABLE
   return {
     errorCode: hasLeader ? ErrorCode.NONE : leaderError,
     partitionIndex,
@@ -33,6 +35,6 @@ export function describePartition(
     leaderEpoch: entry.leaderEpoch,
     replicaNodes: entry.replicas,
     isrNodes: entry.isr,
-    offlineReplicas: entry.replicas.filter((brokerId) => findAlive(brokerId)?.endpoints[listener] === undefined),
+    offlineReplicas: entry.replicas.filter(isOffline),
   }
 }

@@ -183,6 +183,11 @@ export class Writer {
     else this.compactBytes(value)
   }
 
+  /** What another writer has encoded. */
+  encoded(value: ByteInput): void {
+    this.#raw(value)
+  }
+
   /** The count of an array, or -1 for null. */
   arrayLength(length: number): void {
     this.int32(length)
