@@ -2,9 +2,12 @@
  * Where partitions end for their readers (the high watermark): those that this broker leads as they are at the moment, others
  * as their leaders last said. Leaders are asked by who wants to tell the lag of groups, before he does.
  */
+import { mapInTurns } from '../../common/map-in-turns.ts'
+import { createTurnQueue } from '../../common/turn-queue.ts'
 import { PeerPool, type PeerPoolOptions } from '../peers/peer-pool.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import { listOffsetsApi } from '../protocol/messages/02-list-offsets.ts'
+import type { UnifiedLog } from '../storage/log/unified-log.ts'
 import { recordEndOf, refreshRecordEnd } from './record-ends.ts'
 import type { ReplicaManager } from './replica-manager.ts'
 
@@ -31,6 +34,7 @@ const TIMEOUT_MS = 1000
 export class PartitionEnds {
   readonly #options: PartitionEndsOptions
   readonly #pool: PeerPool
+  readonly #turns = createTurnQueue()
   /** By topic and partition. */
   readonly #told = new Map<string, Map<number, RemoteEnd>>()
 
@@ -77,11 +81,12 @@ export class PartitionEnds {
     const { brokerId, metadata } = this.#options
     for (const name of this.#told.keys()) if (metadata.topic(name) === undefined) this.#told.delete(name)
     const byLeader = new Map<number, Partitions>()
-    for (const name of topicNames) {
+    const marked: UnifiedLog[] = []
+    await mapInTurns([...topicNames], (name) => {
       for (const [partition, { leader }] of metadata.topic(name)?.partitions ?? []) {
         if (leader === brokerId) {
           const log = this.#options.replicas.partition(name, partition)?.log
-          if (log?.hasMarkers === true) await refreshRecordEnd(log)
+          if (log?.hasMarkers === true) marked.push(log)
           continue
         }
         const partitions: Partitions = byLeader.get(leader) ?? new Map<string, number[]>()
@@ -90,7 +95,8 @@ export class PartitionEnds {
         if (indexes === undefined) partitions.set(name, [partition])
         else indexes.push(partition)
       }
-    }
+    })
+    for (const log of marked) await refreshRecordEnd(log)
     await Promise.all([...byLeader].map(([leader, partitions]) => this.#ask(leader, partitions)))
   }
 
@@ -99,7 +105,9 @@ export class PartitionEnds {
   }
 
   async #ask(leader: number, partitions: Partitions): Promise<void> {
-    const isAlive = this.#options.metadata.brokers().some(({ brokerId, isFenced }) => brokerId === leader && !isFenced)
+    // Each request may name thousands of partitions, so each is made in a turn of its own.
+    await this.#turns(() => undefined)
+    const isAlive = this.#options.metadata.broker(leader)?.isFenced === false
     const topics = [...partitions].map(([name, indexes]) => ({
       name,
       partitions: indexes.map((partitionIndex) => ({ partitionIndex, timestamp: LATEST })),

@@ -18,7 +18,10 @@ export function authorize(
 }
 
 export function visibleTopicNames({ broker, access }: ApiSources): string[] {
-  return [...broker.metadata.topicNames()].filter((name) => access?.sees('Describe', 'Topic', name) ?? true)
+  return broker.metadata
+    .topics()
+    .map(({ name }) => name)
+    .filter((name) => access?.sees('Describe', 'Topic', name) ?? true)
 }
 
 /** The sources of one request: only the groups, and their topics, that its client may describe. */

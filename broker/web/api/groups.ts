@@ -3,7 +3,7 @@
  * be any text, also '' and '..', which no path can hold.
  */
 import type { GroupMemberView } from '../../coordinator/group/group.ts'
-import { progressOf, topicsOf, type GroupView } from '../../coordinator/group/group-view.ts'
+import { progressOf, type CommittedOffsetView, topicsOf, type GroupView } from '../../coordinator/group/group-view.ts'
 import type { ApiSources } from '../web-sources.ts'
 import { notFound } from './api-error.ts'
 import { authorize } from './authorize.ts'
@@ -87,12 +87,10 @@ export async function describeGroup(sources: ApiSources, groupId: string): Promi
     throw notFound(`There is no group '${groupId.slice(0, 300)}'.`)
   }
   const members = group.members()
-  const partitions = partitionsOf(sources, group, members)
   return {
     ...summaryOf(sources, group),
     members: members.slice(0, MAX_MEMBERS),
-    partitions: partitions.slice(0, MAX_PARTITIONS),
-    partitionCount: partitions.length,
+    ...partitionsOf(sources, group, members),
   }
 }
 
@@ -120,47 +118,66 @@ function summaryOf({ broker }: ApiSources, group: GroupView): GroupSummary {
   return { groupId, type, state: stateName, protocolType, memberCount, topicCount: topics.size, lag, unknownLagCount }
 }
 
+/** What a group has of one partition. */
+interface Position {
+  readonly committed: CommittedOffsetView | undefined
+  readonly memberId?: string
+}
+
+/** Only the first {@link MAX_PARTITIONS} get a view: a group may read all partitions of the cluster. */
 function partitionsOf(
-  { broker }: ApiSources,
+  sources: ApiSources,
   group: GroupView,
   members: readonly GroupMemberView[],
-): GroupPartitionView[] {
-  const views = new Map<string, GroupPartitionView>()
-  const keyOf = (topicName: string, partition: number): string => `${topicName}-${partition}`
-  const ends = (topicName: string, partition: number): Pick<GroupPartitionView, 'logStartOffset' | 'endOffset'> => {
-    const replica = broker.replicas.partition(topicName, partition)
-    return {
-      logStartOffset: replica?.isLeader === true ? replica.log.logStartOffset : null,
-      endOffset: broker.ends.highWatermark(topicName, partition) ?? null,
-    }
+): Pick<GroupDetails, 'partitions' | 'partitionCount'> {
+  const byTopic = new Map<string, Map<number, Position>>()
+  const put = (topicName: string, partition: number, position: Position): void => {
+    const positions = byTopic.get(topicName) ?? new Map<number, Position>()
+    byTopic.set(topicName, positions.set(partition, position))
   }
   for (const committed of group.offsets()) {
-    const { topicName, partition, offset, commitTimestampMs, metadata, pendingDeadLetterCount } = committed
-    const lag = broker.ends.lag(topicName, partition, progressOf(committed))
-    if (lag === 'no-partition') continue
-    views.set(keyOf(topicName, partition), {
-      topicName,
-      partition,
-      committedOffset: offset,
-      commitTimestampMs,
-      metadata: metadata.slice(0, MAX_METADATA_LENGTH),
-      ...ends(topicName, partition),
-      lag: lag ?? null,
-      memberId: null,
-      ...(pendingDeadLetterCount !== undefined && { pendingDeadLetters: pendingDeadLetterCount }),
-    })
+    const { topicName, partition } = committed
+    if (sources.broker.ends.lag(topicName, partition, 0) !== 'no-partition') put(topicName, partition, { committed })
   }
   for (const { memberId, assignment } of members) {
     for (const { topicName, partitions } of assignment) {
-      for (const partition of partitions) {
-        const key = keyOf(topicName, partition)
-        const nothing = { committedOffset: null, commitTimestampMs: null, metadata: null, lag: null }
-        const view = views.get(key) ?? { topicName, partition, ...nothing, ...ends(topicName, partition), memberId }
-        views.set(key, { ...view, memberId })
-      }
+      for (const partition of partitions)
+        put(topicName, partition, { committed: byTopic.get(topicName)?.get(partition)?.committed, memberId })
     }
   }
-  return [...views.values()].sort((a, b) =>
-    a.topicName === b.topicName ? a.partition - b.partition : a.topicName < b.topicName ? -1 : 1,
-  )
+  const views = [...byTopic]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .values()
+    .flatMap(([topicName, positions]) =>
+      [...positions]
+        .sort(([a], [b]) => a - b)
+        .map(([partition, position]) => partitionView(sources, topicName, partition, position)),
+    )
+  return {
+    partitions: views.take(MAX_PARTITIONS).toArray(),
+    partitionCount: byTopic.values().reduce((count, { size }) => count + size, 0),
+  }
+}
+
+function partitionView(
+  { broker }: ApiSources,
+  topicName: string,
+  partition: number,
+  { committed, memberId }: Position,
+): GroupPartitionView {
+  const replica = broker.replicas.partition(topicName, partition)
+  const lag = committed && broker.ends.lag(topicName, partition, progressOf(committed))
+  const pendingDeadLetters = committed?.pendingDeadLetterCount
+  return {
+    topicName,
+    partition,
+    committedOffset: committed?.offset ?? null,
+    commitTimestampMs: committed?.commitTimestampMs ?? null,
+    metadata: committed?.metadata.slice(0, MAX_METADATA_LENGTH) ?? null,
+    logStartOffset: replica?.isLeader === true ? replica.log.logStartOffset : null,
+    endOffset: broker.ends.highWatermark(topicName, partition) ?? null,
+    lag: typeof lag === 'number' ? lag : null,
+    memberId: memberId ?? null,
+    ...(pendingDeadLetters !== undefined && { pendingDeadLetters }),
+  }
 }

@@ -44,6 +44,18 @@ export interface TopicSummary {
   readonly bytesOut: number
 }
 
+export const TOPIC_SUMS = [
+  'sizeBytes',
+  'recordsIn',
+  'bytesIn',
+  'bytesOut',
+  'records',
+  'ledHereCount',
+  'remoteSizeBytes',
+] as const
+
+export type TopicShare = Pick<TopicSummary, 'topicId'> & Partial<Pick<TopicSummary, (typeof TOPIC_SUMS)[number]>>
+
 export interface TopicView extends TopicSummary {
   /** Sorted; up to 1,000 from the one that was asked for. */
   readonly partitions: readonly PartitionView[]
@@ -112,6 +124,20 @@ export function listTopics(sources: ApiSources, query: URLSearchParams): TopicsV
     if (topic !== undefined) topics.push(summaryOf(sources, topic))
   }
   return { total, next, topics, monotonicMs: sources.clock.monotonicMs() }
+}
+
+/** What a page of topics needs of another broker: the sums that are not zero, for the topics that have any. */
+export function listTopicShares(
+  sources: ApiSources,
+  query: URLSearchParams,
+): { readonly topics: readonly TopicShare[] } {
+  const { topics } = listTopics(sources, query)
+  return {
+    topics: topics.flatMap((topic) => {
+      const sums = TOPIC_SUMS.filter((name) => topic[name] !== 0).map((name) => [name, topic[name]] as const)
+      return sums.length === 0 ? [] : { topicId: topic.topicId, ...Object.fromEntries(sums) }
+    }),
+  }
 }
 
 export function describeTopic(sources: ApiSources, name: string, query: URLSearchParams): TopicView {

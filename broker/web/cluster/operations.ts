@@ -9,14 +9,15 @@ import { listDeliveries } from '../api/deliveries.ts'
 import { describeGroup, listGroups } from '../api/groups.ts'
 import { brokerTotals } from '../api/overview.ts'
 import { readRecords } from '../api/records.ts'
-import { describeTopic, listTopics } from '../api/topics.ts'
+import { describeTopic, listTopics, listTopicShares } from '../api/topics.ts'
 import { listTransactions } from '../api/transactions.ts'
 import { commitOffsets, findOffsets, produceRecord } from '../api/writes.ts'
 import type { ApiSources } from '../web-sources.ts'
 
 export const OPERATIONS = {
   totals: brokerTotals,
-  topics: listTopics,
+  // An older broker sends whole summaries, and asks for them.
+  topics: (sources, query) => (query.has('sharesOnly') ? listTopicShares : listTopics)(sources, query),
   topic: (sources, query) => describeTopic(sources, query.get('topic') ?? '', query),
   records: (sources, query) => readRecords(sources, query.get('topic') ?? '', query),
   groups: listGroups,

@@ -6,7 +6,7 @@ import type { GroupDetails, GroupPartitionView, GroupsPage } from '../api/groups
 import { overview, type OverviewView, type Totals } from '../api/overview.ts'
 import { integerParam, namePage, type NamePage } from '../api/query.ts'
 import { mergeRecords, type RecordsView } from '../api/records.ts'
-import { findTopic, type TopicsView, type TopicView } from '../api/topics.ts'
+import { findTopic, listTopics, TOPIC_SUMS, type TopicShare, type TopicsView, type TopicView } from '../api/topics.ts'
 import type { TransactionsPage } from '../api/transactions.ts'
 import { canWrite } from '../api/writes.ts'
 import type { ApiSources } from '../web-sources.ts'
@@ -23,7 +23,6 @@ export interface ClusterGroup extends GroupDetails, Partial<Coverage> {
 }
 
 const COUNTERS = ['sizeBytes', 'recordsIn', 'bytesIn', 'bytesOut'] as const
-const TOPIC_SUMS = [...COUNTERS, 'records', 'ledHereCount', 'remoteSizeBytes'] as const
 
 export async function clusterOverview(sources: ApiSources, startedMs: number): Promise<ClusterOverview> {
   // Taken first, so that a slow peer does not separate `monotonicMs` from the counters.
@@ -33,13 +32,16 @@ export async function clusterOverview(sources: ApiSources, startedMs: number): P
 }
 
 export async function clusterTopics(sources: ApiSources, query: URLSearchParams): Promise<TopicsView & Coverage> {
-  const { shares, missingBrokers } = await gather(sources, 'topics', query)
-  const byId = Map.groupBy(
-    shares.flatMap(({ topics }) => topics),
-    ({ topicId }) => topicId,
-  )
-  const topics = shares[0].topics.map((topic) => ({ ...topic, ...sum(byId.get(topic.topicId) ?? [], TOPIC_SUMS) }))
-  return { ...shares[0], topics, missingBrokers }
+  // First, so that an invalid request goes no further.
+  const own = listTopics(sources, query)
+  const sharesOnly = new URLSearchParams([...query, ['sharesOnly', 'true']])
+  const { shares, missingBrokers } = await gatherFromPeers(sources, 'topics', sharesOnly)
+  const byId = new Map(own.topics.map((topic) => [topic.topicId, { ...topic }]))
+  for (const share of shares.flatMap(({ topics }): readonly TopicShare[] => topics)) {
+    const topic = byId.get(share.topicId)
+    if (topic !== undefined) for (const name of TOPIC_SUMS) topic[name] += share[name] ?? 0
+  }
+  return { ...own, topics: [...byId.values()], missingBrokers }
 }
 
 export async function clusterTopic(sources: ApiSources, query: URLSearchParams): Promise<ClusterTopic> {
