@@ -62,14 +62,14 @@ function metricsOf(expr: string): string[] {
 }
 
 /** What a broker tells a scrape, by name. */
-async function brokerMetrics(): Promise<ReadonlySet<string>> {
+async function brokerMetrics(isPerPartition: boolean): Promise<ReadonlySet<string>> {
   const timers = new TimingWheel(systemClock)
   const disk = new MemoryDisk()
   const dependencies = { disk, clock: systemClock, timers, random: new SeededRandom(5), logger: silentLogger }
   const store = await openLocalStore({ ...dependencies, folder: '/data/metadata' })
   const spec = { clusterId: 'Cluster-0', brokers: 1, config: {}, nextProducerId: 0 }
   await store.create({ kind: 'ClusterState', metadata: clusterStateRef(LOCAL_NAMESPACE), spec })
-  const config = new BrokerConfig({ staticBroker: {} })
+  const config = new BrokerConfig({ staticBroker: { 'ottla.metrics.partition.enable': String(isPerPartition) } })
   const controllers = startControllers({ ...dependencies, store, config })
   const port = await freePort(2)
   const server = new BrokerServer(
@@ -87,7 +87,7 @@ async function brokerMetrics(): Promise<ReadonlySet<string>> {
     const withTls = [
       text,
       ...tlsMetrics(new Map()),
-      ...shareMetrics({ sessionCount: 0, views: () => [] }),
+      ...shareMetrics({ sessionCount: 0, views: () => [] }, isPerPartition),
       ...mirrorMetrics({ mirrors: [], partitions: [], nowMs: 0 }),
     ].join('')
     return new Set([...withTls.matchAll(/^# TYPE (\S+) /gm)].map(([, name = '']) => name))
@@ -108,9 +108,13 @@ async function operatorMetrics(): Promise<ReadonlySet<string>> {
 
 describe('monitoring in the chart', () => {
   let known: ReadonlySet<string>
+  /** What is gone with `ottla.metrics.partition.enable=false`. */
+  let ofPartitions: ReadonlySet<string>
 
   before(async () => {
-    known = (await brokerMetrics()).union(await operatorMetrics())
+    const [all, totals] = [await brokerMetrics(true), await brokerMetrics(false)]
+    known = all.union(totals).union(await operatorMetrics())
+    ofPartitions = all.difference(totals)
   })
 
   const unknownOf = (expr: string): string[] => metricsOf(expr).filter((name) => !known.has(name))
@@ -132,6 +136,19 @@ describe('monitoring in the chart', () => {
         const text = typeof query === 'string' ? query : query.query
         assert.deepEqual([uid, name, unknownOf(text)], [uid, name, []])
       }
+    }
+  })
+
+  it('needs no series of partitions', () => {
+    assert.ok(ofPartitions.has('kafka_log_log_size'))
+    const targets = dashboards().flatMap(({ panels }) => panels.flatMap((panel) => panel.targets))
+    for (const { expr } of [...alerts(), ...targets]) {
+      const withoutFallbacks = expr.replaceAll(/\w+\{[^}]*\} or ottla_topic_/g, 'ottla_topic_')
+      assert.deepEqual(
+        metricsOf(withoutFallbacks).filter((name) => ofPartitions.has(name)),
+        [],
+        expr,
+      )
     }
   })
 

@@ -728,6 +728,14 @@ export const BROKER_CONFIGS = {
     documentation:
       'The most series that each consumer group metric exports. With more committed offsets than this, lag is reported per topic and not per partition.',
   },
+  'ottla.metrics.partition.enable': {
+    type: 'boolean',
+    defaultValue: 'true',
+    importance: 'low',
+    update: 'cluster-wide',
+    documentation:
+      'Whether `/metrics` has series for each partition. Without them, it has totals for each topic and broker.',
+  },
   'ottla.partitions.max': {
     type: 'int',
     defaultValue: '200000',

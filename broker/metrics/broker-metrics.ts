@@ -126,18 +126,15 @@ function addReplicaMetrics(registry: Registry, { broker: { replicas, configs } }
 }
 
 function addClusterMetrics(registry: Registry, { broker: { metadata } }: MetricsSources): void {
-  const partitionCount = (counts: (leader: number) => boolean): number => {
-    let count = 0
-    for (const { partitions } of metadata.topics())
-      for (const { leader } of partitions.values()) if (counts(leader)) count++
-    return count
-  }
   const prefix = 'kafka_controller_kafkacontroller_'
   gauge(registry, `${prefix}globaltopiccount`, 'Topics of the cluster', () => metadata.topicCount)
-  gauge(registry, `${prefix}globalpartitioncount`, 'Partitions of the cluster', () => partitionCount(() => true))
-  gauge(registry, `${prefix}offlinepartitionscount`, 'Partitions without a leader', () =>
-    partitionCount((leader) => leader === NO_LEADER),
-  )
+  gauge(registry, `${prefix}globalpartitioncount`, 'Partitions of the cluster', () => metadata.partitionCount)
+  gauge(registry, `${prefix}offlinepartitionscount`, 'Partitions without a leader', () => {
+    let count = 0
+    for (const { partitions } of metadata.topics())
+      for (const { leader } of partitions.values()) if (leader === NO_LEADER) count++
+    return count
+  })
   const brokerCount = (isFenced: boolean): number =>
     metadata.brokers().filter((one) => one.isFenced === isFenced).length
   gauge(registry, `${prefix}activebrokercount`, 'Brokers that are not fenced', () => brokerCount(false))

@@ -5,6 +5,8 @@ import { deleteTopicsApi } from '../protocol/messages/20-delete-topics.ts'
 import { encodeBatch } from '../protocol/records/encode-batch.ts'
 import { groupMetrics } from './group-metrics.ts'
 import { partitionMetrics } from './partition-metrics.ts'
+import { shareMetrics } from './share-metrics.ts'
+import { newShareCounts } from '../share/share-view.ts'
 import { committed, fakeGroup, fakeGroups } from '../testing/fake-groups.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
 
@@ -28,14 +30,24 @@ describe('metrics of partitions and groups', () => {
   })
   afterEach(() => cluster.close())
 
-  function scrape(groups: Readonly<Record<string, readonly CommittedOffsetView[]>> = {}, maxSeries = 1000): string[] {
+  function scrape(
+    groups: Readonly<Record<string, readonly CommittedOffsetView[]>> = {},
+    maxSeries = 1000,
+    isPerPartition = true,
+  ): string[] {
     const { metadata, replicas } = cluster.broker
     const views = Object.entries(groups).map(([groupId, offsets]) =>
       fakeGroup(groupId, { committed: offsets, ...(groupId === 'busy' && { members: () => [MEMBER] }) }),
     )
     const text = [
-      ...partitionMetrics({ brokerId: 0, metadata, replicas }),
-      ...groupMetrics({ groups: fakeGroups(views), metadata, ends: cluster.broker.ends.all(), maxSeries }),
+      ...partitionMetrics({ brokerId: 0, metadata, replicas, isPerPartition }),
+      ...groupMetrics({
+        groups: fakeGroups(views),
+        metadata,
+        ends: cluster.broker.ends.all(),
+        maxSeries,
+        isPerPartition,
+      }),
     ].join('')
     return text.split('\n').filter((line) => line !== '' && !line.startsWith('#'))
   }
@@ -100,6 +112,33 @@ describe('metrics of partitions and groups', () => {
     ])
     assert.deepEqual(named(lines, 'kafka_server_brokertopicmetrics_messagesin_total'), [
       'kafka_server_brokertopicmetrics_messagesin_total{topic="orders"} 30',
+    ])
+  })
+
+  it('have totals in place of partitions, where those are turned off', () => {
+    const groups = { busy: [committed('orders', 0, 4), committed('orders', 1, 20)] }
+    const all = scrape(groups)
+    const sizeBytes = named(all, 'kafka_log_log_size').reduce((sum, line) => sum + Number(line.split(' ')[1]), 0)
+    const totals = [
+      `ottla_topic_log_size_bytes{topic="orders"} ${sizeBytes}`,
+      'ottla_topic_under_replicated_partitions{topic="orders"} 0',
+    ]
+    assert.ok(sizeBytes > 0)
+    assert.deepEqual(
+      new Set(scrape(groups, 1000, false)),
+      new Set([...all.filter((line) => !line.includes('partition="')), ...totals]),
+    )
+  })
+
+  it('keep what alerts need of share groups, where partitions are turned off', () => {
+    const views = [0, 1].map((partition) => {
+      const counts = { ...newShareCounts(), acquired: 5, exhausted: partition }
+      return { groupId: 'g', topicName: 'orders', partition, inFlightCount: 1, counts }
+    })
+    const lines = [...shareMetrics({ sessionCount: 0, views: () => views }, false)].join('').split('\n')
+    assert.deepEqual(named(lines, 'ottla_'), [
+      'ottla_sharegroup_exhausted_records_total{sharegroup="g",topic="orders",partition="1"} 1',
+      'ottla_sharegroup_dead_lettered_records_total{sharegroup="g",topic="orders",partition="1"} 0',
     ])
   })
 

@@ -19,6 +19,8 @@ export interface GroupSources {
   readonly ends: Ends
   /** The most series of one metric. */
   readonly maxSeries: number
+  /** `ottla.metrics.partition.enable`; default: true. */
+  readonly isPerPartition?: boolean
 }
 
 /** A name longer than this is no label that anybody can use, and thousands of them would fill the memory of who scrapes. */
@@ -65,7 +67,7 @@ class Snapshot {
   readonly groups: GroupRow[] = []
   readonly topics: TopicRow[] = []
   readonly offsets: OffsetRow[] = []
-  /** Those with pending dead letters. They stay when there are too many offsets, since an alert depends on them. */
+  /** Those with pending dead letters. They stay when other offsets are left out, since an alert depends on them. */
   readonly pending: OffsetRow[] = []
   leftOut = 0
   readonly #sources: GroupSources
@@ -79,7 +81,7 @@ class Snapshot {
   /** The offsets of one group come one after the other. */
   add(group: GroupRow, committed: CommittedOffsetView): void {
     const { topicName, partition, offset, pendingDeadLetterCount } = committed
-    const { metadata, maxSeries, ends } = this.#sources
+    const { metadata, maxSeries, ends, isPerPartition = true } = this.#sources
     const end = ends.get(topicName)?.[partition]
     if (end === undefined && metadata.partition(topicName, partition) === undefined) return
     const lag = end === undefined ? undefined : Math.max(0, end - progressOf(committed))
@@ -89,6 +91,7 @@ class Snapshot {
     topic.lag = lag === undefined || topic.lag === undefined ? undefined : topic.lag + lag
     const row = { topic, partition, offset, lag, pendingDeadLetterCount }
     if ((pendingDeadLetterCount ?? 0) > 0 && this.pending.length < maxSeries) this.pending.push(row)
+    if (!isPerPartition) return
     if (!this.#arePartitionsTold) this.leftOut++
     else if (this.offsets.length < maxSeries) this.offsets.push(row)
     else {

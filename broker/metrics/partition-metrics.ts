@@ -13,7 +13,6 @@ import { familiesText, labelsOf, labelText, type LabelledRow, type MetricFamily 
 
 /** A replica of this broker. */
 interface ReplicaRow extends LabelledRow {
-  readonly topicName: string
   readonly isLeader: boolean
   readonly isUnderMinIsr: boolean
   readonly isAtMinIsr: boolean
@@ -31,7 +30,17 @@ interface ClusterRow extends LabelledRow {
   readonly entry: PartitionEntry
 }
 
-interface TopicRow extends LabelledRow, Readonly<PartitionStats> {}
+interface TopicRow extends LabelledRow {
+  readonly stats: Readonly<PartitionStats>
+}
+
+/** What stands in for the series of a topic's partitions. */
+interface TotalsRow extends LabelledRow {
+  /** Undefined without a replica here. */
+  sizeBytes: number | undefined
+  /** Undefined where this broker tells of none of its partitions. */
+  underReplicatedCount: number | undefined
+}
 
 interface TopicSizeRow extends LabelledRow {
   readonly partitionCount: number
@@ -41,26 +50,42 @@ export interface PartitionSources {
   readonly brokerId: number
   readonly metadata: MetadataCache
   readonly replicas: ReplicaManager
+  /** `ottla.metrics.partition.enable`; default: true. */
+  readonly isPerPartition?: boolean
 }
 
 /** The text of all metrics per topic and partition, as of the call. */
 export function partitionMetrics(sources: PartitionSources): Iterable<string> {
-  const replicas: ReplicaRow[] = []
-  const topics = new Map<string, TopicRow>()
-  for (const {
-    topicName,
-    partition,
-    log,
-    stats,
-    isLeader,
-    isUnderMinIsr,
-    isAtMinIsr,
-  } of sources.replicas.partitions()) {
-    const labels = labelText({ topic: topicName, partition })
+  const { isPerPartition = true } = sources
+  const families = [
+    familiesText(TOPIC_FAMILIES, topicRows(sources), labelsOf),
+    isPerPartition
+      ? familiesText(REPLICA_FAMILIES, replicaRows(sources), labelsOf)
+      : familiesText(TOTALS_FAMILIES, totalsRows(sources), labelsOf),
+    familiesText(TOPIC_SIZE_FAMILIES, topicSizeRows(sources), labelsOf),
+    isPerPartition ? familiesText(CLUSTER_FAMILIES, clusterRows(sources), labelsOf) : [],
+  ]
+  return families.values().flatMap((chunks) => chunks)
+}
+
+function topicRows({ replicas }: PartitionSources): TopicRow[] {
+  const rows = new Map<string, TopicRow>()
+  for (const { topicName, stats } of replicas.partitions()) {
+    const row = rows.get(topicName)
+    const before = row?.stats ?? replicas.formerStats(topicName)
+    rows.set(topicName, {
+      labels: row?.labels ?? labelText({ topic: topicName }),
+      stats: before === undefined ? { ...stats } : sumOfStats(before, stats),
+    })
+  }
+  return [...rows.values()]
+}
+
+function replicaRows({ replicas }: PartitionSources): ReplicaRow[] {
+  return Array.from(replicas.partitions(), ({ topicName, partition, log, isLeader, isUnderMinIsr, isAtMinIsr }) => {
     const { highWatermark, lastStableOffset, logStartOffset, logEndOffset, sizeBytes, segmentCount } = log
-    replicas.push({
-      labels,
-      topicName,
+    return {
+      labels: labelText({ topic: topicName, partition }),
       isLeader,
       isUnderMinIsr,
       isAtMinIsr,
@@ -71,51 +96,68 @@ export function partitionMetrics(sources: PartitionSources): Iterable<string> {
       logEndOffset,
       sizeBytes,
       segmentCount,
-    })
-    const topic = topics.get(topicName)
-    const before = topic ?? sources.replicas.formerStats(topicName)
-    topics.set(topicName, {
-      labels: topic?.labels ?? labelText({ topic: topicName }),
-      ...(before === undefined ? stats : sumOfStats(before, stats)),
-    })
-  }
-  const { partitions, sizes } = clusterRows(sources)
-  return textOf(replicas, [...topics.values()], partitions, sizes)
+    }
+  })
 }
 
-function* textOf(
-  replicas: readonly ReplicaRow[],
-  topics: readonly TopicRow[],
-  partitions: readonly ClusterRow[],
-  sizes: readonly TopicSizeRow[],
-): Generator<string, void> {
-  yield* familiesText(TOPIC_FAMILIES, topics, labelsOf)
-  yield* familiesText(REPLICA_FAMILIES, replicas, labelsOf)
-  yield* familiesText(TOPIC_SIZE_FAMILIES, sizes, labelsOf)
-  yield* familiesText(CLUSTER_FAMILIES, partitions, labelsOf)
+function firstAliveId(metadata: MetadataCache): number | undefined {
+  return metadata.brokers().find(({ isFenced }) => !isFenced)?.brokerId
 }
 
-function clusterRows({ brokerId, metadata }: PartitionSources): { partitions: ClusterRow[]; sizes: TopicSizeRow[] } {
-  const firstAlive = metadata.brokers().find(({ isFenced }) => !isFenced)?.brokerId
-  const isTold = ({ leader }: PartitionEntry): boolean => (leader === NO_LEADER ? firstAlive : leader) === brokerId
-  const partitions: ClusterRow[] = []
-  const sizes: TopicSizeRow[] = []
-  for (const topic of metadata.topics()) {
-    for (const [partition, entry] of topic.partitions) {
-      if (isTold(entry)) partitions.push({ labels: labelText({ topic: topic.name, partition }), entry })
-    }
-    if (firstAlive === brokerId) {
-      sizes.push({ labels: labelText({ topic: topic.name }), partitionCount: topic.partitions.size })
+function topicSizeRows({ brokerId, metadata }: PartitionSources): TopicSizeRow[] {
+  if (firstAliveId(metadata) !== brokerId) return []
+  return metadata
+    .topics()
+    .map(({ name, partitions }) => ({ labels: labelText({ topic: name }), partitionCount: partitions.size }))
+}
+
+/** The partitions that this broker tells of. */
+function* toldEntries({
+  brokerId,
+  metadata,
+}: PartitionSources): Generator<{ topic: string; partition: number; entry: PartitionEntry }> {
+  const firstAlive = firstAliveId(metadata)
+  for (const { name: topic, partitions } of metadata.topics()) {
+    for (const [partition, entry] of partitions) {
+      if ((entry.leader === NO_LEADER ? firstAlive : entry.leader) === brokerId) yield { topic, partition, entry }
     }
   }
-  return { partitions, sizes }
+}
+
+function clusterRows(sources: PartitionSources): ClusterRow[] {
+  return Array.from(toldEntries(sources), ({ topic, partition, entry }) => ({
+    labels: labelText({ topic, partition }),
+    entry,
+  }))
+}
+
+function totalsRows(sources: PartitionSources): TotalsRow[] {
+  const rows = new Map<string, TotalsRow>()
+  const rowOf = (topic: string): TotalsRow => {
+    const row = rows.get(topic) ?? {
+      labels: labelText({ topic }),
+      sizeBytes: undefined,
+      underReplicatedCount: undefined,
+    }
+    rows.set(topic, row)
+    return row
+  }
+  for (const { topicName, log } of sources.replicas.partitions()) {
+    const row = rowOf(topicName)
+    row.sizeBytes = (row.sizeBytes ?? 0) + log.sizeBytes
+  }
+  for (const { topic, entry } of toldEntries(sources)) {
+    const row = rowOf(topic)
+    row.underReplicatedCount = (row.underReplicatedCount ?? 0) + Number(entry.isr.length < entry.replicas.length)
+  }
+  return [...rows.values()]
 }
 
 const topicCounter = (name: string, help: string, field: keyof PartitionStats): MetricFamily<TopicRow> => ({
   name: `kafka_server_brokertopicmetrics_${name}_total`,
   type: 'counter',
   help,
-  value: (row) => row[field],
+  value: ({ stats }) => stats[field],
 })
 
 const TOPIC_FAMILIES: readonly MetricFamily<TopicRow>[] = [
@@ -167,6 +209,21 @@ const REPLICA_FAMILIES: readonly MetricFamily<ReplicaRow>[] = [
     type: 'gauge',
     help: 'The first offset',
     value: (row) => (row.isLeader ? row.logStartOffset : undefined),
+  },
+]
+
+const TOTALS_FAMILIES: readonly MetricFamily<TotalsRow>[] = [
+  {
+    name: 'ottla_topic_log_size_bytes',
+    type: 'gauge',
+    help: "Bytes of the topic's replicas on this broker; only without ottla.metrics.partition.enable",
+    value: (row) => row.sizeBytes,
+  },
+  {
+    name: 'ottla_topic_under_replicated_partitions',
+    type: 'gauge',
+    help: 'Partitions with replicas out of the ISR, each counted by one broker; only without ottla.metrics.partition.enable',
+    value: (row) => row.underReplicatedCount,
   },
 ]
 

@@ -17,6 +17,12 @@ const counter = (name: string, count: keyof ShareCounts, help: string): MetricFa
   value: ({ counts }) => counts[count],
 })
 
+/** Alerts depend on these. */
+const FAILURE_FAMILIES = [
+  counter('exhausted', 'exhausted', 'Records that reached the delivery limit'),
+  counter('dead_lettered', 'deadLettered', 'Records whose dead letter was committed'),
+]
+
 const PARTITION_FAMILIES: readonly MetricFamily<Row>[] = [
   {
     name: 'ottla_sharegroup_in_flight_records',
@@ -31,8 +37,7 @@ const PARTITION_FAMILIES: readonly MetricFamily<Row>[] = [
   counter('rejected', 'rejected', 'Records that members rejected'),
   counter('renewed', 'renewed', 'Locks that members renewed'),
   counter('expired', 'expired', 'Records whose lock ran out or whose session closed'),
-  counter('exhausted', 'exhausted', 'Records that reached the delivery limit'),
-  counter('dead_lettered', 'deadLettered', 'Records whose dead letter was committed'),
+  ...FAILURE_FAMILIES,
 ]
 
 const SESSION_FAMILY: MetricFamily<number> = {
@@ -42,14 +47,15 @@ const SESSION_FAMILY: MetricFamily<number> = {
   value: (count) => count,
 }
 
-/** The numbers are taken together, when the first chunk is requested. */
-export function* shareMetrics(shares: ShareSources): Generator<string, void> {
+/** The numbers are taken together, when the first chunk is requested. Unless `isPerPartition`, only failures are told. */
+export function* shareMetrics(shares: ShareSources, isPerPartition = true): Generator<string, void> {
   const rows: Row[] = []
   for (const view of shares.views()) {
     if (view.groupId.length > MAX_GROUP_ID_LENGTH) continue
+    if (!isPerPartition && view.counts.exhausted + view.counts.deadLettered === 0) continue
     const labels = labelText({ sharegroup: view.groupId, topic: view.topicName, partition: view.partition })
     rows.push({ ...view, counts: { ...view.counts }, labels })
   }
   yield* familiesText([SESSION_FAMILY], [shares.sessionCount], () => '')
-  yield* familiesText(PARTITION_FAMILIES, rows, labelsOf)
+  yield* familiesText(isPerPartition ? PARTITION_FAMILIES : FAILURE_FAMILIES, rows, labelsOf)
 }

@@ -1,8 +1,9 @@
 /**
- * /metrics: everything a scrape gets, in chunks. Numbers are taken in one turn of the event loop; the text is
- * made while it is sent, a little at a time, so that a scrape of 10,000 partitions delays no client.
+ * /metrics: everything a scrape gets, in chunks. The numbers of partitions and groups are taken in one turn of the event loop;
+ * the text is made while it is sent, a little at a time, so that a scrape of 10,000 replicas delays no client.
  */
 import type { Registry } from 'prom-client'
+import { createTurnQueue } from '../../common/turn-queue.ts'
 import { topicsOf } from '../coordinator/group/group-view.ts'
 import { createBrokerMetrics } from '../metrics/broker-metrics.ts'
 import { groupMetrics } from '../metrics/group-metrics.ts'
@@ -15,6 +16,7 @@ import type { WebSources } from './web-sources.ts'
 export class MetricsText {
   readonly #registry: Registry
   readonly #sources: WebSources
+  readonly #snapshots = createTurnQueue()
 
   constructor(sources: WebSources) {
     this.#sources = sources
@@ -29,11 +31,13 @@ export class MetricsText {
     const { broker, brokerId, groups, clock } = this.#sources
     const { metadata, replicas, configs } = broker
     const maxSeries = configs.current.get('ottla.metrics.group.series.max')
+    const isPerPartition = configs.current.get('ottla.metrics.partition.enable')
     await broker.ends.refresh(topicsOf(groups))
     const byTier =
       (broker.tiering ?? broker.logNeedingBucket) &&
       (await import('../metrics/tiering-metrics.ts')).tieringMetrics(broker, broker.tiering, clock)
-    const byShare = broker.shares && (await import('../metrics/share-metrics.ts')).shareMetrics(broker.shares)
+    const byShare =
+      broker.shares && (await import('../metrics/share-metrics.ts')).shareMetrics(broker.shares, isPerPartition)
     const byMirror =
       broker.mirroring &&
       (await import('../metrics/mirror-metrics.ts')).mirrorMetrics({
@@ -41,9 +45,14 @@ export class MetricsText {
         partitions: replicas.partitions(),
         nowMs: clock.wallMs(),
       })
-    const byPartition = partitionMetrics({ brokerId, metadata, replicas })
-    const byGroup = groupMetrics({ groups, metadata, ends: broker.ends.all(), maxSeries })
-    const ofBroker = `${await this.#registry.metrics()}\n`
+    const [byPartition, byGroup] = await this.#snapshots(
+      () =>
+        [
+          partitionMetrics({ brokerId, metadata, replicas, isPerPartition }),
+          groupMetrics({ groups, metadata, ends: broker.ends.all(), maxSeries, isPerPartition }),
+        ] as const,
+    )
+    const ofBroker = `${await this.#snapshots(() => this.#registry.metrics())}\n`
     return concat(
       ofBroker,
       byPartition,

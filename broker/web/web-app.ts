@@ -2,7 +2,6 @@
  * What the web port answers: /livez and /readyz for probes, /metrics for Prometheus, the page at /, and the JSON API that
  * the page reads (/api/v1).
  */
-import { once } from 'node:events'
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import express, { type Express, type Request, type Response, type Router } from 'express'
 import { ApiError } from './api/api-error.ts'
@@ -106,12 +105,24 @@ function metricsHandler(sources: WebSources): (request: Request, response: Respo
     try {
       for (const chunk of await metrics.chunks()) {
         if (response.destroyed) return
-        if (response.write(chunk)) await nextTurn()
-        else await Promise.race([once(response, 'drain'), once(response, 'close')])
+        if (!response.write(chunk)) await drained(response)
+        // A socket that takes everything at once drains within the same turn.
+        await nextTurn()
       }
       response.end()
     } finally {
       scrapes--
     }
   }
+}
+
+/** Also resolves when the client is gone. */
+function drained(response: Response): Promise<void> {
+  return new Promise((resolve) => {
+    const done = (): void => {
+      response.off('drain', done).off('close', done)
+      resolve()
+    }
+    response.on('drain', done).on('close', done)
+  })
 }

@@ -11,6 +11,7 @@ import { tieringMetrics } from '../../broker/metrics/tiering-metrics.ts'
 import { tlsMetrics } from '../../broker/metrics/tls-metrics.ts'
 import { newShareCounts } from '../../broker/share/share-view.ts'
 import { systemClock } from '../../common/clock.ts'
+import { distinctBy } from '../../common/duplicates.ts'
 import { OperatorMetrics } from '../../operator/kubernetes/metrics.ts'
 import { code, codeList, page, prose, table } from './markdown.ts'
 
@@ -60,7 +61,7 @@ export function metricSections(): Map<string, { readonly note: string; readonly 
         metrics: registered(createBrokerMetrics(unread)),
       },
       'Topics and partitions': {
-        note: '`kafka_log_*` series come from every replica. Each `kafka_topic_*` and `kafka_cluster_*` series comes from one broker.',
+        note: '`kafka_log_*` series come from every replica. Each `kafka_topic_*` and `kafka_cluster_*` series comes from one broker. Series with a `partition` can be [turned off](../operate/monitoring.md#large-clusters).',
         metrics: scraped(partitions),
       },
       'Consumer groups': {
@@ -128,7 +129,9 @@ function exampleScrapes(): Record<'partitions' | 'groups' | 'quotas' | 'tiering'
   const broker = { replicas, configs: { current: { get: () => 0 } }, backup: { savedAtMs: 0 } }
   const certificate = { current: { leaf: { validToDate: new Date(0) } } }
   return {
-    partitions: partitionMetrics({ brokerId: 0, metadata, replicas } as never),
+    partitions: [true, false].flatMap((isPerPartition) => [
+      ...partitionMetrics({ brokerId: 0, metadata, replicas, isPerPartition } as never),
+    ]),
     groups: [...groupMetrics({ groups, metadata, ends: new Map([['t', [0]]]), maxSeries: 1 } as never)],
     quotas: quotaMetrics({ uses: () => [use] } as never),
     tiering: tieringMetrics(broker as never, { stats, problems: { reasons: ['r'] } } as never, systemClock),
@@ -147,8 +150,9 @@ function exampleMirrorScrape(): readonly string[] {
 
 function scraped(chunks: Iterable<string>): Metric[] {
   const families = [...chunks].join('').matchAll(/^# HELP (\S+) (.*)\n# TYPE \1 (\w+)\n(\1\b.*)?/gm)
-  return Array.from(families, ([, name = '', help = '', type = '', sample]) => {
+  const metrics = Array.from(families, ([, name = '', help = '', type = '', sample]) => {
     if (sample === undefined) throw new Error(`${name} has no series to take its labels from: extend exampleScrapes`)
     return { name, type, help, labelNames: Array.from(sample.matchAll(/(\w+)="/g), ([, label = '']) => label) }
   })
+  return distinctBy(metrics, ({ name }) => name)
 }
