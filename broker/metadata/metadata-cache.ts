@@ -179,6 +179,11 @@ export class MetadataCache {
     return this.#entries.get(key)?.entry
   }
 
+  /** Of the slices that hold an entry. */
+  sliceNames(): Iterable<string> {
+    return this.#sliceKeys.keys()
+  }
+
   /** The slice that holds an entry. */
   sliceOf(key: string): string | undefined {
     return this.#entries.get(key)?.slice

@@ -3,6 +3,7 @@
  * and a snapshot that is too large cannot be saved for any topic. Pure.
  */
 import { jsonBytes, largestOver } from '../../common/largest-over.ts'
+import { memoized } from '../../common/memoized.ts'
 import { CONFIG_LOST_LABEL, KEEP_ALL_RECORDS } from '../../crds/types/topic.ts'
 import type { SavedTopic, TopicManifest } from '../../crds/types/volume-contents.ts'
 
@@ -11,10 +12,12 @@ const MAX_MANIFESTS_BYTES = 32 * 1024 * 1024
 
 type Strings = Readonly<Record<string, string>>
 
+const manifestBytes = memoized<object, number>(jsonBytes)
+
 /** Cuts the largest manifests down to an equal share of `maxBytes`, until all fit. */
 export function fitManifests(topics: readonly SavedTopic[], maxBytes = MAX_MANIFESTS_BYTES): SavedTopic[] {
   const shareBytes = maxBytes / topics.length
-  const largest = largestOver(topics, ({ resource = {} }) => jsonBytes(resource), maxBytes, shareBytes)
+  const largest = largestOver(topics, ({ resource = {} }) => manifestBytes(resource), maxBytes, shareBytes)
   return topics.map((topic) =>
     topic.resource && largest.has(topic) ? { ...topic, resource: trimmed(topic.resource, shareBytes) } : topic,
   )

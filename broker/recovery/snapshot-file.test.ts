@@ -1,11 +1,22 @@
 import assert from 'node:assert/strict'
 import { silentLogger } from '../../common/logger.ts'
+import type { MetadataSnapshot } from '../../crds/types/volume-contents.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
-import { readSnapshot, SNAPSHOT_FILE } from './snapshot-file.ts'
+import { readSnapshot, serializeSnapshot, SNAPSHOT_FILE } from './snapshot-file.ts'
 
 const FOLDER = '/data/broker-0'
 
 describe('the metadata snapshot', () => {
+  it('is serialized with a pause before each topic', async () => {
+    for (const length of [0, 1, 5]) {
+      const topics = Array.from({ length }, (_, index) => ({ name: `${index}é`.repeat(200_000), partitions: {} }))
+      const snapshot = { topics, sliceNames: ['a'] } as unknown as MetadataSnapshot
+      let pauses = 0
+      const json = await serializeSnapshot(snapshot, () => Promise.resolve(void pauses++))
+      assert.deepEqual([JSON.parse(json.toString()), pauses], [snapshot, length])
+    }
+  })
+
   it('is current after a clean stop, and is ignored if cut or changed anywhere', async () => {
     const cluster = await TestCluster.start()
     const topicId = await cluster.createTopic('orders', { configs: { 'retention.ms': '5' } })

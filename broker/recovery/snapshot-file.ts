@@ -2,13 +2,33 @@
 import { crc32 } from 'node:zlib'
 import type { Disk } from '../../common/disk.ts'
 import type { Logger } from '../../common/logger.ts'
-import type { MetadataSnapshot } from '../../crds/types/volume-contents.ts'
+import { memoized } from '../../common/memoized.ts'
+import type { Pause } from '../../common/pause.ts'
+import type { MetadataSnapshot, SavedTopic } from '../../crds/types/volume-contents.ts'
 
 export const SNAPSHOT_FILE = 'ottla-metadata-snapshot'
 
-export async function writeSnapshot(disk: Disk, folder: string, snapshot: MetadataSnapshot): Promise<void> {
-  const json = JSON.stringify(snapshot)
-  await disk.replaceFile(`${folder}/${SNAPSHOT_FILE}`, `${headerOf(json)}\n${json}\n`)
+const CHUNK_LENGTH = 1024 * 1024
+const topicJson = memoized((topic: SavedTopic) => JSON.stringify(topic))
+
+/** The JSON of a snapshot, built topic by topic. */
+export async function serializeSnapshot({ topics, ...rest }: MetadataSnapshot, pause: Pause): Promise<Buffer> {
+  const chunks: Buffer[] = []
+  let text = JSON.stringify({ ...rest, topics: [] }).slice(0, -']}'.length)
+  for (const [index, topic] of topics.entries()) {
+    await pause()
+    text += (index === 0 ? '' : ',') + topicJson(topic)
+    if (text.length < CHUNK_LENGTH) continue
+    chunks.push(Buffer.from(text))
+    text = ''
+  }
+  return Buffer.concat([...chunks, Buffer.from(`${text}]}`)])
+}
+
+/** `json`: from {@link serializeSnapshot}. */
+export async function writeSnapshot(disk: Disk, folder: string, json: Buffer): Promise<void> {
+  const content = Buffer.concat([Buffer.from(`${headerOf(json)}\n`), json, Buffer.from('\n')])
+  await disk.replaceFile(`${folder}/${SNAPSHOT_FILE}`, content)
 }
 
 /** An unreadable snapshot counts as absent: every other volume has a copy, and the broker writes a new one. */
@@ -22,6 +42,6 @@ export async function readSnapshot(disk: Disk, folder: string, logger: Logger): 
   return undefined
 }
 
-function headerOf(json: string): string {
+function headerOf(json: string | Buffer): string {
   return `version=1 crc32=${crc32(json)}`
 }

@@ -1,6 +1,7 @@
 /**
  * Keeps the metadata snapshot on the volume up to date: at the start, about a second after a change, and at a clean stop.
  * A change of a mirror state is written at once, since a recovery takes from it whether a partition accepts producers.
+ * The epochs that a failover raises may wait for a minute (docs/design/recovery.md, V22).
  *
  * Writes only while the store still has this broker's registration on the same timeline. Once that is gone, the store is being
  * torn down or restored, and the snapshot is better than what the cache shows.
@@ -8,16 +9,19 @@
 import type { Clock } from '../../common/clock.ts'
 import type { Disk } from '../../common/disk.ts'
 import type { Logger } from '../../common/logger.ts'
+import { pauseEachTurn } from '../../common/pause.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { LiveConfig } from '../../config/live-config.ts'
+import type { ClusterState } from '../../crds/types/cluster-state.ts'
 import { recordedDeletions } from '../../crds/types/deletions.ts'
 import { timelineOf } from '../../crds/rules/recovery.ts'
 import type { PartitionMirror } from '../../crds/types/mirror.ts'
 import type { MetadataSnapshot, SavedTopic } from '../../crds/types/volume-contents.ts'
-import type { MetadataCache } from '../metadata/metadata-cache.ts'
+import type { MetadataCache, MetadataDelta } from '../metadata/metadata-cache.ts'
 import { Coalesced } from '../storage/coalesced.ts'
 import type { LogManager } from '../storage/log-manager.ts'
-import { readSnapshot, writeSnapshot } from './snapshot-file.ts'
+import { SnapshotChanges } from './snapshot-changes.ts'
+import { readSnapshot, serializeSnapshot, writeSnapshot } from './snapshot-file.ts'
 import { isSuperseded, takeSnapshot } from './take-snapshot.ts'
 
 export interface SnapshotWriterOptions {
@@ -32,24 +36,28 @@ export interface SnapshotWriterOptions {
   readonly hasBucket: boolean
 }
 
-/** Collects the changes of a failover into one write, after the failover. */
+/** Collects changes that come together into one write. */
 const WRITE_DELAY_MS = 1000
+const MAX_LAG_MS = 60_000
 
 export class SnapshotWriter {
   readonly #options: SnapshotWriterOptions
-  readonly #write = new Coalesced(() => this.#writeIfChanged())
+  readonly #write = new Coalesced(() => this.#writeIfDue())
   readonly #deletedTopicIds = new Set<string>()
   /** By key, of the entries that have one. */
   readonly #mirrorStates = new Map<string, string>()
   #snapshot: MetadataSnapshot | undefined
-  /** Of `#snapshot`: the topic ids by name, and the deleted ones. */
-  #savedIds = new Map<string, string>()
+  /** Of `#snapshot`: the topics by name, and the deleted ids. */
+  #savedTopics = new Map<string, SavedTopic>()
   #savedDeletions = new Set<string>()
   #writtenTopics: readonly SavedTopic[] = []
   #incarnation: string | undefined
   #timeline: string | undefined
   #timer: TimerHandle | undefined
-  #hasChanged = false
+  /** Those that were not compared with `#snapshot` yet. */
+  #changes = new SnapshotChanges()
+  /** Monotonic: the first change that is not written. */
+  #changedAtMs: number | undefined
   #isFailing = false
   #isClosed = false
 
@@ -66,7 +74,7 @@ export class SnapshotWriter {
   /** Whether this broker saw the topic id deleted and its name reused, so that an entry of it comes from outdated metadata. */
   isSuperseded(topicName: string, topicId: string): boolean {
     const isDeleted = (id: string): boolean => this.#savedDeletions.has(id) || this.#deletedTopicIds.has(id)
-    return isSuperseded(topicId, this.#savedIds.get(topicName), isDeleted)
+    return isSuperseded(topicId, this.#savedTopics.get(topicName)?.topicId, isDeleted)
   }
 
   /** To be called after {@link load}, once `incarnation` is acknowledged. */
@@ -79,15 +87,15 @@ export class SnapshotWriter {
     const held = new Set([...logs.logs()].map(({ topicId }) => topicId))
     const exists = ({ name, topicId }: SavedTopic): boolean => held.has(topicId) || metadata.topic(name) !== undefined
     this.#setSnapshot(saved && { ...saved, topics: saved.topics.filter(exists) })
-    metadata.subscribe(({ clusterChanged, partitions }) => {
-      if (clusterChanged) this.#noteDeletions()
-      this.#scheduleWrite()
-      if (this.#noteMirrorStates(partitions)) void this.#write.run()
+    metadata.subscribe((delta) => {
+      if (delta.clusterChanged) this.#noteDeletions()
+      this.#noteChange(delta)
+      if (this.#noteMirrorStates(delta.partitions)) void this.#write.run()
     })
-    configs.subscribe(() => this.#scheduleWrite())
+    configs.subscribe(() => this.#noteChange())
     this.#noteDeletions()
     this.#noteMirrorStates(metadata.keys())
-    this.#scheduleWrite()
+    this.#noteChange()
     await this.#write.run()
   }
 
@@ -104,7 +112,7 @@ export class SnapshotWriter {
 
   #setSnapshot(snapshot: MetadataSnapshot | undefined): void {
     this.#snapshot = snapshot
-    this.#savedIds = new Map(snapshot?.topics.map(({ name, topicId }) => [name, topicId]))
+    this.#savedTopics = new Map(snapshot?.topics.map((topic) => [topic.name, topic]))
     this.#savedDeletions = new Set(snapshot?.deletedTopicIds)
   }
 
@@ -126,34 +134,49 @@ export class SnapshotWriter {
     return hasChanged
   }
 
-  #scheduleWrite(): void {
+  #noteChange(delta?: MetadataDelta): void {
     if (this.#isClosed) return
-    this.#hasChanged = true
+    this.#changes.add(delta)
+    this.#scheduleWrite()
+  }
+
+  #scheduleWrite(): void {
+    this.#changedAtMs ??= this.#options.clock.monotonicMs()
+    if (this.#isClosed) return
     this.#timer ??= this.#options.timers.schedule(WRITE_DELAY_MS, () => {
       this.#timer = undefined
       void this.#write.run()
     })
   }
 
-  async #writeIfChanged(): Promise<void> {
-    const { brokerId, metadata, configs, logs, disk, clock, logger } = this.#options
-    const state = metadata.cluster
-    if (!this.#hasChanged || logs.isOffline || state === undefined || timelineOf(state) !== this.#timeline) return
+  async #writeIfDue(): Promise<void> {
+    const { brokerId, metadata, logs, clock } = this.#options
+    const [state, changedAtMs] = [metadata.cluster, this.#changedAtMs]
+    if (changedAtMs === undefined || logs.isOffline || state === undefined) return
+    if (timelineOf(state) !== this.#timeline) return
     if (metadata.brokerResource(brokerId)?.status?.incarnation !== this.#incarnation) return
-    this.#hasChanged = false
-    const snapshot = takeSnapshot({
-      metadata,
-      state,
-      config: configs.current,
-      previous: this.#snapshot,
-      deletedTopicIds: this.#deletedTopicIds,
-      nowMs: clock.wallMs(),
-      hasBucket: this.#options.hasBucket,
-    })
+    const saved = this.#snapshot
+    const isUrgent = saved === undefined || this.#changes.isUrgent(metadata, saved, this.#savedTopics)
+    this.#changes = new SnapshotChanges()
+    const isDue = isUrgent || this.#isFailing || this.#isClosed || clock.monotonicMs() - changedAtMs >= MAX_LAG_MS
+    if (!isDue) return this.#scheduleWrite()
+    this.#changedAtMs = undefined
+    // The cache may have been cut off since, so epochs alone must not make its configs count as the newest.
+    await this.#save(state, isUrgent ? clock.wallMs() : saved.savedAtMs)
+  }
+
+  async #save(state: ClusterState, nowMs: number): Promise<void> {
+    const { metadata, configs, logs, disk, clock, timers, logger, hasBucket } = this.#options
+    const pause = pauseEachTurn(clock, timers)
+    const deletedTopicIds = [...this.#deletedTopicIds]
+    const snapshot = await takeSnapshot(
+      { metadata, state, config: configs.current, previous: this.#snapshot, deletedTopicIds, nowMs, hasBucket },
+      pause,
+    )
     this.#setSnapshot(snapshot)
-    this.#deletedTopicIds.clear()
+    for (const topicId of deletedTopicIds) this.#deletedTopicIds.delete(topicId)
     try {
-      await writeSnapshot(disk, logs.folder, snapshot)
+      await writeSnapshot(disk, logs.folder, await serializeSnapshot(snapshot, pause))
       this.#writtenTopics = snapshot.topics
       this.#isFailing = false
     } catch (error) {

@@ -13,6 +13,7 @@ import type { MetadataSnapshot } from '../../crds/types/volume-contents.ts'
 import { CLUSTER_ID } from '../broker-node.ts'
 import type { SimBucket } from '../tiering/bucket.ts'
 import { COPY_DRILLS } from './copy-drills.ts'
+import { LAG_DRILLS } from './lag-drills.ts'
 import { RecoveryDrill, STATE } from './recovery-drill.ts'
 
 export const CONFIG = {
@@ -65,6 +66,7 @@ async function loseEverything(drill: RecoveryDrill): Promise<RecoveryDrill> {
 
 const DRILLS = {
   ...COPY_DRILLS,
+  ...LAG_DRILLS,
 
   async lossOfEverything(old) {
     await fill(old)

@@ -1,4 +1,4 @@
-/** Violations of the rules for a restore from the bucket (docs/design/recovery.md, V10 and V16 to V21). */
+/** Violations of the rules for a restore from the bucket (docs/design/recovery.md, V10 and V16 to V22). */
 import type { BucketDrill } from './bucket-drills.ts'
 
 const BUCKET = 'broker/recovery/bucket'
@@ -8,6 +8,27 @@ function mutation(name: string, restore: BucketDrill, file: string, find: string
 }
 
 export const BUCKET_MUTATIONS = [
+  mutation(
+    'V22: an epoch may lag by any amount',
+    'leapingEpoch',
+    'broker/recovery/snapshot-changes.ts',
+    'lag <= MAX_EPOCH_LAG',
+    'true',
+  ),
+  mutation(
+    'V22: all of an entry may lag',
+    'loweredMinIsr',
+    'broker/recovery/snapshot-changes.ts',
+    'isDeepStrictEqual({ ...savedPartition(entry), leaderEpoch, partitionEpoch }, saved)',
+    'true',
+  ),
+  mutation(
+    'V22: a late write of epochs counts as the newest snapshot',
+    'cutOffWhileLagging',
+    'broker/recovery/snapshot-writer.ts',
+    'isUrgent ? clock.wallMs() : saved.savedAtMs',
+    'clock.wallMs()',
+  ),
   mutation(
     'a recovery forgets that a partition is tiered',
     'turnedOff',

@@ -2,6 +2,10 @@ import { runBucketDrill, type BucketDrill } from './bucket-drills.ts'
 import { COPY_DRILLS } from './copy-drills.ts'
 
 const CASES: Record<Exclude<BucketDrill, 'crashes'>, string> = {
+  laggingEpochs: 'recovers every record from snapshots that are older than a failover',
+  leapingEpoch: 'recovers above an epoch that has just leapt',
+  loweredMinIsr: 'waits for the late broker that alone has a record, just after min.insync.replicas was lowered',
+  cutOffWhileLagging: 'takes no configs from a broker that was cut off before it saved its epochs',
   lossOfEverything: 'brings back records and configs, and group offsets once, lowered to the restored records',
   shareGroups: "brings back share groups' start offsets, from the volumes and lowered from the bucket",
   laterDisasters: 'leaves a later recovery to the volumes, stays the owner, and can be restored again',

@@ -18,8 +18,9 @@ export interface Stored<T> {
   readonly version: string | undefined
 }
 
+/** A Buffer is JSON already. */
 export function encodeObject(key: string, value: object): Buffer {
-  const json = Buffer.from(JSON.stringify(value))
+  const json = Buffer.isBuffer(value) ? value : Buffer.from(JSON.stringify(value))
   if (json.length > MAX_BYTES) throw new Error(`${key} would have ${json.length} bytes, and the limit is ${MAX_BYTES}`)
   return Buffer.concat([HEADER, gzipSync(json, { level: 1 })])
 }

@@ -1,15 +1,17 @@
 /** Saves the metadata snapshot to the bucket (docs/design/recovery.md, V16). */
+import { pauseEachTurn } from '../../../common/pause.ts'
 import { timelineOf } from '../../../crds/rules/recovery.ts'
 import { clusterStateRef, type ClusterState } from '../../../crds/types/cluster-state.ts'
 import { topicNameOf } from '../../../crds/types/topic.ts'
 import type { MetadataSnapshot, SavedTopic } from '../../../crds/types/volume-contents.ts'
+import { serializeSnapshot } from '../snapshot-file.ts'
 import { takeSnapshot } from '../take-snapshot.ts'
 import type { BackupContext } from './backup-context.ts'
 import { getObject, listMarkers, metadataKey, trySwap } from './backup-objects.ts'
 
 /** Returns false if this broker's view is not current, or another broker wrote first. Errors: ObjectStoreError, StoreError. */
 export async function saveMetadata(context: BackupContext): Promise<boolean> {
-  const { bucket, clusterId, metadata, configs, clock } = context
+  const { bucket, clusterId, metadata, configs, clock, timers } = context
   const key = metadataKey(clusterId)
   const { value: saved, version } = await getObject<MetadataSnapshot>(bucket, key, true)
   const marked = await listMarkers(bucket, clusterId)
@@ -19,16 +21,11 @@ export async function saveMetadata(context: BackupContext): Promise<boolean> {
   // Only a marker takes a tiered topic out. Other topics have nothing to lose, and their deletions may have gone unseen.
   const stays = ({ name, partitions }: SavedTopic): boolean =>
     metadata.topic(name) !== undefined || Object.values(partitions).some(({ tiered }) => tiered)
-  const snapshot = takeSnapshot({
-    metadata,
-    state,
-    config: configs.current,
-    previous: saved && { ...saved, topics: saved.topics.filter(stays) },
-    deletedTopicIds: marked,
-    nowMs: clock.wallMs(),
-    hasBucket: true,
-  })
-  return await trySwap(bucket, key, snapshot, version)
+  const previous = saved && { ...saved, topics: saved.topics.filter(stays) }
+  const sources = { metadata, state, config: configs.current, previous, deletedTopicIds: marked, hasBucket: true }
+  const pause = pauseEachTurn(clock, timers)
+  const snapshot = await takeSnapshot({ ...sources, nowMs: clock.wallMs() }, pause)
+  return await trySwap(bucket, key, await serializeSnapshot(snapshot, pause), version)
 }
 
 /**
