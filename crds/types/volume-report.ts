@@ -1,8 +1,9 @@
 /** How the contents of a volume reach the operator during a recovery: compressed, and split into pages that fit into etcd. */
 import { createHash } from 'node:crypto'
 import { gunzipSync, gzipSync } from 'node:zlib'
+import type { Pause } from '../../common/pause.ts'
 import type { Resource } from './resource.ts'
-import { isBlank, type VolumeContents } from './volume-contents.ts'
+import type { VolumeContents } from './volume-contents.ts'
 
 export interface VolumeReportSpec {
   readonly recoveryId: string
@@ -32,30 +33,23 @@ export function volumeReportName({ brokerId, digest, page }: VolumeReportSpec): 
   return `broker-${brokerId}-${digest}-${page}`
 }
 
-/**
- * By broker id: the latest report for this recovery whose pages are all present and intact. Of a blank volume's reports, the one
- * that says most about the backup counts, since creation times are whole seconds and a repeated report keeps its first.
- */
-export function decodeVolumeReports(
+/** What the names of a report's pages have in common. */
+export function reportOfPage(name: string): string {
+  return name.replace(/-\d+$/, '')
+}
+
+/** Undefined unless these are all pages of a report for this recovery, and intact. */
+export async function decodeVolumeReport(
   recoveryId: string,
-  reports: readonly VolumeReport[],
-  restoreFrom?: string,
-): Map<number, VolumeContents> {
-  const rank = ({ backup }: VolumeContents): number =>
-    backup === undefined ? 0 : 'clusterId' in backup && backup.clusterId === restoreFrom ? 2 : 1
-  const oldestFirst = reports
-    .toSorted((a, b) => Date.parse(a.metadata.creationTimestamp) - Date.parse(b.metadata.creationTimestamp))
-    .map(({ spec }) => spec)
-  const volumes = new Map<number, VolumeContents>()
-  for (const pages of Map.groupBy(oldestFirst, ({ brokerId, digest }) => `${brokerId} ${digest}`).values()) {
-    const [first] = pages.sort((a, b) => a.page - b.page)
-    const data = pages.map((page) => page.data).join('')
-    if (first?.digest !== digestOf(recoveryId, data)) continue
-    const json = gunzipSync(Buffer.from(data, 'base64'), { maxOutputLength: MAX_REPORT_BYTES })
-    const [earlier, volume] = [volumes.get(first.brokerId), JSON.parse(json.toString()) as VolumeContents]
-    if (earlier === undefined || !isBlank(volume) || rank(volume) >= rank(earlier)) volumes.set(first.brokerId, volume)
-  }
-  return volumes
+  pages: readonly VolumeReportSpec[],
+  pause: Pause,
+): Promise<VolumeContents | undefined> {
+  const ordered = pages.toSorted((a, b) => a.page - b.page)
+  const data = ordered.map((page) => page.data).join('')
+  if (ordered[0]?.digest !== digestOf(recoveryId, data)) return undefined
+  const json = gunzipSync(Buffer.from(data, 'base64'), { maxOutputLength: MAX_REPORT_BYTES }).toString()
+  await pause()
+  return JSON.parse(json) as VolumeContents
 }
 
 function digestOf(recoveryId: string, data: string): string {

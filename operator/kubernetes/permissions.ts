@@ -28,7 +28,7 @@ export const OPERATOR_RULES: readonly PolicyRule[] = [
     resources: ['topics', 'brokers', 'partitionslices', 'clusterstates'],
     verbs: [...OWN, 'watch'],
   },
-  { apiGroups: [API_GROUP], resources: ['volumereports'], verbs: ['list', 'delete'] },
+  { apiGroups: [API_GROUP], resources: ['volumereports'], verbs: ['get', 'list', 'delete'] },
   { apiGroups: [API_GROUP], resources: ['clientquotas', 'groupconfigs'], verbs: ['create'] },
   { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: ['get', 'list', 'watch', 'delete'] },
   { apiGroups: ['apps'], resources: ['statefulsets'], verbs: [...OWN, 'watch'] },

@@ -1,8 +1,10 @@
 /** The slice edits of a recovery. Pure. */
+import type { Pause } from '../../../common/pause.ts'
 import { parsePartitionKey, partitionKey } from '../../../crds/types/partition-slice.ts'
+import type { KeyedEntry } from '../../planner/placement.ts'
 import { rebuiltEntry, type RebuildFacts } from '../../planner/rebuild/rebuilt-entry.ts'
+import { rebuiltSlices } from '../../planner/rebuild/rebuilt-layout.ts'
 import { partitionCountOf, type TopicEvidence } from '../../planner/rebuild/topic-evidence.ts'
-import { SlicePacker } from '../../planner/slice-packing.ts'
 import { SliceEdits } from '../slice-edits.ts'
 import type { SliceView } from '../slice-view.ts'
 
@@ -21,26 +23,32 @@ export function removeObsoleteEntries(view: SliceView, topics: ReadonlyMap<strin
 }
 
 /** Writes every partition's entry, and takes the names of the former slices, so that a late restore cannot add stale entries. */
-export function rebuildEntries(
+export async function rebuildEntries(
   view: SliceView,
   topics: Iterable<TopicEvidence>,
-  formerSliceNames: readonly string[],
+  formerSliceNames: ReadonlySet<string>,
   facts: RebuildFacts,
-): SliceEdits {
+  pause: Pause,
+): Promise<SliceEdits> {
   const edits = new SliceEdits()
-  const used = [...view.slices()].map(
-    ({ metadata, spec }) => [metadata.name, Object.keys(spec.entries).length] as const,
-  )
-  const packer = new SlicePacker(new Map(used))
+  const births: KeyedEntry[] = []
   for (const topic of topics) {
+    await pause()
     const located = new Map(view.topic(topic.name).map((each) => [each.partition, each]))
     const count = partitionCountOf(topic)
     for (let index = 0; index < count; index++) {
       const key = partitionKey(topic.name, index)
       const stored = located.get(index)
       const entry = rebuiltEntry(topic, index, stored?.entry, facts)
-      if (stored === undefined) edits.of(packer.allocate(entry.replicas[0] ?? 0)).births.set(key, entry)
+      if (stored === undefined) births.push([key, entry])
       else if (entry !== stored.entry) edits.of(stored.slice).changes.set(key, { from: stored.entry, to: entry })
+    }
+  }
+  const isEmpty = (name: string): boolean => Object.keys(view.slice(name)?.spec.entries ?? {}).length === 0
+  for (const [leader, entries] of Map.groupBy(births, ([, { replicas }]) => replicas[0] ?? 0)) {
+    await pause()
+    for (const [name, slice] of rebuiltSlices(leader, entries, formerSliceNames, isEmpty)) {
+      for (const [key, entry] of slice) edits.of(name).births.set(key, entry)
     }
   }
   for (const name of formerSliceNames) if (view.slice(name) === undefined) edits.of(name).isBarrier = true

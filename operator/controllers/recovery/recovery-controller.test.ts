@@ -35,7 +35,13 @@ describe('the recovery controller', () => {
     store = await openLocalStore({ disk: new MemoryDisk(), folder: '/metadata', clock, random, logger })
     const spec = { clusterId: 'provisional', brokers: 3, config: {}, nextProducerId: 0, recovery: {} }
     await store.create({ kind: 'ClusterState', metadata: STATE, spec })
-    controller = new RecoveryController({ store, clock, logger, config: new LiveConfig(new BrokerConfig(), logger) })
+    controller = new RecoveryController({
+      store,
+      clock,
+      timers: clock,
+      logger,
+      config: new LiveConfig(new BrokerConfig(), logger),
+    })
     await controller.reconcile()
   })
   afterEach(() => store.close())

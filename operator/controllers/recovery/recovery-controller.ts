@@ -12,6 +12,8 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Clock } from '../../../common/clock.ts'
 import type { Logger } from '../../../common/logger.ts'
+import { pauseEachTurn, type Pause } from '../../../common/pause.ts'
+import type { Timers } from '../../../common/timers.ts'
 import { recoveredSecurity } from '../../../crds/types/cluster-security.ts'
 import { clusterStateRef, type ClusterState, type ClusterStateSpec } from '../../../crds/types/cluster-state.ts'
 import { LiveConfig } from '../../../config/live-config.ts'
@@ -21,7 +23,7 @@ import { highestLevels } from '../../../crds/rules/features.ts'
 import { newRecoveryId, recoveryIdOf } from '../../../crds/rules/recovery.ts'
 import { refOf } from '../../../crds/types/resource.ts'
 import { topicsByName } from '../../../crds/types/topic.ts'
-import { decodeVolumeReports } from '../../../crds/types/volume-report.ts'
+import type { TopicManifest } from '../../../crds/types/volume-contents.ts'
 import type { ResourceStore } from '../../../store/resource-store.ts'
 import { rebuiltTopic } from '../../planner/rebuild/rebuilt-topic.ts'
 import { topicsToRecover } from '../../planner/rebuild/topic-evidence.ts'
@@ -33,10 +35,12 @@ import { SliceView } from '../slice-view.ts'
 import type { Outcome } from '../work-queue.ts'
 import { createResources, resetBrokers } from './rebuild-resources.ts'
 import { rebuildEntries, removeObsoleteEntries } from './rebuild-slices.ts'
+import { ReportReader } from './report-reader.ts'
 
 export interface RecoveryControllerOptions {
   readonly store: ResourceStore
   readonly clock: Clock
+  readonly timers: Timers
   readonly logger: Logger
   readonly config: LiveConfig
   readonly notices?: Notices | undefined
@@ -51,6 +55,7 @@ const MAX_WAITING_FOR_LENGTH = 4096
 
 export class RecoveryController {
   readonly #options: RecoveryControllerOptions
+  #reader: ReportReader | undefined
   #lateWait: { readonly recoveryId: string; readonly untilMs: number } | undefined
 
   constructor(options: RecoveryControllerOptions) {
@@ -59,17 +64,20 @@ export class RecoveryController {
 
   /** Errors: StoreError. */
   async reconcile(): Promise<Outcome> {
-    const { store } = this.#options
+    const { store, clock, timers } = this.#options
     // Before the ClusterState, so that the reports of a recovery that begins meanwhile are not deleted.
     const reports = await store.list('VolumeReport')
     const state = await this.#readState()
     if (state?.spec.recovery === undefined) {
+      this.#reader = undefined
       for (const report of reports) await store.delete('VolumeReport', refOf(report))
       return 'done'
     }
     const id = recoveryIdOf(state) ?? newRecoveryId(state)
-    const survey = surveyVolumes(decodeVolumeReports(id, reports, state.spec.restoreFrom), state.spec)
-    if (this.#mayProceed(id, survey)) return await this.#rebuild(id, survey)
+    if (this.#reader?.recoveryId !== id) this.#reader = new ReportReader(store, id)
+    const pause = pauseEachTurn(clock, timers)
+    const survey = surveyVolumes(await this.#reader.volumes(reports, state.spec.restoreFrom, pause), state.spec)
+    if (this.#mayProceed(id, survey)) return await this.#rebuild(id, survey, pause)
     const waitingFor = [...survey.missing.values()]
       .slice(0, MAX_NAMED_BROKERS)
       .join('; ')
@@ -89,7 +97,7 @@ export class RecoveryController {
     return missing.size === 0 || nowMs >= this.#lateWait.untilMs
   }
 
-  async #rebuild(id: string, survey: VolumeSurvey): Promise<Outcome> {
+  async #rebuild(id: string, survey: VolumeSurvey, pause: Pause): Promise<Outcome> {
     const { store, clock } = this.#options
     const { volumes, snapshots, backup } = survey
     const slices = await store.list('PartitionSlice')
@@ -101,21 +109,30 @@ export class RecoveryController {
     await resetBrokers(store, clock, survey, brokers)
     const spec = recoveredState(state.spec, id, survey)
     const config = this.#configUnder(spec)
-    const topics = topicsToRecover(survey, slices, [...recordedDeletions(state).keys()])
-    const view = SliceView.of(slices)
+    const topics = await topicsToRecover(survey, slices, [...recordedDeletions(state).keys()], pause)
+    const view = new SliceView()
+    for (const slice of slices) {
+      await pause()
+      view.put(slice)
+    }
     const facts = {
       volumes,
       defaultMinIsr: config.topic({}).get('min.insync.replicas'),
       isRestore: backup !== undefined,
       declared: new Map([...declared].filter(([, { metadata }]) => metadata.namespace === store.namespace)),
     }
-    const sliceNames = snapshots.flatMap((snapshot) => snapshot.sliceNames)
+    const sliceNames = new Set(snapshots.flatMap((snapshot) => snapshot.sliceNames))
     if (!(await this.#apply(removeObsoleteEntries(view, topics), view))) return 'retry'
-    if (!(await this.#apply(rebuildEntries(view, topics.values(), sliceNames, facts), view))) return 'retry'
+    if (!(await this.#apply(await rebuildEntries(view, topics.values(), sliceNames, facts, pause), view)))
+      return 'retry'
 
     const defaults = { namespace: store.namespace, config, formerDefaults: snapshots[0]?.retentionDefaults ?? {} }
-    const undeclared = [...topics.values()].filter(({ name }) => !declared.has(name))
-    const manifests = undeclared.flatMap((topic) => rebuiltTopic(topic, defaults) ?? [])
+    const manifests: TopicManifest[] = []
+    for (const topic of topics.values()) {
+      await pause()
+      const manifest = declared.has(topic.name) ? undefined : rebuiltTopic(topic, defaults)
+      if (manifest !== undefined) manifests.push(manifest)
+    }
     const refusals = await createResources(store, manifests, snapshots[0])
     await this.#writeState(state, spec)
     const source = backup

@@ -15,7 +15,7 @@ function saved(partitionEpoch: number, mirror?: PartitionMirror): SavedPartition
 }
 
 /** Each volume has logs of two partitions, and a snapshot of the first at most. */
-function recovered(copies: readonly (SavedPartition | undefined)[], facts: Partial<RebuildFacts> = {}) {
+async function recovered(copies: readonly (SavedPartition | undefined)[], facts: Partial<RebuildFacts> = {}) {
   const logs = [0, 1].map((partition) => ({ topicName: 't', topicId: 'id', partition, leaderEpoch: 0, createdAtMs: 0 }))
   const volumes = copies.map((copy, brokerId) => {
     const topics = copy ? [{ name: 't', topicId: 'id', partitions: { 0: copy } }] : []
@@ -23,34 +23,34 @@ function recovered(copies: readonly (SavedPartition | undefined)[], facts: Parti
     return [brokerId, { logs, snapshot }] as const
   })
   const survey = surveyVolumes(new Map(volumes), { clusterId: 'own', brokers: copies.length })
-  const topic = topicsToRecover(survey, [], []).get('t') ?? assert.fail()
+  const topic = (await topicsToRecover(survey, [], [], async () => {})).get('t') ?? assert.fail()
   return [0, 1].map((index) => rebuiltEntry(topic, index, undefined, { ...survey, defaultMinIsr: 1, ...facts }).mirror)
 }
 
 describe('the mirror state of a recovered partition', () => {
-  it('is the newest saved one, and that of its siblings if none was saved', () => {
+  it('is the newest saved one, and that of its siblings if none was saved', async () => {
     const stopped = { ...FOLLOWING, stopped: 'Diverged' } as const
-    assert.deepEqual(recovered([saved(2, stopped), saved(1, FOLLOWING)]), [stopped, FOLLOWING])
-    assert.deepEqual(recovered([saved(1, FOLLOWING), saved(2, stopped)]), [stopped, FOLLOWING])
+    assert.deepEqual(await recovered([saved(2, stopped), saved(1, FOLLOWING)]), [stopped, FOLLOWING])
+    assert.deepEqual(await recovered([saved(1, FOLLOWING), saved(2, stopped)]), [stopped, FOLLOWING])
   })
 
-  it('stays promoted against a copy with a higher epoch', () => {
-    assert.deepEqual(recovered([saved(3, PROMOTED), saved(9, FOLLOWING)]), [PROMOTED, undefined])
-    assert.deepEqual(recovered([saved(9, FOLLOWING), saved(3, PROMOTED)]), [PROMOTED, undefined])
+  it('stays promoted against a copy with a higher epoch', async () => {
+    assert.deepEqual(await recovered([saved(3, PROMOTED), saved(9, FOLLOWING)]), [PROMOTED, undefined])
+    assert.deepEqual(await recovered([saved(9, FOLLOWING), saved(3, PROMOTED)]), [PROMOTED, undefined])
   })
 
-  it('comes from the Topic only if no snapshot has the topic', () => {
+  it('comes from the Topic only if no snapshot has the topic', async () => {
     const declared = new Map([['t', { spec: { mirror: ORIGIN } } as Topic]])
-    assert.deepEqual(recovered([undefined, undefined], { declared }), [FOLLOWING, FOLLOWING])
-    assert.deepEqual(recovered([saved(1), undefined], { declared }), [undefined, undefined])
+    assert.deepEqual(await recovered([undefined, undefined], { declared }), [FOLLOWING, FOLLOWING])
+    assert.deepEqual(await recovered([saved(1), undefined], { declared }), [undefined, undefined])
   })
 
-  it("forgets the source's epoch, which the log may have passed", () => {
+  it("forgets the source's epoch, which the log may have passed", async () => {
     const kept = { ...FOLLOWING, caughtUpMs: 1 }
-    assert.deepEqual(recovered([saved(1, { ...kept, sourceEpoch: 3 })])[0], kept)
+    assert.deepEqual((await recovered([saved(1, { ...kept, sourceEpoch: 3 })]))[0], kept)
   })
 
-  it('has not caught up after a restore from the bucket', () => {
-    assert.deepEqual(recovered([saved(1, { ...FOLLOWING, caughtUpMs: 1 })], { isRestore: true })[0], FOLLOWING)
+  it('has not caught up after a restore from the bucket', async () => {
+    assert.deepEqual((await recovered([saved(1, { ...FOLLOWING, caughtUpMs: 1 })], { isRestore: true }))[0], FOLLOWING)
   })
 })

@@ -1,4 +1,5 @@
 /** Merges what logs, snapshots and the store say about topics, and picks one topic id per name (docs/design/recovery.md, V8). Pure. */
+import type { Pause } from '../../../common/pause.ts'
 import type { PartitionMirror } from '../../../crds/types/mirror.ts'
 import { parsePartitionKey, type PartitionSlice } from '../../../crds/types/partition-slice.ts'
 import { savedPartition, type SavedPartition, type SavedTopic } from '../../../crds/types/volume-contents.ts'
@@ -31,14 +32,15 @@ export interface PartitionEvidence {
 }
 
 /** The topics to recover, by name. `deletedTopicIds`: the deletions that the store has on record. */
-export function topicsToRecover(
+export async function topicsToRecover(
   survey: VolumeSurvey,
   slices: readonly PartitionSlice[],
   deletedTopicIds: readonly string[],
-): Map<string, TopicEvidence> {
-  const deleted = new Set([...deletedTopicIds, ...savedDeletions(survey)])
+  pause: Pause,
+): Promise<Map<string, TopicEvidence>> {
+  const deleted = new Set([...deletedTopicIds, ...(await savedDeletions(survey, pause))])
   const topics = new Map<string, TopicEvidence>()
-  for (const topic of collectEvidence(survey, slices).sort(byPrecedence)) {
+  for (const topic of (await collectEvidence(survey, slices, pause)).sort(byPrecedence)) {
     const exists = topic.holders.size > 0 || topic.isInStore || topic.seenAtMs === survey.snapshots[0]?.savedAtMs
     if (exists && !deleted.has(topic.topicId) && !topics.has(topic.name)) topics.set(topic.name, topic)
   }
@@ -46,16 +48,21 @@ export function topicsToRecover(
 }
 
 /** The snapshots' deletions, except of ids that were restored after the snapshot was saved and have no successor in it. */
-function savedDeletions({ snapshots }: VolumeSurvey): string[] {
-  const restored = snapshots.flatMap(({ topics }) => topics.filter(({ restoredAtMs }) => restoredAtMs !== undefined))
-  return snapshots.flatMap(({ deletedTopicIds, savedAtMs, topics }) => {
+async function savedDeletions({ snapshots }: VolumeSurvey, pause: Pause): Promise<Set<string>> {
+  const restored = new Set(
+    snapshots.flatMap(({ topics }) => topics.filter(({ restoredAtMs }) => restoredAtMs !== undefined)),
+  )
+  const all = new Set<string>()
+  for (const { deletedTopicIds, savedAtMs, topics } of snapshots) {
+    await pause()
     const deleted = new Set(deletedTopicIds)
     const names = new Set(topics.map(({ name }) => name))
     for (const { name, topicId, restoredAtMs = 0 } of restored) {
       if (restoredAtMs > savedAtMs && !names.has(name)) deleted.delete(topicId)
     }
-    return [...deleted]
-  })
+    for (const topicId of deleted) all.add(topicId)
+  }
+  return all
 }
 
 function byPrecedence(a: TopicEvidence, b: TopicEvidence): number {
@@ -67,7 +74,11 @@ function byPrecedence(a: TopicEvidence, b: TopicEvidence): number {
   )
 }
 
-function collectEvidence({ volumes, snapshots }: VolumeSurvey, slices: readonly PartitionSlice[]): TopicEvidence[] {
+async function collectEvidence(
+  { volumes, snapshots }: VolumeSurvey,
+  slices: readonly PartitionSlice[],
+  pause: Pause,
+): Promise<TopicEvidence[]> {
   const topics = new Map<string, TopicEvidence>()
   const topicOf = (name: string, topicId: string): TopicEvidence => {
     let topic = topics.get(topicId)
@@ -86,20 +97,26 @@ function collectEvidence({ volumes, snapshots }: VolumeSurvey, slices: readonly 
     }
     return topic
   }
+  // Snapshots share most of their topics.
+  const merged = new Set<SavedTopic>()
   for (const snapshot of snapshots.toReversed()) {
+    await pause()
     for (const saved of snapshot.topics) {
       const topic = topicOf(saved.name, saved.topicId)
       // A broker may see the entries before the Topic.
-      const older = topic.saved?.resource
+      const older = saved.resource === undefined ? topic.saved?.resource : undefined
       topic.saved =
         older === undefined || older.spec.deletionPolicy === 'Retain' ? saved : { resource: older, ...saved }
       topic.seenAtMs = snapshot.savedAtMs
+      if (merged.has(saved)) continue
+      merged.add(saved)
       for (const [index, assignment] of Object.entries(saved.partitions)) {
         addEvidence(topic, Number(index), assignment.leaderEpoch, assignment)
       }
     }
   }
   for (const [brokerId, { logs }] of volumes) {
+    await pause()
     for (const { topicName, topicId, partition, leaderEpoch, createdAtMs } of logs) {
       const topic = topicOf(topicName, topicId)
       topic.holders.add(brokerId)
@@ -107,12 +124,15 @@ function collectEvidence({ volumes, snapshots }: VolumeSurvey, slices: readonly 
       addEvidence(topic, partition, leaderEpoch).holders.push(brokerId)
     }
   }
-  for (const [key, entry] of slices.flatMap(({ spec }) => Object.entries(spec.entries))) {
-    const parsed = parsePartitionKey(key)
-    if (parsed === undefined) continue
-    const topic = topicOf(parsed.topicName, entry.topicId)
-    topic.isInStore = true
-    addEvidence(topic, parsed.partition, 0, savedPartition(entry))
+  for (const { spec } of slices) {
+    await pause()
+    for (const [key, entry] of Object.entries(spec.entries)) {
+      const parsed = parsePartitionKey(key)
+      if (parsed === undefined) continue
+      const topic = topicOf(parsed.topicName, entry.topicId)
+      topic.isInStore = true
+      addEvidence(topic, parsed.partition, 0, savedPartition(entry))
+    }
   }
   return [...topics.values()]
 }

@@ -59,9 +59,11 @@ function survey(
   const snapshots = backup
     ? [backup]
     : [...volumes.values()].flatMap(({ snapshot }) => snapshot ?? []).sort((a, b) => b.savedAtMs - a.savedAtMs)
-  const partitions = snapshots[0]?.topics.flatMap((topic) => Object.values(topic.partitions)) ?? []
-  const named = new Set([...volumes.keys(), ...partitions.flatMap(({ replicas }) => replicas)])
-  const namedBrokerCount = Math.max(-1, ...named) + 1
+  let namedBrokerCount = Math.max(-1, ...volumes.keys()) + 1
+  for (const { partitions } of snapshots[0]?.topics ?? []) {
+    for (const { replicas } of Object.values(partitions))
+      namedBrokerCount = Math.max(namedBrokerCount, Math.max(...replicas) + 1)
+  }
   const brokerCount = Math.max(stored.brokers, namedBrokerCount)
   const missing = new Map<number, string>()
   for (let brokerId = 0; brokerId < brokerCount; brokerId++) {
@@ -74,12 +76,18 @@ function survey(
         : `the volume of broker ${brokerId} has cluster id ${other}, expected ${clusterId}`,
     )
   }
-  const known = new Set(
-    snapshots.flatMap(({ topics, deletedTopicIds }) => [...topics.map((each) => each.topicId), ...deletedTopicIds]),
-  )
-  const isDescribed = ({ snapshot, logs }: VolumeContents): boolean =>
-    snapshot !== undefined && logs.every(({ topicId }) => known.has(topicId))
-  const canSkipOne = volumes.size >= 2 && [...volumes.values()].every(isDescribed)
-  const isSufficient = missing.size <= (canSkipOne ? 1 : 0)
+  const isSufficient = missing.size === 0 || (missing.size === 1 && canSkipOne([...volumes.values()], snapshots))
   return { clusterId, brokerCount, namedBrokerCount, volumes, snapshots, missing, isSufficient }
+}
+
+/** Whether there are two volumes or more, each has a snapshot, and the snapshots know every log. */
+function canSkipOne(volumes: readonly VolumeContents[], snapshots: readonly MetadataSnapshot[]): boolean {
+  if (volumes.length < 2 || volumes.some(({ snapshot }) => snapshot === undefined)) return false
+  const unknown = new Set<string>()
+  for (const { logs } of volumes) for (const { topicId } of logs) unknown.add(topicId)
+  return snapshots.some(({ topics, deletedTopicIds }) => {
+    for (const { topicId } of topics) unknown.delete(topicId)
+    for (const topicId of deletedTopicIds) unknown.delete(topicId)
+    return unknown.size === 0
+  })
 }
