@@ -1,4 +1,5 @@
 import type { ObjectRef } from '../../crds/types/resource.ts'
+import { topicNameOf, type Topic } from '../../crds/types/topic.ts'
 import type { ApiClient } from '../../store/kubernetes/api-client.ts'
 import { ApiError } from '../../store/kubernetes/api-error.ts'
 import { StoreError } from '../../store/resource-store.ts'
@@ -8,7 +9,7 @@ import { withKubernetes } from '../shared/kubernetes-session.ts'
 import { parseFileArgs } from './file-args.ts'
 import { planRestore, planVolumesOnly, type RestoreOptions } from './restore-plan.ts'
 import type { RestoreStep } from './restore-step.ts'
-import { apiKind, grantedNamespaceOf, nameOf, refTo } from './saved-object.ts'
+import { apiKind, grantedNamespaceOf, nameOf, refTo, type SavedObject } from './saved-object.ts'
 import { clusterIdToRestore, selectCluster } from './select-cluster.ts'
 
 const USAGE = `Usage: ottla restore FILE [options]
@@ -27,6 +28,8 @@ Objects that exist are kept, so the command can be repeated. Run it after instal
   --volumes-only     without a backup: only recreate the namespace and the PVCs of a Cluster's released volumes
   --help             this text
 `
+
+const CONCURRENT_TOPICS = 16
 
 /** Resolves with the exit code. Errors: UsageError, CommandFailure. */
 export async function restoreCommand(args: readonly string[]): Promise<number> {
@@ -85,21 +88,26 @@ export async function runSteps(
 ): Promise<void> {
   const grantOf = grantedNamespaceOf(steps.map(({ object }) => object))
   const refusals = new Map<string | undefined, string>()
-  for (const step of steps) {
-    const grant = grantOf(step.object)
-    if (refusals.has(grant)) continue
-    try {
-      if (!isDryRun) await carryOut(api, step)
-    } catch (error) {
+  for (const batch of batches(steps)) {
+    const due = batch.filter(({ object }) => !refusals.has(grantOf(object)))
+    const results = isDryRun ? [] : await Promise.allSettled(due.map((step) => carryOut(api, step)))
+    let failure: CommandFailure | undefined
+    for (const [index, step] of due.entries()) {
+      const result = results[index]
+      if (result?.status !== 'rejected') {
+        const detail = step.detail === undefined ? '' : ` (${step.detail})`
+        if (step.action !== 'unchanged') print(`${step.action.padEnd(7)} ${nameOf(step.object)}${detail}`)
+        continue
+      }
+      const error: unknown = result.reason
       if (!(error instanceof StoreError)) throw error
+      const grant = grantOf(step.object)
       const message = `cannot ${step.action} ${nameOf(step.object)}: ${error.message}`
       if (grant === undefined || !(error instanceof ApiError) || error.status === undefined)
-        throw new CommandFailure(`${message}. Repeat the command to continue`, { cause: error })
-      refusals.set(grant, message)
-      continue
+        failure ??= new CommandFailure(`${message}. Repeat the command to continue`, { cause: error })
+      else if (!refusals.has(grant)) refusals.set(grant, message)
     }
-    const detail = step.detail === undefined ? '' : ` (${step.detail})`
-    if (step.action !== 'unchanged') print(`${step.action.padEnd(7)} ${nameOf(step.object)}${detail}`)
+    if (failure !== undefined) throw failure
   }
   if (refusals.size > 0) {
     throw new CommandFailure(
@@ -112,6 +120,20 @@ export async function runSteps(
     `${isDryRun ? 'Dry run' : 'Done'}: ${count('create', 'update')} changes, ` +
       `${count('unchanged')} unchanged, ${count('skip')} skipped, ${count('differs')} kept although they differ`,
   )
+}
+
+/** The steps in order, grouped where they may run at once: Topics depend on no other Topic, unless two name the same topic. */
+function batches(steps: readonly RestoreStep[]): RestoreStep[][] {
+  const all: RestoreStep[][] = []
+  const areIndependent = (a: SavedObject, b: SavedObject): boolean =>
+    a.kind === 'Topic' && b.kind === 'Topic' && topicNameOf(a as Topic) !== topicNameOf(b as Topic)
+  for (const step of steps) {
+    const last = all.at(-1)
+    const fits = last !== undefined && last.length < CONCURRENT_TOPICS
+    if (fits && last.every(({ object }) => areIndependent(object, step.object))) last.push(step)
+    else all.push([step])
+  }
+  return all
 }
 
 async function carryOut(api: ApiClient, step: RestoreStep): Promise<void> {

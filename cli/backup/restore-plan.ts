@@ -53,17 +53,15 @@ interface Situation extends RestoreOptions {
 }
 
 const CONCURRENT_READS = 16
+/** More Topics of one namespace are listed. */
+const MAX_SINGLE_TOPIC_READS = 100
 /** The volumes have a newer copy of these. An outdated retention from the backup could delete records. */
 const RECOVERED_KINDS: readonly SavedKind[] = ['Topic', 'ClientQuota', 'GroupConfig']
 
 /** Returns the steps in their order. Errors: UsageError, CommandFailure, StoreError. */
 export async function planRestore(api: ApiClient, backup: Backup, options: RestoreOptions): Promise<RestoreStep[]> {
   const objects = backup.objects.filter(({ kind }) => kind !== 'PersistentVolume')
-  const live = new Map<string, StoredObject>()
-  await forEachConcurrently(objects, CONCURRENT_READS, async (object) => {
-    const found = await api.get(apiKind(object.kind), refTo(object.metadata))
-    if (found !== undefined) live.set(nameOf(object), found)
-  })
+  const live = await readLive(api, objects)
   refuseTerminating(live.values())
   const volumeSteps: RestoreStep[] = []
   const recovering = new Map<string, string>()
@@ -95,6 +93,27 @@ export async function planRestore(api: ApiClient, backup: Backup, options: Resto
   )
   const situation = { ...options, live, recovering, verifierSecrets, users }
   return [...volumeSteps, ...objects.map((object) => stepFor(object, situation))].sort((a, b) => rank(a) - rank(b))
+}
+
+/** Those of `objects` that exist, by {@link nameOf}. Errors: StoreError. */
+async function readLive(api: ApiClient, objects: readonly SavedObject[]): Promise<Map<string, StoredObject>> {
+  const live = new Map<string, StoredObject>()
+  const single: SavedObject[] = []
+  for (const group of Map.groupBy(objects, ({ kind, metadata }) => `${kind} ${metadata.namespace ?? ''}`).values()) {
+    const namespace = group[0]?.metadata.namespace
+    if (group[0]?.kind !== 'Topic' || namespace === undefined || group.length <= MAX_SINGLE_TOPIC_READS) {
+      for (const object of group) single.push(object)
+      continue
+    }
+    const saved = new Set(group.map(nameOf))
+    const { items } = await api.list(apiKind('Topic'), { namespace })
+    for (const found of items) if (saved.has(nameOf(found))) live.set(nameOf(found), found)
+  }
+  await forEachConcurrently(single, CONCURRENT_READS, async (object) => {
+    const found = await api.get(apiKind(object.kind), refTo(object.metadata))
+    if (found !== undefined) live.set(nameOf(object), found)
+  })
+  return live
 }
 
 /** For a Cluster of which only released volumes are left. Errors: UsageError, CommandFailure, StoreError. */

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { mock } from 'node:test'
 import { LAST_APPLIED_ANNOTATION } from '../../crds/rules/last-applied.ts'
 import type { ObjectRef } from '../../crds/types/resource.ts'
 import { CLUSTER_STATE } from '../../operator/kubernetes/api.ts'
@@ -308,6 +309,28 @@ describe('backup and restore', () => {
       api.put(apiKind('Cluster'), { ...cluster, status: status && { conditions: [{ type: 'Ready', status }] } })
       assert.match((await restore()).join(), new RegExp(`^${action} Topic shop/orders`))
     }
+  })
+
+  it('lists many Topics, and creates 16 at once, but no two of one name', async () => {
+    for (let index = 0; index < 200; index++)
+      put('Topic', `kafka/t${index}`, { spec: index === 1 ? { topicName: 't0' } : {} })
+    await collect()
+    api = new FakeApi()
+    put('Topic', 'kafka/t199', { spec: {} })
+    put('Topic', 'kafka/unsaved', { spec: {} }, { deletionTimestamp: CREATED_AT })
+    const gets = mock.method(api, 'get').mock
+    const create = api.create.bind(api)
+    const running = new Set<string>()
+    let most = 0
+    api.create = async (kind, object) => {
+      most = Math.max(most, running.add(object.metadata.name).size)
+      assert.ok(!running.has('t0') || !running.has('t1'))
+      return await create(kind, object).finally(() => running.delete(object.metadata.name))
+    }
+    const lines = await restore({ hasVolumes: false })
+    assert.deepEqual([lines.filter((line) => line.startsWith('create Topic kafka/')).length, most], [199, 16])
+    assert.ok(gets.callCount() < 40)
+    assert.deepEqual(await restore({ hasVolumes: false }), [])
   })
 
   it('restores Topics when there are no volumes', async () => {

@@ -1,6 +1,7 @@
 /** Every volume has a snapshot of the whole cluster, and they differ little. This keeps one copy of their equal parts. */
 import type { Pause } from '../../../common/pause.ts'
 import type { MetadataSnapshot, SavedTopic, VolumeContents } from '../../../crds/types/volume-contents.ts'
+import { jsonEqual } from '../../../store/local/json-value.ts'
 
 /** Each is compared with the next snapshot's. */
 const MAX_COPIES = 4
@@ -35,12 +36,15 @@ export class SnapshotPool {
 /** Returns `known` if the two are equal as JSON. Otherwise returns `value`, after replacing its members by equal ones of `known`. */
 function withPartsOf<T>(known: unknown, value: T): T {
   if (known === value || !isObject(known) || !isObject(value)) return value
+  // Lists are short, or the same everywhere.
+  if (Array.isArray(known) || Array.isArray(value)) return jsonEqual(known, value) ? (known as T) : value
   const members: Record<string, unknown> = value
   const keys = Object.keys(members)
-  let isEqual = Array.isArray(known) === Array.isArray(value) && keys.length === Object.keys(known).length
+  let isEqual = keys.length === Object.keys(known).length
   for (const key of keys) {
-    const other = Object.hasOwn(known, key) ? known[key] : undefined
-    if (withPartsOf(other, members[key]) === other) members[key] = other
+    const [member, other] = [members[key], known[key]]
+    if (member === other) continue
+    if (Object.hasOwn(known, key) && withPartsOf(other, member) === other) members[key] = other
     else isEqual = false
   }
   return isEqual ? (known as T) : value
