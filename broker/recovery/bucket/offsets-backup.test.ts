@@ -6,6 +6,8 @@ import { MemoryObjectStore } from '../../storage/remote/testing/memory-object-st
 import { restoredOffsets, saveOffsets } from './offsets-backup.ts'
 
 describe('the backup of group offsets', () => {
+  let queries = 0
+
   /** Returns, by group, whether its restored commit is a Mirror's. */
   async function restoredAfter(commits: readonly (readonly [group: string, partition: number])[]): Promise<object> {
     const harness = new GroupHarness(() => undefined)
@@ -20,15 +22,19 @@ describe('the backup of group offsets', () => {
     const contextOf = (uid: string) =>
       ({
         ...{ bucket, clusterId: 'c', clock: harness.context.clock, state: { metadata: { uid }, spec: {} } },
-        metadata: { partition: () => ({ topicId, leaderEpoch: 1 }) },
+        metadata: { partition: (_topic: string, index: number) => ({ topicId, leader: index % 2, leaderEpoch: 1 }) },
         logger: silentLogger,
         checkWritable: () => Promise.resolve(),
       }) as never
     const replica = { topicId, partition: 0, leaderEpoch: 0, log: { nextOffset: 2 } } as never
     const groups = { readShard: (_partition: number, read: (of: GroupShard) => unknown) => read(shard) }
-    const peers = { send: () => ({ topics: [{ partitions: [{ errorCode: 0, endOffset: 9 }] }] }) }
+    queries = 0
+    const send = (_leader: number, _api: unknown, { topics }: { topics: readonly unknown[] }): object => {
+      queries++
+      return { topics: topics.map(() => ({ partitions: [{ errorCode: 0, endOffset: 9 }] })) }
+    }
     await saveOffsets(contextOf('lost'), groups as never, replica)
-    const records = await restoredOffsets(contextOf('restored'), peers as never, replica, () => true)
+    const records = await restoredOffsets(contextOf('restored'), { send } as never, replica, () => true)
     const tags = records.flatMap(({ type, key, value }) =>
       type === 'OffsetCommit' ? [[key.group, value?.isMirrored]] : [],
     )
@@ -43,6 +49,11 @@ describe('the backup of group offsets', () => {
       ]),
       { copied: true, local: false },
     )
+  })
+
+  it('asks a leader about 1,000 partitions at once', async () => {
+    const restored = await restoredAfter(Array.from({ length: 2001 }, (_, partition) => [`g${partition}`, partition]))
+    assert.deepEqual([Object.keys(restored).length, queries], [2001, 3])
   })
 
   it('saves the other groups if one is too large', async () => {

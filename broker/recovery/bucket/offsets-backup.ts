@@ -38,6 +38,7 @@ interface SavedPartitionOffsets {
 
 const EPOCH_END = { ...offsetForLeaderEpochApi, apiVersion: 4 } as const
 const CONCURRENT_QUERIES = 8
+const PARTITIONS_PER_QUERY = 1000
 const QUERY_RETRY_MS = 500
 /** Of one object's commits. The rest of its limit is for the partitions that they belong to. */
 const MAX_COMMITS_BYTES = 48 * 1024 * 1024
@@ -147,9 +148,7 @@ export async function restoredOffsets(
   // A copy of this cluster's own means that the restore is past, and the log was lost later.
   const partitions = saved?.ownerId === ownershipOf(context.state).id ? [] : (saved?.partitions ?? [])
   const records: GroupRecord[] = []
-  await forEachConcurrently(partitions, CONCURRENT_QUERIES, async (each) => {
-    const endOffset = await survivingEnd(context, peers, each, isWanted)
-    if (endOffset === undefined) return
+  for (const [each, endOffset] of await survivingEnds(context, peers, partitions, isWanted)) {
     const { topic, topicId, partition } = each
     // The groups have no members yet, so an old commit time would let the offsets expire at once.
     const fields = { topicId, leaderEpoch: -1, commitTimestamp: clock.wallMs(), expireTimestamp: -1 }
@@ -162,25 +161,43 @@ export async function restoredOffsets(
       const state = { topicName: topic, initialPartitionCount, startOffset, writeTimestamp: clock.wallMs() }
       records.push(stateRecord(groupId, topicId, partition, newState(state, context.random)))
     }
-  })
+  }
   return [...records, { type: 'OffsetsRestored', key: {}, value: {} }]
 }
 
-/** Where the records that the groups can have read end now, whatever was produced since; undefined if the partition is gone. */
-async function survivingEnd(
+/** Where the records that the groups can have read end now, whatever was produced since. Leaves out partitions that are gone. */
+async function survivingEnds(
   { metadata, timers }: BackupContext,
   peers: PeerPool,
-  { topic, topicId, partition, leaderEpoch: savedEpoch }: SavedPartitionOffsets,
+  partitions: readonly SavedPartitionOffsets[],
   isWanted: () => boolean,
-): Promise<number | undefined> {
+): Promise<Map<SavedPartitionOffsets, number>> {
+  const ends = new Map<SavedPartitionOffsets, number>()
   while (isWanted()) {
-    const entry = metadata.partition(topic, partition)
-    if (entry?.topicId !== topicId) break
-    const leaderEpoch = Math.min(savedEpoch, entry.leaderEpoch - 1)
-    const topics = [{ topic, partitions: [{ partition, currentLeaderEpoch: entry.leaderEpoch, leaderEpoch }] }]
-    const answer = (await peers.send(entry.leader, EPOCH_END, { replicaId: -1, topics }))?.topics[0]?.partitions[0]
-    if (answer?.errorCode === ErrorCode.NONE) return Math.max(0, answer.endOffset)
+    const pending = partitions.flatMap((saved) => {
+      const entry = metadata.partition(saved.topic, saved.partition)
+      return ends.has(saved) || entry?.topicId !== saved.topicId ? [] : { saved, entry }
+    })
+    await forEachConcurrently(
+      [...Map.groupBy(pending, ({ entry }) => entry.leader)],
+      CONCURRENT_QUERIES,
+      async ([leader, led]) => {
+        while (led.length > 0) {
+          const asked = led.splice(0, PARTITIONS_PER_QUERY)
+          const topics = asked.map(({ saved: { topic, partition, leaderEpoch: savedEpoch }, entry }) => {
+            const leaderEpoch = Math.min(savedEpoch, entry.leaderEpoch - 1)
+            return { topic, partitions: [{ partition, currentLeaderEpoch: entry.leaderEpoch, leaderEpoch }] }
+          })
+          const response = await peers.send(leader, EPOCH_END, { replicaId: -1, topics })
+          for (const [index, { saved }] of asked.entries()) {
+            const answer = response?.topics[index]?.partitions[0]
+            if (answer?.errorCode === ErrorCode.NONE) ends.set(saved, Math.max(0, answer.endOffset))
+          }
+        }
+      },
+    )
+    if (pending.every(({ saved }) => ends.has(saved))) break
     await sleep(timers, QUERY_RETRY_MS)
   }
-  return undefined
+  return ends
 }
