@@ -10,7 +10,7 @@ import type { Logger } from '../common/logger.ts'
 import { randomUuid, type Random } from '../common/random.ts'
 import { rateLimitedLogger } from '../common/rate-limited-logger.ts'
 import type { Timers } from '../common/timers.ts'
-import type { Endpoint, ReplicaLogEnd } from '../crds/types/broker.ts'
+import type { BrokerStatus, Endpoint, ReplicaLogEnd } from '../crds/types/broker.ts'
 import { LiveConfig } from '../config/live-config.ts'
 import type { BrokerConfig } from '../config/resolve.ts'
 import { clusterStateRef, configLayersOf } from '../crds/types/cluster-state.ts'
@@ -623,7 +623,8 @@ export class Broker {
     const offlineKeys = (): readonly string[] => this.replicas.offlineKeys()
     const logEnds = (maxCount: number): Record<string, ReplicaLogEnd> => this.replicas.logEnds(maxCount)
     const own = { brokerId: this.#options.brokerId, brokerEpoch: this.#brokerEpoch, logger: this.#dependencies.logger }
-    const check = status.report(offlineReport({ ...own, offlineKeys, logEnds }))
+    const stored = (): BrokerStatus | undefined => this.metadata.brokerResource(own.brokerId)?.status
+    const check = status.report(offlineReport({ ...own, offlineKeys, logEnds, status: stored }))
     this.replicas.subscribe(({ isOnline, logEnd }) => {
       if (!isOnline || logEnd !== undefined) check()
     })

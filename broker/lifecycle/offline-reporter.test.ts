@@ -3,7 +3,7 @@ import { silentLogger } from '../../common/logger.ts'
 import { SeededRandom } from '../../common/random.ts'
 import { ManualTime } from '../../common/testing/manual-time.ts'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
-import { brokerObjectName, type ReplicaLogEnd } from '../../crds/types/broker.ts'
+import { brokerObjectName, type BrokerStatus, type ReplicaLogEnd } from '../../crds/types/broker.ts'
 import { openLocalStore, type LocalStore } from '../../store/local/local-store.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
@@ -53,7 +53,8 @@ describe('the report of offline replicas', () => {
     }
     const own = { brokerId: 1, logger: { ...silentLogger, warn: () => warnings++ } }
     reporter = new StatusReporter({ ...own, store: counted, clock: time, timers: time, incarnation: 'a' })
-    check = reporter.report(offlineReport({ ...own, brokerEpoch: 7, offlineKeys: () => keys, logEnds: () => ends }))
+    const sources = { offlineKeys: () => keys, logEnds: () => ends, status: () => undefined }
+    check = reporter.report(offlineReport({ ...own, ...sources, brokerEpoch: 7 }))
   })
   afterEach(async () => {
     await reporter.close()
@@ -112,6 +113,22 @@ describe('the report of offline replicas', () => {
     await time.advance(5000)
     assert.deepEqual(await told(), { brokerEpoch: 7, partitions: {} })
     assert.equal(patches, 2)
+  })
+
+  it('lists 10,000 replicas, and keeps the status within 1 MiB if their names are long', () => {
+    const end = { topicId: 't', leaderEpoch: 3, lastEpoch: 2, endOffset: 9, highWatermark: 8 }
+    const statusWith = (nameLength: number): BrokerStatus => {
+      const all = Array.from({ length: 10_000 }, (_, partition) => `${'t'.repeat(nameLength)}-${partition}`)
+      const stored = { lost: { tails: all.slice(0, 3000), logs: [] } }
+      const logEnds = (count: number) => Object.fromEntries(all.slice(0, count).map((key) => [key, end]))
+      const sources = { offlineKeys: () => all, logEnds, status: () => stored }
+      return { ...stored, ...offlineReport({ ...sources, brokerId: 1, brokerEpoch: 7, logger: silentLogger }).fields() }
+    }
+    const counts = (status: BrokerStatus): number[] =>
+      [status.offline, status.logEnds?.partitions].map((each = []) => Object.keys(each).length)
+    assert.deepEqual(counts(statusWith(50)), [10_000, 1000])
+    assert.ok(JSON.stringify(statusWith(249)).length <= 1024 * 1024)
+    assert.ok(counts(statusWith(249)).every((count) => count > 300))
   })
 
   it('tries again after an outage', async () => {
