@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { mock } from 'node:test'
 import { silentLogger } from '../../common/logger.ts'
 import type { MetadataSnapshot } from '../../crds/types/volume-contents.ts'
 import { TestCluster } from '../testing/test-cluster.ts'
@@ -11,9 +12,9 @@ describe('the metadata snapshot', () => {
     for (const length of [0, 1, 5]) {
       const topics = Array.from({ length }, (_, index) => ({ name: `${index}é`.repeat(200_000), partitions: {} }))
       const snapshot = { topics, sliceNames: ['a'] } as unknown as MetadataSnapshot
-      let pauses = 0
-      const json = await serializeSnapshot(snapshot, () => Promise.resolve(void pauses++))
-      assert.deepEqual([JSON.parse(json.toString()), pauses], [snapshot, length])
+      const pause = mock.fn(() => Promise.resolve())
+      const json = await serializeSnapshot(snapshot, pause)
+      assert.deepEqual([JSON.parse(json.toString()), pause.mock.callCount()], [snapshot, length])
     }
   })
 

@@ -159,7 +159,10 @@ export class SnapshotWriter {
     const isUrgent = saved === undefined || this.#changes.isUrgent(metadata, saved, this.#savedTopics)
     this.#changes = new SnapshotChanges()
     const isDue = isUrgent || this.#isFailing || this.#isClosed || clock.monotonicMs() - changedAtMs >= MAX_LAG_MS
-    if (!isDue) return this.#scheduleWrite()
+    if (!isDue) {
+      this.#scheduleWrite()
+      return
+    }
     this.#changedAtMs = undefined
     // The cache may have been cut off since, so epochs alone must not make its configs count as the newest.
     await this.#save(state, isUrgent ? clock.wallMs() : saved.savedAtMs)
