@@ -4,7 +4,7 @@
  */
 import { randomInt, type Random } from '../common/random.ts'
 import type { LocalStore } from '../store/local/local-store.ts'
-import { LOCAL_NAMESPACE, type ObjectRef } from '../crds/types/resource.ts'
+import { LOCAL_NAMESPACE, type ObjectMeta, type ObjectRef } from '../crds/types/resource.ts'
 import {
   StoreError,
   type Kind,
@@ -79,6 +79,12 @@ export class FaultyStore implements ResourceStore {
 
   list<K extends Kind>(kind: K): Promise<readonly Kinds[K][]> {
     return this.#call(`list ${kind}`, false, (store) => store.list(kind))
+  }
+
+  listMetadata(kind: 'PartitionSlice'): Promise<readonly { readonly metadata: ObjectMeta }[]> {
+    return this.#call(`list metadata of ${kind}`, false, async (store) =>
+      (await store.list(kind)).map(({ metadata }) => ({ metadata })),
+    )
   }
 
   create<K extends Kind>(resource: NewResource<K>): Promise<Kinds[K]> {

@@ -1,6 +1,6 @@
 import type { TopicNamespace } from '../crds/types/cluster.ts'
 import type { Kind, Kinds } from '../crds/types/kinds.ts'
-import type { ObjectRef } from '../crds/types/resource.ts'
+import type { ObjectMeta, ObjectRef } from '../crds/types/resource.ts'
 
 export type { Kind, Kinds }
 
@@ -70,6 +70,8 @@ export interface ResourceStore {
   readonly failure?: StoreError | undefined
   get<K extends Kind>(kind: K, ref: ObjectRef): Promise<Kinds[K] | undefined>
   list<K extends Kind>(kind: K): Promise<readonly Kinds[K][]>
+  /** As `list`, but only the metadata. Absent where that saves nothing. */
+  listMetadata?(kind: 'PartitionSlice'): Promise<readonly { readonly metadata: ObjectMeta }[]>
   /** Errors: AlreadyExists, Invalid, Unavailable, UnknownOutcome. */
   create<K extends Kind>(resource: NewResource<K>): Promise<Kinds[K]>
   /**

@@ -10,6 +10,7 @@ export class BrokerFacts implements ReplicaFacts, RecoveryFacts {
   readonly #brokers: ReadonlyMap<number, Broker>
   /** By broker: keys of entries that it can't serve. There may be thousands, and each entry asks. */
   readonly #offline = new Map<number, ReadonlySet<string>>()
+  readonly #entryFingerprints = new Map<number, string>()
 
   constructor(brokers: readonly Broker[]) {
     this.#brokers = new Map(brokers.map((broker) => [broker.spec.brokerId, broker]))
@@ -113,6 +114,17 @@ export class BrokerFacts implements ReplicaFacts, RecoveryFacts {
         broker.status?.acknowledged !== undefined && broker.spec.cordoned !== true && broker.spec.drain !== true,
       isLive: this.epoch(broker.spec.brokerId) !== FENCED_EPOCH && !isIsolated(broker),
     }))
+  }
+
+  /** Changes with anything about a broker that the settlement of an entry depends on. */
+  entryFingerprint(brokerId: number): string {
+    const known = this.#entryFingerprints.get(brokerId)
+    if (known !== undefined) return known
+    const { offline, logEnds } = this.#brokers.get(brokerId)?.status ?? {}
+    const state = [this.liveness(brokerId), this.acknowledgedEpoch(brokerId), this.isIsolated(brokerId)]
+    const fingerprint = JSON.stringify([state, offline, logEnds])
+    this.#entryFingerprints.set(brokerId, fingerprint)
+    return fingerprint
   }
 
   /** Changes whenever there may be something new for topics that are not as they should be. */

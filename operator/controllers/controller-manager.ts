@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/clock.ts'
 import type { Logger } from '../../common/logger.ts'
-import { PeriodicTask } from '../../common/periodic-task.ts'
+import type { PeriodicTask } from '../../common/periodic-task.ts'
 import type { Random } from '../../common/random.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { Broker, BrokerStatus } from '../../crds/types/broker.ts'
@@ -8,9 +8,9 @@ import { configLayersOf, type ClusterState } from '../../crds/types/cluster-stat
 import { LiveConfig } from '../../config/live-config.ts'
 import type { BrokerConfig } from '../../config/resolve.ts'
 import type { Mirror } from '../../crds/types/mirror.ts'
-import type { PartitionSlice } from '../../crds/types/partition-slice.ts'
+import { NO_LEADER, type PartitionSlice } from '../../crds/types/partition-slice.ts'
 import type { Kind, Kinds, ResourceStore, WatchEvent } from '../../store/resource-store.ts'
-import type { Topic } from '../../crds/types/topic.ts'
+import { topicNameOf, type Topic } from '../../crds/types/topic.ts'
 import { BrokerController } from './brokers/broker-controller.ts'
 import { BrokerFacts } from './broker-facts.ts'
 import { deletionPruner } from './topics/deletion-records.ts'
@@ -25,16 +25,19 @@ import { LivenessController, type NodeCheck } from './brokers/liveness-controlle
 import { repairController, type RepairDelayMs } from './brokers/repair-controller.ts'
 import { reconcileMirrors } from './mirrors/mirror-controller.ts'
 import type { Notices } from './notices.ts'
+import { periodicController } from './periodic-controller.ts'
 import { RecoveryController } from './recovery/recovery-controller.ts'
 import { SettlementController } from './settlement-controller.ts'
-import { SliceView } from './slice-view.ts'
+import { SliceCache } from './slice-cache.ts'
+import type { SliceView } from './slice-view.ts'
+import { StatusWriter } from './topics/status-writer.ts'
 import { TopicController } from './topics/topic-controller.ts'
 import type { TeardownCheck } from './topics/topic-deletion.ts'
 import { topicKey, TopicView } from './topics/topic-view.ts'
 import { WorkQueue, type Outcome, type WorkObserver } from './work-queue.ts'
 
 /**
- * Runs the controllers: watches notice work and put its key into a queue; the controllers read again and decide. Nothing is
+ * Runs the controllers: watches notice work and put its key into a queue; the controllers decide as R7 says. Nothing is
  * done before every watch has shown the whole state. Two managers may run on one store at once; one that stands by follows
  * all that the other does, so that it can go on from there at once.
  */
@@ -53,6 +56,8 @@ export interface ControllerOptions {
   /** Absent where brokers have no nodes. */
   readonly repairDelayMs?: RepairDelayMs
   readonly isNodeReady?: NodeCheck
+  /** For sharing with others. The controllers feed it from their watch. */
+  readonly slices?: SliceCache
 }
 
 export interface Controllers {
@@ -88,10 +93,13 @@ const RECOVERY = 'recovery'
 const MIRRORS = 'mirrors'
 /** Volume reports are polled, since they exist too rarely to be worth a watch. */
 const RECOVERY_POLL_MS = 2000
-/** Each takes several writes: more at once would only wait for the API server. */
-const TOPICS_AT_ONCE = 50
 /** Partitions stall while an election waits for its retry. */
 const ELECTION_BACKOFF_MS = 2000
+/**
+ * A batch of topics begins with a read of all slices' versions, so it grows with their number, which keeps the cost per topic
+ * level. Beyond its least size, it is also bounded by the partitions that one turn of the event loop can place.
+ */
+const TOPIC_BATCH = { min: 50, max: 500, slicesPerTopic: 3, maxPartitions: 5000 }
 const RECHECK_INTERVAL_MS = 30_000
 /**
  * How long changes of entries are collected before their topics are looked at: the status tells of them, and nobody's
@@ -108,6 +116,8 @@ class ControllerManager implements StandbyControllers {
   readonly #livenessController: LivenessController
   /** The controllers that poll. */
   readonly #periodicTasks: readonly PeriodicTask[]
+  readonly #recheck: PeriodicTask
+  readonly #statusWriter: StatusWriter
   readonly #topicQueue: WorkQueue
   readonly #brokerQueue: WorkQueue
   /** Of its own: a failover does not wait for the acknowledgement of another broker, which may take long, or fail. */
@@ -119,7 +129,7 @@ class ControllerManager implements StandbyControllers {
   readonly #topics = new TopicView()
   readonly #brokers = new Map<string, Broker>()
   readonly #mirrors = new Map<string, Mirror>()
-  readonly #slices = new SliceView()
+  readonly #slices: SliceCache
   readonly #config: LiveConfig
   readonly #timers: Timers
   /** Keys of topics whose entries changed. */
@@ -134,7 +144,9 @@ class ControllerManager implements StandbyControllers {
     const { store, timers, random, logger, observer, repairDelayMs } = options
     this.#timers = timers
     this.#config = new LiveConfig(options.config, logger)
-    const shared = { ...options, config: this.#config, namespace: options.store.namespace }
+    this.#slices = options.slices ?? new SliceCache(store)
+    this.#slices.subscribe((_name, slice, topicNames) => this.#onSlice(slice, topicNames))
+    const shared = { ...options, slices: this.#slices, config: this.#config, namespace: options.store.namespace }
     this.#topicController = new TopicController({ ...shared, topics: this.#topics, state: () => this.#state })
     this.#brokerController = new BrokerController(shared)
     this.#settlementController = new SettlementController(shared)
@@ -148,26 +160,33 @@ class ControllerManager implements StandbyControllers {
     const brokers = (): Broker[] => [...this.#brokers.values()]
     const views = {
       topics: this.#topics,
-      slices: this.#slices,
       brokers: () => this.#facts,
       isActing: () => this.#isActing(),
     }
+    const warn = (err: Error): void => logger.warn({ err }, 'could not check the slices against the store; retrying')
+    this.#recheck = periodicController(timers, RECHECK_INTERVAL_MS, () => this.#recheckSlices(), warn)
     this.#periodicTasks = [
+      this.#recheck,
       leaderBalanceController(shared),
       drainController({ ...shared, brokers }),
       fillController({ ...shared, brokers }),
       ...(repairDelayMs ? [repairController({ ...shared, ...views, repairDelayMs })] : []),
       ...internalTopicControllers({ ...shared, ...views }),
-      deletionPruner({ ...shared, watched: () => ({ state: this.#state, brokers: brokers(), slices: this.#slices }) }),
-      // Watches only say where to look, and one may have died in silence.
-      new PeriodicTask(this.#timers, RECHECK_INTERVAL_MS, () => {
-        if (this.#isActing()) this.#entryQueue.add(ENTRIES)
-      }),
+      deletionPruner({ ...shared, watched: () => ({ state: this.#state, brokers: brokers() }) }),
     ]
     const ofQueues = { timers, random, logger, observer }
+    this.#statusWriter = new StatusWriter({
+      ...shared,
+      changeOf: (key) => {
+        const topic = this.#isActing() ? this.#topics.get(key) : undefined
+        return topic && this.#topicController.statusChange(topic, this.#facts)
+      },
+      write: (change) => this.#topicController.writeStatus(change),
+      shouldYield: () => this.#entryQueue.isBusy || this.#brokerQueue.isBusy,
+    })
     this.#topicQueue = new WorkQueue({
       name: 'topics',
-      maxBatch: TOPICS_AT_ONCE,
+      maxBatch: TOPIC_BATCH.max,
       // Each batch reads all slices, and writes to some.
       restsBy: options.clock,
       process: (keys) => this.#processTopics(keys),
@@ -202,7 +221,7 @@ class ControllerManager implements StandbyControllers {
       process: async () => {
         if (!this.#isActing()) return new Map()
         const mirrors = [...this.#mirrors.values()]
-        const view = { mirrors, brokers: brokers(), topics: [...this.#topics.values()], slices: this.#slices }
+        const view = { mirrors, brokers: brokers(), topics: [...this.#topics.values()], slices: this.#slices.view }
         return new Map([[MIRRORS, await reconcileMirrors(shared, view, this.#state)]])
       },
       ...ofQueues,
@@ -215,7 +234,10 @@ class ControllerManager implements StandbyControllers {
       store.watch('ClusterState', (event) => this.#onCluster(event)),
       store.watch('Topic', (event) => this.#onTopics(event)),
       store.watch('Broker', (event) => this.#onBrokers(event)),
-      store.watch('PartitionSlice', (event) => this.#onSlices(event)),
+      store.watch('PartitionSlice', (event) => {
+        this.#slices.apply(event)
+        this.#onSynced('PartitionSlice')
+      }),
       store.watch('Mirror', (event) => this.#onMirrors(event)),
     )
     this.#livenessController.start()
@@ -237,10 +259,13 @@ class ControllerManager implements StandbyControllers {
   }
 
   async close(): Promise<void> {
+    // Requests under way still change the cache.
+    this.#isLeading = false
     for (const watch of this.#watches) watch.close()
     this.#topicTimer?.cancel()
     this.#mirrorTimer?.cancel()
     await Promise.all([
+      this.#statusWriter.close(),
       this.#topicQueue.close(),
       this.#brokerQueue.close(),
       this.#entryQueue.close(),
@@ -275,10 +300,11 @@ class ControllerManager implements StandbyControllers {
     const changed = applyTo(this.#brokers, event)
     this.#facts = new BrokerFacts([...this.#brokers.values()])
     for (const key of changed) this.#lookAtBroker(this.#brokers.get(key)?.spec.brokerId)
-    this.#lookAtEntries([...this.#slices.slices()])
+    this.#lookAtEntries(this.#slices.view.slices())
     // Where no broker was to be had, one may be now.
     if (this.#facts.fingerprint() !== before) {
-      for (const topic of this.#topics.values()) if (!isReady(topic)) this.#lookAtTopic(topicKey(topic))
+      for (const topic of this.#topics.values())
+        if (!isReady(topic, this.#slices.view)) this.#lookAtTopic(topicKey(topic))
     }
     if (this.#facts.problemFingerprint() !== problemsBefore) {
       for (const key of this.#topics.keys()) this.#lookAtTopic(key)
@@ -288,9 +314,9 @@ class ControllerManager implements StandbyControllers {
     this.#onSynced('Broker')
   }
 
-  #onSlices(event: WatchEvent<'PartitionSlice'>): void {
-    const changed = this.#slices.apply(event)
-    for (const topicName of changed) {
+  #onSlice(slice: PartitionSlice | undefined, topicNames: readonly string[]): void {
+    if (!this.#isActing()) return
+    for (const topicName of topicNames) {
       for (const topic of this.#topics.named(topicName)) this.#touchedTopics.add(topicKey(topic))
     }
     this.#topicTimer ??= this.#timers.schedule(TOPIC_DELAY_MS, () => {
@@ -298,9 +324,16 @@ class ControllerManager implements StandbyControllers {
       for (const key of this.#touchedTopics) this.#lookAtTopic(key)
       this.#touchedTopics.clear()
     })
-    if (event.type !== 'delete') this.#lookAtEntries(event.type === 'sync' ? event.items : [event.object])
+    if (slice !== undefined) this.#lookAtEntries([slice])
     this.#lookAtMirrors()
-    this.#onSynced('PartitionSlice')
+  }
+
+  /** A watch may have died in silence. Errors: StoreError. */
+  async #recheckSlices(): Promise<void> {
+    if (!this.#isActing()) return
+    // A pass reads the Brokers, and what this read finds sets off another.
+    this.#entryQueue.add(ENTRIES)
+    await this.#slices.read()
   }
 
   /** The other controllers do not wait for this watch: after an upgrade, its CRD may be missing. */
@@ -318,7 +351,7 @@ class ControllerManager implements StandbyControllers {
     })
   }
 
-  #lookAtEntries(slices: readonly PartitionSlice[]): void {
+  #lookAtEntries(slices: Iterable<PartitionSlice>): void {
     if (!this.#isActing() || this.#settlementController.isSettled(slices, this.#facts)) return
     this.#entryQueue.add(ENTRIES)
   }
@@ -356,16 +389,30 @@ class ControllerManager implements StandbyControllers {
     this.#checkFeatures()
     for (const broker of this.#brokers.values()) this.#lookAtBroker(broker.spec.brokerId)
     this.#entryQueue.add(ENTRIES)
+    // The last leader's writes may not have reached the cache.
+    this.#recheck.runNow()
     this.#lookAtMirrors()
   }
 
   async #processTopics(keys: readonly string[]): Promise<ReadonlyMap<string, Outcome>> {
     if (!this.#isActing()) return new Map()
-    const due = keys.filter((key) => {
+    const { view } = this.#slices
+    const { min, slicesPerTopic, maxPartitions } = TOPIC_BATCH
+    const due: string[] = []
+    const deferred = new Map<string, Outcome>()
+    let partitions = 0
+    for (const key of keys) {
       const topic = this.#topics.get(key)
-      return topic !== undefined && !this.#topicController.isSettled(topic, this.#slices, this.#facts)
-    })
-    return due.length === 0 ? new Map() : await this.#topicController.process(due)
+      if (topic === undefined) continue
+      const hasRoom = due.length < min || (due.length < view.sliceCount / slicesPerTopic && partitions < maxPartitions)
+      if (this.#topicController.isSettled(topic, view, this.#facts)) this.#statusWriter.add(key)
+      else if (!hasRoom) deferred.set(key, 'more')
+      else {
+        due.push(key)
+        partitions += topic.spec.partitions
+      }
+    }
+    return due.length === 0 ? deferred : new Map([...deferred, ...(await this.#topicController.process(due))])
   }
 
   async #processBrokers(keys: readonly string[]): Promise<ReadonlyMap<string, Outcome>> {
@@ -396,6 +443,10 @@ function applyTo<K extends Kind>(objects: Map<string, Kinds[K]>, event: WatchEve
   return [name]
 }
 
-function isReady(topic: Topic): boolean {
-  return topic.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false
+/** The status may lag behind the entries, and an unclean election must not wait for it. */
+function isReady(topic: Topic, slices: SliceView): boolean {
+  return (
+    topic.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true &&
+    slices.topic(topicNameOf(topic)).every(({ entry }) => entry.leader !== NO_LEADER)
+  )
 }

@@ -7,22 +7,23 @@ import { confirmed, recoverLeader, stopRegressed } from '../planner/recovery.ts'
 import { routeAroundIsolated, settleEntry } from '../planner/settlement.ts'
 import { BrokerFacts } from './broker-facts.ts'
 import { tellOfRecoveries } from './recovery-log.ts'
+import type { SliceCache } from './slice-cache.ts'
 import { HANDOVERS_PER_PASS, SliceEdits } from './slice-edits.ts'
-import { SliceView } from './slice-view.ts'
+import { brokersOf } from './slice-view.ts'
 import type { Outcome } from './work-queue.ts'
 
 /**
  * Keeps every entry as the life and death of brokers wants it: their numbers, the leader, and who is in the ISR no more.
  * Ends moves of replicas whose targets have caught up. Brings partitions back whose metadata went back.
  *
- * Level-based: each pass reads consistently and does all that is due, one patch a slice that tests the entries as they were
- * read. So a pass that was cut off, or ran beside that of another operator, is repaired by the next. The slices are read
- * before the brokers: an acknowledgement changes the entries before it is announced, so that whoever decides by the numbers
- * of an earlier incarnation fails the test. An acknowledgement that is under way is left to the broker controller.
+ * Level-based: each pass does all that is due, one patch a slice that tests the entries as they were cached. So a pass that was
+ * cut off, or ran beside that of another operator, is repaired by the next. The brokers are read consistently, after the slices
+ * were taken from the cache (R7): an acknowledgement changes the entries before it is announced, so that whoever decides by the
+ * numbers of an earlier incarnation fails the test. An acknowledgement that is under way is left to the broker controller.
  */
 export interface SettlementOptions {
   readonly store: ResourceStore
-  readonly namespace: string
+  readonly slices: SliceCache
   readonly timers: Timers
   readonly logger: Logger
 }
@@ -31,6 +32,8 @@ const MAX_ROUNDS = 20
 
 export class SettlementController {
   readonly #options: SettlementOptions
+  /** The facts under which a version of a slice was found settled. */
+  readonly #settledUnder = new WeakMap<PartitionSlice, BrokerFacts>()
 
   constructor(options: SettlementOptions) {
     this.#options = options
@@ -38,35 +41,45 @@ export class SettlementController {
 
   /** Whether there is nothing to do for these slices, by what watches have shown. */
   isSettled(slices: Iterable<PartitionSlice>, brokers: BrokerFacts): boolean {
-    for (const { spec } of slices) {
-      for (const [key, entry] of Object.entries(spec.entries)) if (settled(key, entry, brokers) !== entry) return false
-    }
+    for (const slice of slices) if (!this.#isSliceSettled(slice, brokers)) return false
     return true
   }
 
   /** Settles all entries; patches until nothing is left to do, or only handovers that have to wait for others. */
   async settle(): Promise<Outcome> {
-    const { store, namespace, timers, logger } = this.#options
-    let slices: readonly PartitionSlice[] | undefined
+    const { store, slices, timers, logger } = this.#options
     for (let round = 0; round < MAX_ROUNDS; round++) {
-      slices ??= await store.list('PartitionSlice')
+      const cached = [...(await slices.latest()).slices()]
       const brokers = new BrokerFacts(await store.list('Broker'))
-      const edits = decide(slices, brokers)
-      if (edits.isEmpty) return 'done'
-      const view = SliceView.of(slices)
-      const outcomes = await edits.apply(store, namespace, view, { timers, brokers, maxSlices: HANDOVERS_PER_PASS })
+      const unsettled = cached.filter((slice) => !this.#isSliceSettled(slice, brokers))
+      if (unsettled.length === 0) return 'done'
+      const edits = decide(unsettled, brokers)
+      const outcomes = await slices.edit(edits, { pace: { timers, brokers, maxSlices: HANDOVERS_PER_PASS } })
       tellOfRecoveries(edits, outcomes, logger)
       const found = new Set(outcomes.values())
       if (found.has('retry')) return 'retry'
       if (found.has('more')) return 'more'
-      // The patches have answered how the slices are now; where one was refused, only a read tells.
-      slices = found.has('again') ? undefined : [...view.slices()]
     }
     return 'retry'
   }
+
+  /** Goes through the entries only if the slice, or one of its brokers, has changed since it was found settled. */
+  #isSliceSettled(slice: PartitionSlice, brokers: BrokerFacts): boolean {
+    const known = this.#settledUnder.get(slice)
+    const isUnchanged = (brokerId: number): boolean =>
+      known?.entryFingerprint(brokerId) === brokers.entryFingerprint(brokerId)
+    const isSettled =
+      brokersOf(slice).values().every(isUnchanged) ||
+      Object.entries(slice.spec.entries).every(([key, entry]) => settled(key, entry, brokers) === entry)
+    if (isSettled) this.#settledUnder.set(slice, brokers)
+    return isSettled
+  }
 }
 
-/** What life and death ask for comes first; one step at a time, each with an epoch of its own. */
+/**
+ * What life and death ask for comes first; one step at a time, each with an epoch of its own. Of `brokers` it may use only what
+ * `entryFingerprint` covers, for the entry's replicas.
+ */
 function settled(key: string, entry: PartitionEntry, brokers: BrokerFacts): PartitionEntry {
   const steps = [
     () => settleEntry(key, entry, routeAroundIsolated(key, entry, brokers)),

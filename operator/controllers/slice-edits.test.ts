@@ -10,7 +10,7 @@ import { entry } from '../../store/testing/store-contract.ts'
 import { HANDOVERS_PER_PASS, SliceEdits, type EditOutcome } from './slice-edits.ts'
 import { SliceView } from './slice-view.ts'
 
-const SLICES = HANDOVERS_PER_PASS + 2
+const SLICES = HANDOVERS_PER_PASS + 5
 
 describe('the pace of slice edits', () => {
   const time = new ManualTime()
@@ -73,7 +73,7 @@ describe('the pace of slice edits', () => {
     }
     const found = [...(await outcomes).values()]
     assert.equal(await moved(), HANDOVERS_PER_PASS)
-    assert.deepEqual(found.slice(HANDOVERS_PER_PASS), ['more', 'more'])
+    assert.deepEqual(found.slice(HANDOVERS_PER_PASS), ['more', 'more', 'more', 'more', 'more'])
   })
 
   for (const [who, dead] of [

@@ -31,7 +31,7 @@ export interface HandoverPace {
 }
 
 /** Brokers take the first ones over while the API server works on the next; all at once would be ready at the same, late time. */
-const PATCHES_AT_ONCE = 4
+const PATCHES_AT_ONCE = 8
 /** What brokers and their disks need to take over the partitions of a slice, their followers included. */
 const HANDOVER_PAUSE_MS = 50
 /** Who hands over very many has less time for each. */
@@ -72,14 +72,14 @@ export class SliceEdits {
   }
 
   /**
-   * Applies each slice's edit as one patch, against the slices as `view`, which came from a consistent read, has them;
+   * Applies each slice's edit as one patch. Births and removals test the slices as `view`, from a consistent read, has them;
    * `view` learns the results. Handovers come last, at their pace. Once the store is gone, what is left is not tried.
    * Answers what became of each slice's edit.
    */
   async apply(
     store: ResourceStore,
     namespace: string,
-    view: SliceView,
+    view: Pick<SliceView, 'slice' | 'put'>,
     pace?: HandoverPace,
   ): Promise<ReadonlyMap<string, EditOutcome>> {
     const outcomes = new Map<string, EditOutcome>()
@@ -99,7 +99,8 @@ export class SliceEdits {
       }
     }
     const handovers = pace === undefined ? [] : [...this.#edits].filter(([, edit]) => isHandover(edit, pace))
-    const urgent = [...this.#edits].filter(([name]) => handovers.every(([other]) => other !== name))
+    const paced = new Set(handovers.map(([name]) => name))
+    const urgent = [...this.#edits].filter(([name]) => !paced.has(name))
     await forEachConcurrently(urgent, PATCHES_AT_ONCE, applyOne)
     const pauseMs = Math.min(HANDOVER_PAUSE_MS, ALL_PAUSES_MS / handovers.length)
     for (const [index, handover] of handovers.entries()) {
@@ -142,17 +143,21 @@ async function applyEdit(
   edit: SliceEdit,
   slice: PartitionSlice | undefined,
 ): Promise<PartitionSlice> {
-  if (slice === undefined) {
+  const isAllocation = edit.isBarrier || edit.births.size > 0 || edit.removals.size > 0
+  if (isAllocation && slice === undefined) {
     const spec = { allocationEpoch: 0, entries: Object.fromEntries(edit.births) }
     return await store.create({ kind: 'PartitionSlice', metadata: ref, spec })
   }
-  return await store.patch('PartitionSlice', ref, operationsOf(edit, slice))
+  return await store.patch(
+    'PartitionSlice',
+    ref,
+    operationsOf(edit, isAllocation ? slice?.spec.allocationEpoch : undefined),
+  )
 }
 
-function operationsOf(edit: SliceEdit, slice: PartitionSlice): PatchOperation[] {
+function operationsOf(edit: SliceEdit, allocationEpoch: number | undefined): PatchOperation[] {
   const operations: PatchOperation[] = []
-  if (edit.isBarrier || edit.births.size > 0 || edit.removals.size > 0) {
-    const { allocationEpoch } = slice.spec
+  if (allocationEpoch !== undefined) {
     const path = '/spec/allocationEpoch'
     operations.push({ op: 'test', path, value: allocationEpoch }, { op: 'replace', path, value: allocationEpoch + 1 })
   }

@@ -1,5 +1,6 @@
 import { parsePartitionKey, type PartitionEntry, type PartitionSlice } from '../../crds/types/partition-slice.ts'
-import type { WatchEvent } from '../../store/resource-store.ts'
+import { jsonEqual } from '../../store/local/json-value.ts'
+import type { KeyedEntry } from '../planner/placement.ts'
 
 /** An entry and where it stands. */
 export interface LocatedEntry {
@@ -9,14 +10,20 @@ export interface LocatedEntry {
   readonly entry: PartitionEntry
 }
 
-/**
- * The entries of all slices, indexed by topic. Kept up to date from a watch, it serves to notice work; a decision that
- * must be consistent is made on one that was built from a list ({@link SliceView.of}).
- */
+interface TopicIndex {
+  /** Only the view that has this token may change the index. */
+  readonly owner: symbol
+  /** By slice: an entry may stand, wrongly, in two slices. */
+  readonly bySlice: Map<string, readonly LocatedEntry[]>
+  sorted?: readonly LocatedEntry[] | undefined
+}
+
+/** The entries of all slices, indexed by topic. `SliceCache` keeps one up to date. */
 export class SliceView {
-  readonly #slices = new Map<string, PartitionSlice>()
-  /** By topic name, by key and slice: an entry may stand, wrongly, in two slices. */
-  readonly #topics = new Map<string, Map<string, LocatedEntry>>()
+  #slices = new Map<string, PartitionSlice>()
+  #topics = new Map<string, TopicIndex>()
+  #token = Symbol()
+  #keyed: readonly KeyedEntry[] | undefined
 
   static of(slices: readonly PartitionSlice[]): SliceView {
     const view = new SliceView()
@@ -24,49 +31,39 @@ export class SliceView {
     return view
   }
 
-  /** Takes a watch event; returns the names of the topics whose entries changed. */
-  apply(event: WatchEvent<'PartitionSlice'>): Set<string> {
-    const changed = new Set<string>()
-    switch (event.type) {
-      case 'sync': {
-        const present = new Set(event.items.map((slice) => slice.metadata.name))
-        for (const name of [...this.#slices.keys()]) if (!present.has(name)) this.remove(name, changed)
-        for (const slice of event.items) this.put(slice, changed)
-        break
-      }
-      case 'put':
-        this.put(event.object, changed)
-        break
-      case 'delete':
-        this.remove(event.object.metadata.name, changed)
+  /** A view that changes independently of this one. They share each topic's index until one of them changes it. */
+  copy(): SliceView {
+    const copy = new SliceView()
+    copy.#slices = new Map(this.#slices)
+    copy.#topics = new Map(this.#topics)
+    copy.#keyed = this.#keyed
+    this.#token = Symbol()
+    return copy
+  }
+
+  put(slice: PartitionSlice): void {
+    this.set(slice.metadata.name, slice)
+  }
+
+  /** Replaces or removes a slice. Returns the names of the topics whose entries changed. */
+  set(name: string, slice: PartitionSlice | undefined): string[] {
+    const before = locate(this.#slices.get(name))
+    const after = locate(slice)
+    if (slice === undefined) this.#slices.delete(name)
+    else this.#slices.set(name, slice)
+    this.#keyed = undefined
+    const changed: string[] = []
+    for (const topicName of new Set([...before.keys(), ...after.keys()])) {
+      const located = after.get(topicName)
+      if (!areSame(before.get(topicName), located)) changed.push(topicName)
+      // Also if nothing changed, so that the index keeps no older version of the slice alive.
+      this.#index(topicName, name, located)
     }
     return changed
   }
 
-  put(slice: PartitionSlice, changed?: Set<string>): void {
-    const name = slice.metadata.name
-    const before = this.#slices.get(name)?.spec.entries ?? {}
-    this.#slices.set(name, slice)
-    for (const key of Object.keys(before)) {
-      if (slice.spec.entries[key] === undefined) this.#removeEntry(name, key, changed)
-    }
-    for (const [key, entry] of Object.entries(slice.spec.entries)) {
-      if (isSame(before[key], entry)) continue
-      const parsed = parsePartitionKey(key)
-      if (parsed === undefined) continue
-      let topic = this.#topics.get(parsed.topicName)
-      if (topic === undefined) {
-        topic = new Map<string, LocatedEntry>()
-        this.#topics.set(parsed.topicName, topic)
-      }
-      topic.set(`${key} ${name}`, { key, partition: parsed.partition, slice: name, entry })
-      changed?.add(parsed.topicName)
-    }
-  }
-
-  remove(name: string, changed?: Set<string>): void {
-    for (const key of Object.keys(this.#slices.get(name)?.spec.entries ?? {})) this.#removeEntry(name, key, changed)
-    this.#slices.delete(name)
+  get sliceCount(): number {
+    return this.#slices.size
   }
 
   slice(name: string): PartitionSlice | undefined {
@@ -82,35 +79,68 @@ export class SliceView {
   }
 
   /** The entries under a topic's name, whatever their topic id, by partition and slice. */
-  topic(topicName: string): LocatedEntry[] {
-    return [...(this.#topics.get(topicName)?.values() ?? [])].sort(
-      (a, b) => a.partition - b.partition || (a.slice < b.slice ? -1 : 1),
-    )
+  topic(topicName: string): readonly LocatedEntry[] {
+    const index = this.#topics.get(topicName)
+    if (index === undefined) return []
+    if (index.sorted !== undefined) return index.sorted
+    const all: LocatedEntry[] = []
+    for (const located of index.bySlice.values()) all.push(...located)
+    return (index.sorted = all.sort((a, b) => a.partition - b.partition || (a.slice < b.slice ? -1 : 1)))
   }
 
   /** All entries but those whose key stands, wrongly, in two slices: that is the topic controller's business. */
-  unambiguous(): LocatedEntry[] {
-    const found: LocatedEntry[] = []
-    for (const topic of this.#topics.values()) {
-      const counts = new Map<string, number>()
-      for (const { key } of topic.values()) counts.set(key, (counts.get(key) ?? 0) + 1)
-      for (const located of topic.values()) if (counts.get(located.key) === 1) found.push(located)
+  unambiguous(): readonly KeyedEntry[] {
+    if (this.#keyed !== undefined) return this.#keyed
+    const found: KeyedEntry[] = []
+    for (const topicName of this.#topics.keys()) {
+      this.topic(topicName).forEach(({ key, partition, entry }, index, all) => {
+        if (all[index - 1]?.partition !== partition && all[index + 1]?.partition !== partition) found.push([key, entry])
+      })
     }
-    return found
+    return (this.#keyed = found)
   }
 
-  #removeEntry(slice: string, key: string, changed: Set<string> | undefined): void {
-    const parsed = parsePartitionKey(key)
-    const topic = parsed === undefined ? undefined : this.#topics.get(parsed.topicName)
-    if (parsed === undefined || topic === undefined) return
-    topic.delete(`${key} ${slice}`)
-    if (topic.size === 0) this.#topics.delete(parsed.topicName)
-    changed?.add(parsed.topicName)
+  #index(topicName: string, slice: string, located: readonly LocatedEntry[] | undefined): void {
+    let index = this.#topics.get(topicName)
+    if (index?.owner !== this.#token) {
+      index = { owner: this.#token, bySlice: new Map(index?.bySlice) }
+      this.#topics.set(topicName, index)
+    }
+    index.sorted = undefined
+    if (located === undefined) index.bySlice.delete(slice)
+    else index.bySlice.set(slice, located)
+    if (index.bySlice.size === 0) this.#topics.delete(topicName)
   }
 }
 
-/** The local store shares what did not change; the Kubernetes API sends whole slices, with members in one order. */
-function isSame(before: PartitionEntry | undefined, entry: PartitionEntry): boolean {
-  if (before === entry) return true
-  return before?.partitionEpoch === entry.partitionEpoch && JSON.stringify(before) === JSON.stringify(entry)
+const brokersBySlice = new WeakMap<PartitionSlice, ReadonlySet<number>>()
+
+/** The brokers that have a replica in a slice. Computed once for each version of it. */
+export function brokersOf(slice: PartitionSlice): ReadonlySet<number> {
+  const known = brokersBySlice.get(slice)
+  if (known !== undefined) return known
+  const brokers = new Set<number>()
+  for (const { replicas } of Object.values(slice.spec.entries)) for (const brokerId of replicas) brokers.add(brokerId)
+  brokersBySlice.set(slice, brokers)
+  return brokers
+}
+
+/** The entries of a slice by topic name. */
+function locate(slice: PartitionSlice | undefined): Map<string, LocatedEntry[]> {
+  const topics = new Map<string, LocatedEntry[]>()
+  if (slice === undefined) return topics
+  for (const [key, entry] of Object.entries(slice.spec.entries)) {
+    const parsed = parsePartitionKey(key)
+    if (parsed === undefined) continue
+    const located = { key, partition: parsed.partition, slice: slice.metadata.name, entry }
+    if (topics.get(parsed.topicName)?.push(located) === undefined) topics.set(parsed.topicName, [located])
+  }
+  return topics
+}
+
+function areSame(before: readonly LocatedEntry[] = [], after: readonly LocatedEntry[] = []): boolean {
+  return (
+    before.length === after.length &&
+    before.every(({ key, entry }, index) => key === after[index]?.key && jsonEqual(entry, after[index].entry))
+  )
 }

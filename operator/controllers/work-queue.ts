@@ -82,6 +82,11 @@ export class WorkQueue {
     return this.#due.size + this.#waiting.size
   }
 
+  /** Whether keys are being worked on. */
+  get isBusy(): boolean {
+    return this.#running !== undefined
+  }
+
   /** Drops what is queued and waits for what is being worked on. */
   async close(): Promise<void> {
     if (!this.#isClosed) this.#options.observer?.closed(this.#options.name, this)
@@ -99,8 +104,7 @@ export class WorkQueue {
     const { restsBy } = this.#options
     while (this.#due.size > 0 && this.#rest === undefined) {
       const startMs = restsBy?.monotonicMs() ?? 0
-      const keys = [...this.#due].slice(0, this.#options.maxBatch)
-      for (const key of keys) this.#due.delete(key)
+      const keys = take(this.#due, this.#options.maxBatch)
       const end = this.#options.observer?.begin(this.#options.name)
       let outcomes: ReadonlyMap<string, Outcome>
       try {
@@ -117,6 +121,8 @@ export class WorkQueue {
       const isStream = outcomes.size > 1 && ![...outcomes.values()].includes('more')
       const isFullDue = this.#due.size >= this.#options.maxBatch
       if (restsBy !== undefined && isStream && !isFullDue) this.#restFor(restsBy.monotonicMs() - startMs)
+      // Batches that need no request would otherwise follow each other in one turn of the event loop.
+      else if (isFullDue && outcomes.size === 0 && restsBy !== undefined) this.#restFor(0)
     }
     this.#running = undefined
   }
@@ -156,6 +162,13 @@ export class WorkQueue {
     const timer = timers.schedule(delayMs, () => this.add(key))
     this.#waiting.set(key, timer)
   }
+}
+
+/** Removes and returns the first `count` keys. */
+export function take(keys: Set<string>, count: number): string[] {
+  const taken = [...keys.values().take(Math.max(0, count))]
+  for (const key of taken) keys.delete(key)
+  return taken
 }
 
 /**

@@ -6,12 +6,12 @@ import { NO_LEADER, parsePartitionKey, type PartitionSlice } from '../../crds/ty
 import { isReassigned, targetOf } from '../../crds/rules/replica-moves.ts'
 import type { ResourceStore } from '../../store/resource-store.ts'
 import { BrokerFacts } from '../controllers/broker-facts.ts'
-import { SliceView } from '../controllers/slice-view.ts'
+import { brokersOf, type SliceView } from '../controllers/slice-view.ts'
 import type { KeyedEntry, StopFacts } from '../planner/stop-gate.ts'
 import { brokerAccountName, ordinalOf, selectorLabels, selectorText } from '../resources/names.ts'
 import { POD, SERVICE_ACCOUNT, STATEFUL_SET, type Pod, type ServiceAccount, type StatefulSet } from './api.ts'
 
-/** A cluster as one look found it: consistent reads, the entries before the brokers that they name. */
+/** A cluster as one look found it: the entries, and then consistent reads of the rest. */
 export interface ClusterView extends StopFacts {
   readonly cluster: Cluster
   readonly statefulSet: StatefulSet | undefined
@@ -20,23 +20,28 @@ export interface ClusterView extends StopFacts {
   /** Of the brokers. */
   readonly serviceAccount: ServiceAccount | undefined
   readonly entries: readonly KeyedEntry[]
+  /** The entries of which a broker has a replica. */
+  readonly entriesOf: (brokerId: number) => readonly KeyedEntry[]
   readonly brokers: ReadonlyMap<number, Broker>
   /** Ids of the brokers that entries name, also where a key stands, wrongly, in two slices. */
   readonly holders: ReadonlySet<number>
 }
 
-/** Errors: StoreError. */
-export async function readCluster(api: ApiClient, store: ResourceStore, cluster: Cluster): Promise<ClusterView> {
+/** `slices` may be the cache's own view. Errors: StoreError. */
+export async function readCluster(
+  api: ApiClient,
+  store: ResourceStore,
+  cluster: Cluster,
+  slices: SliceView,
+): Promise<ClusterView> {
   const { namespace, name } = cluster.metadata
-  const [statefulSet, serviceAccount, { items }, slices] = await Promise.all([
+  const entries = slices.unambiguous()
+  const holders = new Set([...slices.slices()].flatMap((slice) => [...brokersOf(slice)]))
+  const [statefulSet, serviceAccount, { items }] = await Promise.all([
     api.get(STATEFUL_SET, { namespace, name }),
     api.get(SERVICE_ACCOUNT, { namespace, name: brokerAccountName(cluster) }),
     api.list(POD, { namespace, labelSelector: selectorText(selectorLabels(cluster)) }),
-    store.list('PartitionSlice'),
   ])
-  const entries = SliceView.of(slices)
-    .unambiguous()
-    .map(({ key, entry }) => [key, entry] as const)
   const brokers = new Map((await store.list('Broker')).map((broker) => [broker.spec.brokerId, broker]))
   const facts = new BrokerFacts([...brokers.values()])
   const pods = new Map<number, Pod>()
@@ -44,17 +49,27 @@ export async function readCluster(api: ApiClient, store: ResourceStore, cluster:
     const ordinal = ordinalOf(cluster, pod.metadata.name)
     if (ordinal !== undefined) pods.set(ordinal, pod)
   }
+  const byBroker = new Map<number, KeyedEntry[]>([...holders].map((brokerId) => [brokerId, []]))
+  for (const keyed of entries) for (const brokerId of keyed[1].replicas) byBroker.get(brokerId)?.push(keyed)
   return {
     cluster,
     statefulSet,
     serviceAccount,
     pods,
     entries,
+    entriesOf: (brokerId) => byBroker.get(brokerId) ?? [],
     brokers,
-    holders: new Set(slices.flatMap(({ spec }) => Object.values(spec.entries).flatMap(({ replicas }) => replicas))),
+    holders,
     isLive: (brokerId) => facts.liveness(brokerId) === 'live',
     isOffline: (brokerId, key) => facts.isOffline(brokerId, key),
   }
+}
+
+/** Whether there are as many brokers as wanted, and no more, so that no step rests on which of them hold replicas. */
+export function hasWantedSize({ cluster, statefulSet, pods, brokers, holders }: ClusterView): boolean {
+  const wanted = cluster.spec.brokers
+  const ids = [...pods.keys(), ...brokers.keys(), ...holders]
+  return statefulSet?.spec.replicas === wanted && ids.every((brokerId) => brokerId < wanted)
 }
 
 /**

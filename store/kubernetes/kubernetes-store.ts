@@ -97,6 +97,11 @@ class ApiStore implements KubernetesStore {
     return lists.flat().filter((object) => this.#isShown(object))
   }
 
+  async listMetadata(kind: 'PartitionSlice'): Promise<readonly { readonly metadata: ObjectMeta }[]> {
+    this.#checkOpen()
+    return (await this.#client.list(apiKind(kind), { namespace: this.namespace }, { isMetadataOnly: true })).items
+  }
+
   async create<K extends Kind>(resource: NewResource<K>): Promise<Kinds[K]> {
     this.#checkOpen()
     const { kind, metadata } = resource

@@ -1,16 +1,21 @@
-/** All partitions and brokers from consistent reads, as the planners of drain, fill, repair and leader balance take them. */
-import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
+/** All partitions and brokers, as the planners of drain, fill, repair and leader balance take them. */
+import { parsePartitionKey, type PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import type { ResourceStore } from '../../../store/resource-store.ts'
 import type { MoveFacts, KeyedEntry } from '../../planner/placement.ts'
 import { BrokerFacts } from '../broker-facts.ts'
+import type { SliceCache } from '../slice-cache.ts'
 import { SliceEdits, type EditOutcome, type HandoverPace } from '../slice-edits.ts'
-import { SliceView } from '../slice-view.ts'
+
+export interface AssignmentSources {
+  readonly store: ResourceStore
+  readonly slices: SliceCache
+}
 
 export interface Assignment {
   readonly brokers: BrokerFacts
   readonly entries: readonly KeyedEntry[]
   readonly facts: MoveFacts
-  /** Changes entries by patches that test them as they were read. Returns the outcome by slice. */
+  /** Changes entries by patches that test them as they were read. Returns the outcome by slice. Errors: StoreError. */
   readonly apply: (
     changes: ReadonlyMap<string, PartitionEntry>,
     pace?: Omit<HandoverPace, 'brokers'>,
@@ -25,16 +30,22 @@ export function moveFacts(brokers: BrokerFacts): MoveFacts {
   }
 }
 
-/** Errors: StoreError. */
-export async function readAssignment(store: ResourceStore): Promise<Assignment> {
-  const view = SliceView.of(await store.list('PartitionSlice'))
+/** The entries, by default from the cache, and then a consistent read of the Brokers (R7). Errors: StoreError. */
+export async function readAssignment(
+  { store, slices }: AssignmentSources,
+  { isConsistent = false } = {},
+): Promise<Assignment> {
+  const source = await (isConsistent ? slices.read() : slices.latest())
+  const [entries, view] = [source.unambiguous(), source.copy()]
   const brokers = new BrokerFacts(await store.list('Broker'))
-  const located = view.unambiguous()
   return {
     brokers,
-    entries: located.map(({ key, entry }) => [key, entry]),
+    entries,
     facts: moveFacts(brokers),
-    apply: (changes, pace) =>
-      SliceEdits.ofPlan(located, changes).apply(store, store.namespace, view, pace && { ...pace, brokers }),
+    apply: (changes, pace) => {
+      const topicNames = new Set([...changes.keys()].flatMap((key) => parsePartitionKey(key)?.topicName ?? []))
+      const located = [...topicNames].flatMap((topicName) => view.topic(topicName))
+      return slices.edit(SliceEdits.ofPlan(located, changes), { pace: pace && { ...pace, brokers } })
+    },
   }
 }

@@ -18,7 +18,8 @@ import { acknowledgeReplica, type Incarnation } from '../../planner/acknowledgem
 import { BrokerFacts } from '../broker-facts.ts'
 import { withCondition } from '../conditions.ts'
 import { outcomeOf, SliceEdits } from '../slice-edits.ts'
-import { SliceView } from '../slice-view.ts'
+import type { SliceCache } from '../slice-cache.ts'
+import { brokersOf, type SliceView } from '../slice-view.ts'
 import type { Outcome } from '../work-queue.ts'
 import { clusterStateRef } from '../../../crds/types/cluster-state.ts'
 import { missingFeatures } from '../../../crds/rules/features.ts'
@@ -41,6 +42,7 @@ import { finalizedFeatures } from '../../planner/features.ts'
  */
 export interface BrokerControllerOptions {
   readonly store: ResourceStore
+  readonly slices: SliceCache
   readonly namespace: string
   readonly clock: Clock
   readonly logger: Logger
@@ -93,9 +95,10 @@ export class BrokerController {
   }
 
   async #acknowledge(broker: Broker, brokers: BrokerFacts): Promise<Outcome> {
-    const { store, logger } = this.#options
+    const { logger } = this.#options
     const { brokerId } = broker.spec
-    const slices = await store.list('PartitionSlice')
+    const view = await this.#options.slices.read()
+    const slices = [...view.slices()]
     const brokerEpoch = Math.max(brokers.highestEpoch(), highestEpochIn(slices)) + 1
     const isDataLost = isDirectoryLost(broker, slices)
     const isUnclean = broker.status?.cleanShutdownEpoch !== broker.status?.acknowledged?.brokerEpoch
@@ -114,7 +117,7 @@ export class BrokerController {
         'a broker returned with a different data directory; its former replicas are lost, and are copied again from their leaders',
       )
     }
-    const outcome = await this.#settleEntries(broker, incarnationFor, brokers)
+    const outcome = await this.#settleEntries(broker, incarnationFor, brokers, view)
     if (outcome !== 'done') return outcome
     return await this.#conclude(broker, brokerEpoch, isUnclean)
   }
@@ -124,17 +127,19 @@ export class BrokerController {
     broker: Broker,
     incarnationFor: (key: string) => Incarnation,
     brokers: BrokerFacts,
+    first: SliceView,
   ): Promise<Outcome> {
-    const { store, namespace } = this.#options
+    const { store, slices } = this.#options
     for (let round = 0; round < MAX_ROUNDS; round++) {
-      const slices = await store.list('PartitionSlice')
+      const view = round === 0 ? first : await slices.read()
       // Read after the slices: had another operator acknowledged it, or its successor, the entries would have changed, and
       // what is decided here would fail its test; or it shows here.
       const current = await store.get('Broker', refOf(broker))
       if (!isSameIncarnation(broker, current)) return 'again'
-      const edits = decide(slices, incarnationFor, brokers)
+      const own = [...view.slices()].filter((slice) => brokersOf(slice).has(broker.spec.brokerId))
+      const edits = decide(own, incarnationFor, brokers)
       if (edits.isEmpty) return 'done'
-      const outcomes = await edits.apply(store, namespace, SliceView.of(slices))
+      const outcomes = await slices.edit(edits, { decidedOn: view })
       if ([...outcomes.values()].includes('retry')) return 'retry'
     }
     return 'retry'

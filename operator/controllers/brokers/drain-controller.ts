@@ -1,11 +1,10 @@
-import { readAssignment } from './assignment.ts'
+import { readAssignment, type Assignment, type AssignmentSources } from './assignment.ts'
 import type { Clock } from '../../../common/clock.ts'
 import type { Logger } from '../../../common/logger.ts'
 import type { PeriodicTask } from '../../../common/periodic-task.ts'
 import type { Timers } from '../../../common/timers.ts'
 import { DRAINED_CONDITION, type Broker, type DrainedReason } from '../../../crds/types/broker.ts'
 import type { Condition } from '../../../crds/types/resource.ts'
-import type { ResourceStore } from '../../../store/resource-store.ts'
 import { type DrainPlan, planDrain } from '../../planner/drain.ts'
 import { writeConditions, withCondition } from '../conditions.ts'
 import { periodicController } from '../periodic-controller.ts'
@@ -14,13 +13,12 @@ import { HANDOVERS_PER_PASS } from '../slice-edits.ts'
 /**
  * Moves all replicas off the brokers whose spec says `drain`, and tells in their condition `Drained` how far that is.
  *
- * Level-based: while a broker is to be drained, each look reads consistently and begins the moves and elections that are due,
+ * Level-based: while a broker is to be drained, each look begins the moves and elections that are due,
  * by patches that test the entries as they were read; what was cut off, or failed, is looked at again. The moves are ended by
  * the settlement controller. A drain that is taken back begins no more moves; those under way go on to their end, as what
  * they have copied would be lost otherwise, and can be cancelled one by one like all others.
  */
-export interface DrainOptions {
-  readonly store: ResourceStore
+export interface DrainOptions extends AssignmentSources {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
@@ -42,7 +40,7 @@ const MESSAGES: Readonly<Record<DrainedReason, string>> = {
 }
 
 export function drainController(options: DrainOptions): PeriodicTask {
-  const { store, timers, logger } = options
+  const { timers, logger } = options
   let ticksToWait = 0
   let quietLooks = 0
   /** The brokers that were looked at the last time, and what was wanted of them. */
@@ -55,8 +53,10 @@ export function drainController(options: DrainOptions): PeriodicTask {
     if (wanted === '' || (wanted === looked && ticksToWait-- > 0)) return
     looked = wanted
     ticksToWait = 0
-    const { brokers, entries, facts, apply } = await readAssignment(store)
-    const { changes, progress } = planDrain(entries, { ...facts, isDraining: (id) => brokers.isDraining(id) })
+    let plan = planOn(await readAssignment(options))
+    // Whoever sees `Drained` may remove the broker.
+    if (findsNewlyDrained(plan)) plan = planOn(await readAssignment(options, { isConsistent: true }))
+    const { brokers, apply, changes, progress } = plan
     if (changes.size > 0) {
       await apply(changes, { timers, maxSlices: HANDOVERS_PER_PASS })
       logger.info(
@@ -72,6 +72,18 @@ export function drainController(options: DrainOptions): PeriodicTask {
   }
   const warn = (err: Error): void => logger.warn({ err }, 'could not reconcile draining brokers; retrying')
   return periodicController(timers, TICK_MS, tick, warn)
+}
+
+function planOn(assignment: Assignment): Assignment & DrainPlan {
+  const { brokers, entries, facts } = assignment
+  return { ...assignment, ...planDrain(entries, { ...facts, isDraining: (id) => brokers.isDraining(id) }) }
+}
+
+function findsNewlyDrained({ brokers, progress }: Assignment & DrainPlan): boolean {
+  return [...brokers.all()].some((broker) => {
+    const { brokerId, drain } = broker.spec
+    return drain === true && conditionOf(broker)?.reason !== 'Drained' && (progress.get(brokerId)?.replicas ?? 0) === 0
+  })
 }
 
 /** Writes the condition of a broker where it is another; false where it could not be. Errors: StoreError. */

@@ -7,6 +7,7 @@ import { brokerObjectName, FILL_ANNOTATION } from '../../../crds/types/broker.ts
 import { openLocalStore, type LocalStore } from '../../../store/local/local-store.ts'
 import { LOCAL_NAMESPACE } from '../../../crds/types/resource.ts'
 import { fillController } from './fill-controller.ts'
+import { SliceCache } from '../slice-cache.ts'
 
 describe('the fill controller', () => {
   let store: LocalStore
@@ -30,7 +31,7 @@ describe('the fill controller', () => {
       return list(kind)
     }
     const shared = { store, namespace: LOCAL_NAMESPACE, timers: time, logger: silentLogger }
-    const controller = fillController({ ...shared, brokers: () => brokers })
+    const controller = fillController({ ...shared, slices: new SliceCache(shared.store), brokers: () => brokers })
     controller.start()
     for (let i = 0; i < 10; i++) await time.advance(2000)
     assert.equal(reads, 0)
@@ -69,7 +70,7 @@ describe('the fill controller', () => {
     })
     let brokers = await store.list('Broker')
     const shared = { store, namespace: LOCAL_NAMESPACE, timers: time, logger: silentLogger }
-    const controller = fillController({ ...shared, brokers: () => brokers })
+    const controller = fillController({ ...shared, slices: new SliceCache(shared.store), brokers: () => brokers })
     const addedReplicas = async (): Promise<number[]> => {
       for (let i = 0; i < 3; i++) await time.advance(2000)
       const entries = (await store.get('PartitionSlice', slice))?.spec.entries ?? {}

@@ -1,22 +1,20 @@
-import { readAssignment } from './assignment.ts'
+import { readAssignment, type AssignmentSources } from './assignment.ts'
 import type { Logger } from '../../../common/logger.ts'
 import type { PeriodicTask } from '../../../common/periodic-task.ts'
 import type { Timers } from '../../../common/timers.ts'
 import { annotationPointer } from '../../../store/annotations.ts'
 import { FILL_ANNOTATION, type Broker } from '../../../crds/types/broker.ts'
 import { refOf } from '../../../crds/types/resource.ts'
-import type { ResourceStore } from '../../../store/resource-store.ts'
 import { planFill } from '../../planner/fill.ts'
 import { BrokerFacts } from '../broker-facts.ts'
 import { periodicController } from '../periodic-controller.ts'
 
 /**
  * Moves replicas to brokers that joined a cluster with data, as long as their annotation {@link FILL_ANNOTATION} asks for it,
- * and removes that once they have their share. Works as the drain does: by consistent reads, and patches that test the entries
- * as they were read.
+ * and removes that once they have their share. Works as the drain does: by patches that test the entries as they were
+ * cached.
  */
-export interface FillOptions {
-  readonly store: ResourceStore
+export interface FillOptions extends AssignmentSources {
   readonly timers: Timers
   readonly logger: Logger
   /** All brokers, as watches have shown them: they only tell whether there is anything to look at. */
@@ -32,12 +30,15 @@ export function fillController(options: FillOptions): PeriodicTask {
   return periodicController(options.timers, TICK_MS, tick, warn)
 }
 
-async function fill({ store, logger, brokers: watched }: FillOptions): Promise<void> {
+async function fill(options: FillOptions, isConsistent = false): Promise<void> {
+  const { store, logger, brokers: watched } = options
   const seen = new BrokerFacts([...watched()])
   if (!seen.placement().some(({ brokerId, isUsable, isLive }) => isUsable && isLive && isFilling(seen, brokerId)))
     return
-  const { brokers, entries, facts, apply } = await readAssignment(store)
+  const { brokers, entries, facts, apply } = await readAssignment(options, { isConsistent })
   const { changes, done } = planFill(entries, { ...facts, isFilling: (brokerId) => isFilling(brokers, brokerId) })
+  // Nothing resumes a fill that was ended on stale entries.
+  if (done.length > 0 && !isConsistent) return await fill(options, true)
   await apply(changes)
   if (changes.size > 0) logger.info({ partitions: changes.size }, 'reassigning replicas to new brokers')
   const path = annotationPointer(FILL_ANNOTATION)

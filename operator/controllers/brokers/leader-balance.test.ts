@@ -11,6 +11,7 @@ import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import { LOCAL_NAMESPACE } from '../../../crds/types/resource.ts'
 import { StoreError, type ResourceStore } from '../../../store/resource-store.ts'
 import { leaderBalanceController } from './leader-balance-controller.ts'
+import { SliceCache } from '../slice-cache.ts'
 
 const ref = (name: string): { namespace: string; name: string } => ({ namespace: LOCAL_NAMESPACE, name })
 
@@ -59,7 +60,7 @@ describe('the balance of leaders', () => {
       logger: silentLogger,
       config: live,
     }
-    const controller = leaderBalanceController(shared)
+    const controller = leaderBalanceController({ ...shared, slices: new SliceCache(shared.store) })
     controller.start()
     for (let i = 0; i < minutes * 12; i++) await time.advance(5000)
     await controller.close()

@@ -17,6 +17,7 @@ import { BrokerController } from './broker-controller.ts'
 import { startControllers, type Controllers } from '../controller-manager.ts'
 import { LivenessController } from './liveness-controller.ts'
 import { SettlementController } from '../settlement-controller.ts'
+import { SliceCache } from '../slice-cache.ts'
 
 const ref = (name: string): ObjectRef => ({ namespace: LOCAL_NAMESPACE, name })
 
@@ -563,19 +564,31 @@ describe('liveness', () => {
     it('never gives a replica the number of an earlier incarnation when it settles', async () => {
       for (const nth of [1, 2]) {
         const { given, atEnd } = await race(nth, (store) =>
-          new SettlementController({ store, namespace, timers: world.time, logger: silentLogger }).settle(),
+          new SettlementController({
+            store,
+            slices: new SliceCache(store),
+            timers: world.time,
+            logger: silentLogger,
+          }).settle(),
         )
         assert.deepEqual([given, atEnd], [[], 100], `after list ${nth}`)
       }
     })
 
-    for (const nth of [1, 2, 3, 4]) {
+    for (const nth of [1, 2, 3]) {
       it(`acknowledges no incarnation that is over (after list ${nth})`, async () => {
         await world.setStatus(1, { incarnation: 'soon over' })
         const config = new LiveConfig(new BrokerConfig(), silentLogger)
         const clock = world.time
         const { given, atEnd } = await race(nth, async (store) => {
-          await new BrokerController({ store, namespace, clock, logger: silentLogger, config }).process(['1'])
+          await new BrokerController({
+            store,
+            slices: new SliceCache(store),
+            namespace,
+            clock,
+            logger: silentLogger,
+            config,
+          }).process(['1'])
         })
         assert.deepEqual([given, atEnd], [[], 100])
       })

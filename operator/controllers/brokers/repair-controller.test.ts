@@ -6,7 +6,7 @@ import { REASSIGN_ANNOTATION } from '../../../crds/rules/topic-commands.ts'
 import { FILL_ANNOTATION } from '../../../crds/types/broker.ts'
 import { annotate } from '../../../store/annotations.ts'
 import { BrokerFacts } from '../broker-facts.ts'
-import { SliceView } from '../slice-view.ts'
+import { SliceCache } from '../slice-cache.ts'
 import { ref, World } from '../testing/world.ts'
 import { isPinned, PINNED_ANNOTATION } from '../topics/pinned-partitions.ts'
 import { TopicView } from '../topics/topic-view.ts'
@@ -21,7 +21,7 @@ describe('the repair controller', () => {
   let delayMs: number | undefined
   let brokers: BrokerFacts
   let topics: TopicView
-  let slices: SliceView
+  let slices: SliceCache
 
   /** Brokers 0 and 1 share a node and hold all partitions. Broker 2 joins afterwards, on another. */
   beforeEach(async () => {
@@ -35,7 +35,7 @@ describe('the repair controller', () => {
     time = new ManualTime()
     delayMs = DELAY_MS
     topics = new TopicView()
-    slices = new SliceView()
+    slices = new SliceCache(world.store)
     const shared = { store: world.store, clock: time, timers: time, logger: silentLogger, topics, slices }
     controller = repairController({
       ...shared,

@@ -1,6 +1,6 @@
 /**
  * Moves replicas of collocated partitions to free nodes (`planner/collocation.ts`). The watches say whether a move is due. It is
- * then planned again from consistent reads, and begun by a patch that tests the entry as it was read.
+ * then planned again with a consistent read of the Brokers, and begun by a patch that tests the entry as it was cached.
  *
  * Nothing moves until the brokers have been unchanged for the policy's delay: pods change nodes during a rolling restart, and a
  * repair of one of its intermediate states would be wasted. A new leader among the operators starts that delay again.
@@ -13,29 +13,25 @@ import { FILL_ANNOTATION } from '../../../crds/types/broker.ts'
 import { parsePartitionKey, type PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import { refOf } from '../../../crds/types/resource.ts'
 import type { Topic } from '../../../crds/types/topic.ts'
-import type { ResourceStore } from '../../../store/resource-store.ts'
 import { planRepair } from '../../planner/collocation.ts'
 import { FailureDomains } from '../../planner/failure-domains.ts'
 import { topicOf, type KeyedEntry } from '../../planner/placement.ts'
 import type { BrokerFacts } from '../broker-facts.ts'
 import { periodicController } from '../periodic-controller.ts'
-import type { SliceView } from '../slice-view.ts'
 import { isPinned } from '../topics/pinned-partitions.ts'
 import { hasCommand } from '../topics/topic-entries.ts'
 import type { TopicView } from '../topics/topic-view.ts'
-import { moveFacts, readAssignment } from './assignment.ts'
+import { moveFacts, readAssignment, type AssignmentSources } from './assignment.ts'
 
 /** How long the brokers must be unchanged before a repair; undefined while there is to be none. */
 export type RepairDelayMs = () => number | undefined
 
-export interface RepairOptions {
-  readonly store: ResourceStore
+export interface RepairOptions extends AssignmentSources {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
   readonly repairDelayMs: RepairDelayMs
   readonly topics: TopicView
-  readonly slices: SliceView
   readonly brokers: () => BrokerFacts
   /** Whether the views are complete and this operator may write. */
   readonly isActing: () => boolean
@@ -55,9 +51,8 @@ export function repairController(options: RepairOptions): PeriodicTask {
     if (layout !== before) sinceMs = clock.monotonicMs()
     if (delayMs === undefined || clock.monotonicMs() - sinceMs < delayMs) return
     if (!new FailureDomains(seen.placement()).hasSharedNode() || isFilling(seen)) return
-    const watched = slices.unambiguous().map(({ key, entry }): KeyedEntry => [key, entry])
-    if (plan(watched, seen, topics).size === 0) return
-    const { brokers, entries, apply } = await readAssignment(store)
+    if (plan(slices.view.unambiguous(), seen, topics).size === 0) return
+    const { brokers, entries, apply } = await readAssignment(options)
     if (layoutOf(brokers) !== layout) return
     const changes = new Map<string, PartitionEntry>()
     for (const [key, entry] of plan(entries, brokers, topics)) {

@@ -13,6 +13,7 @@ import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import { SliceView } from '../slice-view.ts'
 import { ref, untilAsync, World } from '../testing/world.ts'
 import { reconcileMirrors, type MirrorView } from './mirror-controller.ts'
+import { SliceCache } from '../slice-cache.ts'
 
 const TOPIC_ID = 'L'.repeat(22)
 const ORIGIN = { name: 'old', clusterId: 'source', topicId: 'S'.repeat(22) }
@@ -61,7 +62,7 @@ describe('the Mirror controller', () => {
   })
   const reconcile = async (watched?: MirrorView) =>
     reconcileMirrors(
-      { store: world.store, clock: new ManualTime(), logger: silentLogger },
+      { store: world.store, slices: new SliceCache(world.store), clock: new ManualTime(), logger: silentLogger },
       watched ?? (await view()),
       STATE,
     )

@@ -20,12 +20,14 @@ import { begunSeal, sealing, type Seal } from '../../planner/mirroring/partition
 import { dueSeal, member, type CopiedTopic, type MirrorFacts } from '../../planner/mirroring/topic-progress.ts'
 import { canonicalText } from '../../resources/hash.ts'
 import { outcomeOf, SliceEdits } from '../slice-edits.ts'
-import { SliceView, type LocatedEntry } from '../slice-view.ts'
+import type { SliceCache } from '../slice-cache.ts'
+import type { LocatedEntry, SliceView } from '../slice-view.ts'
 import { ownersOf } from '../topics/topic-entries.ts'
 import type { Outcome } from '../work-queue.ts'
 
 export interface MirrorControllerOptions {
   readonly store: ResourceStore
+  readonly slices: SliceCache
   readonly clock: Clock
   readonly logger: Logger
 }
@@ -70,13 +72,13 @@ export async function reconcileMirrors(
   return outcomes.includes('retry') ? 'retry' : (outcomes.find((outcome) => outcome !== 'done') ?? 'done')
 }
 
-async function seal({ store, logger }: MirrorControllerOptions): Promise<Outcome> {
+async function seal({ store, slices, logger }: MirrorControllerOptions): Promise<Outcome> {
   try {
     const mirrors = await store.list('Mirror')
     // Before the Topics, so that these have every partition that the reported discovery added.
     const brokers = await store.list('Broker')
     const topics = await store.list('Topic')
-    const view = { mirrors, brokers, topics, slices: SliceView.of(await store.list('PartitionSlice')) }
+    const view = { mirrors, brokers, topics, slices: await slices.read() }
     const edits = new SliceEdits()
     for (const copy of copiesOf(view, store.namespace)) {
       const due = sealOf(copy, view)
@@ -88,7 +90,7 @@ async function seal({ store, logger }: MirrorControllerOptions): Promise<Outcome
         edits.of(slice).changes.set(key, { from, to })
       }
     }
-    const outcomes = await edits.apply(store, store.namespace, view.slices)
+    const outcomes = await slices.edit(edits, { decidedOn: view.slices })
     return [...outcomes.values()].find((outcome) => outcome !== 'applied') ?? 'done'
   } catch (error) {
     return outcomeOf(error)
@@ -125,15 +127,14 @@ function copiesOf({ topics, slices }: MirrorView, namespace: string): Copy[] {
   return [...names].flatMap((name) => {
     const resource = owners.get(name)
     const located = slices.topic(name)
-    const entries = located.map(({ entry }) => entry)
     const declared = resource?.metadata.namespace === namespace ? resource.spec.mirror : undefined
-    const origin = entries.length === 0 ? declared : entries.find(({ mirror }) => mirror)?.mirror
+    const origin = located.length === 0 ? declared : located.find(({ entry }) => entry.mirror)?.entry.mirror
     if (origin === undefined) return []
     return {
       name,
       mirrorName: origin.name,
       located,
-      entries,
+      entries: located.map(({ entry }) => entry),
       resource,
       wantedPartitions: resource?.spec.partitions ?? 0,
     }

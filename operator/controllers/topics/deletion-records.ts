@@ -8,7 +8,8 @@ import { deletionsOf, MAX_DELETION_RECORDS, tieredDeletionsOf } from '../../../c
 import { refOf } from '../../../crds/types/resource.ts'
 import type { StoreError, ResourceStore } from '../../../store/resource-store.ts'
 import { periodicController } from '../periodic-controller.ts'
-import { SliceView } from '../slice-view.ts'
+import type { SliceCache } from '../slice-cache.ts'
+import type { SliceView } from '../slice-view.ts'
 
 /** Topic names by topic id. */
 type Records = ReadonlyMap<string, string>
@@ -82,18 +83,19 @@ export function pendingRecords(records: Records, brokers: readonly Broker[], sli
 
 export interface PrunerOptions {
   readonly store: ResourceStore
+  readonly slices: SliceCache
   readonly timers: Timers
   readonly logger: Logger
   /** What the watches show. It only decides whether a consistent read is worthwhile. */
-  readonly watched: () => { state: ClusterState | undefined; brokers: readonly Broker[]; slices: SliceView }
+  readonly watched: () => { state: ClusterState | undefined; brokers: readonly Broker[] }
 }
 
 /** Removes the records that are no longer needed, periodically. */
-export function deletionPruner({ store, timers, logger, watched }: PrunerOptions): PeriodicTask {
+export function deletionPruner({ store, slices, timers, logger, watched }: PrunerOptions): PeriodicTask {
   const tick = async (): Promise<void> => {
-    const { state, brokers, slices } = watched()
+    const { state, brokers } = watched()
     const records = deletionsOf(state)
-    if (pendingRecords(records, brokers, slices).size < records.size) await prune(store)
+    if (pendingRecords(records, brokers, slices.view).size < records.size) await prune(store, slices)
   }
   const warn = (err: StoreError): void => {
     // Invalid: another writer of the ClusterState came first.
@@ -102,9 +104,9 @@ export function deletionPruner({ store, timers, logger, watched }: PrunerOptions
   return periodicController(timers, PRUNE_INTERVAL_MS, tick, warn)
 }
 
-async function prune(store: ResourceStore): Promise<void> {
+async function prune(store: ResourceStore, slices: SliceCache): Promise<void> {
   const state = await store.get('ClusterState', clusterStateRef(store.namespace))
   const records = deletionsOf(state)
-  const pending = pendingRecords(records, await store.list('Broker'), SliceView.of(await store.list('PartitionSlice')))
+  const pending = pendingRecords(records, await store.list('Broker'), await slices.read())
   if (state !== undefined && pending.size < records.size) await write(store, state, pending)
 }

@@ -25,7 +25,7 @@ import type { ResourceStore } from '../../../store/resource-store.ts'
 import { setReplicas } from '../../../store/topic-patches.ts'
 import type { BrokerFacts } from '../broker-facts.ts'
 import { periodicController } from '../periodic-controller.ts'
-import type { SliceView } from '../slice-view.ts'
+import type { SliceCache } from '../slice-cache.ts'
 import type { TopicView } from './topic-view.ts'
 
 export const SIZED_FOR_ANNOTATION = 'ottla.dev/sized-for-brokers'
@@ -37,7 +37,7 @@ export interface InternalTopicOptions {
   readonly logger: Logger
   readonly config: LiveConfig
   readonly topics: TopicView
-  readonly slices: SliceView
+  readonly slices: SliceCache
   readonly brokers: () => BrokerFacts
   /** Whether the views are complete and this operator may write. */
   readonly isActing: () => boolean
@@ -67,7 +67,7 @@ async function reconcile(options: InternalTopicOptions, topic: Topic): Promise<v
   if (ceiling < sizedFor) await resizeInternalTopic(store, topic, replicas, ceiling)
   if (target <= sizedFor) return
   // A new spec.replicas would shrink partitions that were reassigned to more replicas than that.
-  const wouldShrink = slices.topic(topicName).some(({ entry }) => targetOf(entry).length > target)
+  const wouldShrink = slices.view.topic(topicName).some(({ entry }) => targetOf(entry).length > target)
   const isRaised = target > replicas && !wouldShrink
   await resizeInternalTopic(store, topic, isRaised ? target : replicas, target)
   if (isRaised)

@@ -13,6 +13,7 @@ import { TOPIC_FINALIZER, type TopicStatus } from '../../../crds/types/topic.ts'
 import type { Notice, Notices } from '../notices.ts'
 import { TopicController } from './topic-controller.ts'
 import { TopicView } from './topic-view.ts'
+import { SliceCache } from '../slice-cache.ts'
 
 const ref = (name: string): { namespace: string; name: string } => ({ namespace: LOCAL_NAMESPACE, name })
 const TOPIC = [`${LOCAL_NAMESPACE}/t`]
@@ -41,7 +42,7 @@ describe('the topic controller', () => {
     const config = new LiveConfig(new BrokerConfig(), silentLogger)
     const random = new SeededRandom(1)
     const shared = { namespace: LOCAL_NAMESPACE, clock: time, timers: time, random, logger: silentLogger, config }
-    return new TopicController({ ...shared, store: seen, topics, notices })
+    return new TopicController({ ...shared, store: seen, slices: new SliceCache(seen), topics, notices })
   }
 
   /** The store of an operator that is held up once, before it reads the slices or makes one, while `meanwhile` happens. */

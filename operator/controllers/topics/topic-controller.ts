@@ -1,4 +1,5 @@
 import type { Clock } from '../../../common/clock.ts'
+import { forEachConcurrently } from '../../../common/for-each-concurrently.ts'
 import type { Logger } from '../../../common/logger.ts'
 import type { Random } from '../../../common/random.ts'
 import type { Timers } from '../../../common/timers.ts'
@@ -9,7 +10,7 @@ import { targetOf } from '../../../crds/rules/replica-moves.ts'
 import { refOf, type ObjectRef } from '../../../crds/types/resource.ts'
 import type { PatchOperation, ResourceStore } from '../../../store/resource-store.ts'
 import { setReplicas, testSpec } from '../../../store/topic-patches.ts'
-import { TOPIC_FINALIZER, type Topic, type TopicStatus } from '../../../crds/types/topic.ts'
+import { TOPIC_FINALIZER, topicNameOf, type Topic, type TopicStatus } from '../../../crds/types/topic.ts'
 import { REASSIGN_ANNOTATION } from '../../../crds/rules/topic-commands.ts'
 import { BrokerFacts } from '../broker-facts.ts'
 import type { Notice, Notices } from '../notices.ts'
@@ -17,15 +18,17 @@ import { pinPartitions } from './pinned-partitions.ts'
 import { placedRecord } from './placement-guard.ts'
 import { tellOfRecoveries } from '../recovery-log.ts'
 import { HANDOVERS_PER_PASS, outcomeOf, SliceEdits } from '../slice-edits.ts'
-import { SliceView, type LocatedEntry } from '../slice-view.ts'
+import type { SliceCache } from '../slice-cache.ts'
+import type { LocatedEntry, SliceView } from '../slice-view.ts'
+import type { StatusChange } from './status-writer.ts'
 import { decideErasures, orderErasures, type TeardownCheck } from './topic-deletion.ts'
 import { compatibilityPatch } from './topic-compatibility.ts'
 import { addEdits } from './topic-edits.ts'
 import { hasCommand, mayTakeEntries, ownEntries, recordOf, sameRecord } from './topic-entries.ts'
 import { TopicPlanner, type TopicPlan } from './topic-planner.ts'
-import { topicStatus } from './topic-status.ts'
+import { liveStatus, topicStatus } from './topic-status.ts'
 import { retireTopic } from './topic-takeover.ts'
-import type { TopicView } from './topic-view.ts'
+import { topicKey, type TopicView } from './topic-view.ts'
 import type { Outcome } from '../work-queue.ts'
 
 /**
@@ -48,6 +51,7 @@ import type { Outcome } from '../work-queue.ts'
  */
 export interface TopicControllerOptions {
   readonly store: ResourceStore
+  readonly slices: SliceCache
   readonly namespace: string
   readonly clock: Clock
   readonly timers: Timers
@@ -67,6 +71,11 @@ export interface TopicControllerOptions {
 
 /** As the number of replicas that a topic's entries were last made for: they are on their way from one to another. */
 const RESIZING = 0
+/** More would only wait for the API server. */
+const REQUESTS_AT_ONCE = 50
+
+/** What writing a Topic needs and changes of its plan. */
+type Writing = Pick<TopicPlan, 'key' | 'topic' | 'outcome' | 'isConfirmed'>
 
 export class TopicController {
   readonly #options: TopicControllerOptions
@@ -79,24 +88,23 @@ export class TopicController {
 
   /** Looks at some topics, by `namespace/name`. */
   async process(keys: readonly string[]): Promise<ReadonlyMap<string, Outcome>> {
-    const { store, topics: seen } = this.#options
+    const { store, slices, topics: seen } = this.#options
     const topics = await Promise.all(keys.map(async (key) => seen.get(key) ?? (await this.#read(key))))
-    const slices = await store.list('PartitionSlice')
+    const view = await slices.read()
     const brokers = new BrokerFacts(await store.list('Broker'))
-    const view = SliceView.of(slices)
     // Watches of other namespaces may be late; and what was seen and can't be listed may only have become unreadable.
     const mustList = topics.some((topic) => topic !== undefined && mayTakeEntries(topic, view))
     const listed = mustList ? await store.list('Topic') : []
     const present = topics.filter((topic) => topic !== undefined)
     const plans = this.#planner.plan(present, listed, view, brokers)
-    await Promise.all(plans.map((plan) => this.#hold(plan, brokers)))
-    await Promise.all(plans.map((plan) => this.#takeOver(plan)))
-    await Promise.all(plans.map((plan) => this.#record(plan)))
+    await forEachConcurrently(plans, REQUESTS_AT_ONCE, (plan) => this.#hold(plan, brokers))
+    await forEachConcurrently(plans, REQUESTS_AT_ONCE, (plan) => this.#takeOver(plan))
+    await forEachConcurrently(plans, REQUESTS_AT_ONCE, (plan) => this.#record(plan))
     const deletion = { ...this.#options, warn: this.#tell.bind(this) }
     await decideErasures(plans, deletion)
     await this.#edit(plans, view, brokers)
     await orderErasures(plans, view, deletion)
-    await Promise.all(plans.map((plan) => this.#finish(plan, view, brokers)))
+    await forEachConcurrently(plans, REQUESTS_AT_ONCE, (plan) => this.#finish(plan, view, brokers))
     return new Map(plans.map((plan) => [plan.key, plan.outcome]))
   }
 
@@ -104,9 +112,27 @@ export class TopicController {
     return await this.#options.store.get('Topic', parseKey(key))
   }
 
-  /** Whether a topic is, by what was seen, as it should be; false when it has to be looked at. */
+  /** Whether a topic, by what was seen, needs no more than {@link statusChange}. */
   isSettled(topic: Topic, view: SliceView, brokers: BrokerFacts): boolean {
     return this.#planner.isSettled(topic, view, brokers)
+  }
+
+  /** The status that a topic should get from the cached entries; undefined if it has that, or has to be planned. */
+  statusChange(topic: Topic, brokers: BrokerFacts): StatusChange | undefined {
+    const { view } = this.#options.slices
+    if (!this.isSettled(topic, view, brokers)) return undefined
+    const status = liveStatus(topic, view.topic(topicNameOf(topic)), brokers, this.#now())
+    return status === topic.status ? undefined : { topic, status }
+  }
+
+  async writeStatus({ topic, status }: StatusChange): Promise<Outcome> {
+    const writing: Writing = { key: topicKey(topic), topic, outcome: 'done', isConfirmed: false }
+    await this.#writeStatus(writing, status)
+    return writing.outcome
+  }
+
+  #now(): string {
+    return `${new Date(this.#options.clock.wallMs()).toISOString().slice(0, 19)}Z`
   }
 
   /** Step 2, first half: a Topic that a user has made has no finalizer yet. */
@@ -165,14 +191,15 @@ export class TopicController {
 
   /** Step 3. `view`, which came from a consistent read, learns how the slices are afterwards. */
   async #edit(plans: readonly TopicPlan[], view: SliceView, brokers: BrokerFacts): Promise<void> {
-    const { store, namespace, timers, logger } = this.#options
-    await Promise.all(plans.map((plan) => this.#confirm(plan, view)))
+    const { slices: cache, timers, logger } = this.#options
+    await forEachConcurrently(plans, REQUESTS_AT_ONCE, (plan) => this.#confirm(plan, view))
     const edits = new SliceEdits()
     const touched = new Map<TopicPlan, Set<string>>()
     for (const plan of plans) {
       if (plan.outcome === 'done') touched.set(plan, addEdits(plan, view, edits))
     }
-    const outcomes = await edits.apply(store, namespace, view, { timers, brokers, maxSlices: HANDOVERS_PER_PASS })
+    const pace = { timers, brokers, maxSlices: HANDOVERS_PER_PASS }
+    const outcomes = await cache.edit(edits, { decidedOn: view, pace })
     tellOfRecoveries(edits, outcomes, logger)
     for (const [plan, slices] of touched) {
       for (const slice of slices) {
@@ -194,20 +221,20 @@ export class TopicController {
   }
 
   /** A write has shown that the Topic stood as it was known. */
-  #wrote(plan: TopicPlan, after: Topic): void {
+  #wrote(plan: Writing, after: Topic): void {
     this.#options.topics.learn(plan.topic, after)
     plan.topic = after
     plan.isConfirmed = true
   }
 
   /** After a write that was refused the next look goes by what there is now, also before watches show it. */
-  async #failed(plan: TopicPlan, error: unknown): Promise<void> {
+  async #failed(plan: Writing, error: unknown): Promise<void> {
     plan.outcome = outcomeOf(error)
     if (plan.outcome === 'again') await this.#compare(plan)
   }
 
   /** Reads the Topic again; `done` where it is as it was seen. */
-  async #compare({ key, topic }: TopicPlan): Promise<Outcome> {
+  async #compare({ key, topic }: Writing): Promise<Outcome> {
     try {
       const now = await this.#read(key)
       if (now?.metadata.resourceVersion === topic.metadata.resourceVersion) return 'done'
@@ -234,11 +261,10 @@ export class TopicController {
     if (plan.moves !== undefined && !isResized) plan.outcome = 'waiting'
     await this.#endCommands(plan, entries, isResized)
     const slices = plan.problem === undefined ? recordOf(entries) : plan.slices
-    const now = `${new Date(this.#options.clock.wallMs()).toISOString().slice(0, 19)}Z`
     const replicationFactor = isResized ? plan.moves?.replicationFactor : plan.topic.status?.replicationFactor
     const placed = placedRecord(plan.topic, entries, this.#options.state?.())
     const facts = { topicId: plan.topicId, slices, placed, entries, problem: plan.problem, replicationFactor, brokers }
-    const status = topicStatus(plan.topic, { ...facts, isConfigValid: plan.minIsr !== undefined }, now)
+    const status = topicStatus(plan.topic, { ...facts, isConfigValid: plan.minIsr !== undefined }, this.#now())
     if (status === plan.topic.status) return
     if (plan.problem !== undefined) this.#tell(plan, plan.problem)
     const wanted = plan.outcome
@@ -252,7 +278,7 @@ export class TopicController {
     else logger.warn({ topic: topicName, reason, message }, 'topic is not ready')
   }
 
-  async #writeStatus(plan: TopicPlan, status: TopicStatus): Promise<void> {
+  async #writeStatus(plan: Writing, status: TopicStatus): Promise<void> {
     const { topic } = plan
     try {
       const written = await this.#options.store.patch(

@@ -18,7 +18,7 @@ import { placedRecord, placementProblem, supersededProblem } from './placement-g
 import type { SliceView, LocatedEntry } from '../slice-view.ts'
 import { isBeingReplaced, topicToReplace } from './topic-takeover.ts'
 import { planMoves, type TopicMoves } from './topic-moves.ts'
-import { topicStatus, type TopicProblem } from './topic-status.ts'
+import { hasOnlyLiveChanges, type TopicProblem } from './topic-status.ts'
 import { mustTier, validateTieringChange } from './topic-tiering.ts'
 import { topicKey, type TopicView } from './topic-view.ts'
 import type { Outcome } from '../work-queue.ts'
@@ -97,7 +97,7 @@ export class TopicPlanner {
     return topics.map((topic) => this.#plan(topicKey(topic), topic, shared))
   }
 
-  /** Whether a topic is, by what was seen, as it should be; false when it has to be looked at. */
+  /** Whether a topic, by what was seen, needs no more than `liveStatus`; false when it has to be planned. */
   isSettled(topic: Topic, view: SliceView, brokers: BrokerFacts): boolean {
     const { deletionTimestamp, finalizers } = topic.metadata
     if (deletionTimestamp !== undefined || topic.status === undefined) return false
@@ -117,22 +117,12 @@ export class TopicPlanner {
     if (this.#allowsUnclean(topic) && entries.some(({ key, entry }) => electUncleanly(key, entry, brokers) !== entry)) {
       return false
     }
-    const { topicId, slices, replicationFactor } = topic.status
+    const { topicId } = topic.status
     const isTiered = mustTier(topic, topicId, entries, this.#options.state?.())
     if (isTiered && entries.some(({ entry }) => entry.tiered !== true)) return false
     const placed = placedRecord(topic, entries, this.#options.state?.())
     if (supersededProblem(topic, entries, this.#options.state?.(), brokers) !== undefined) return false
-    const facts = {
-      topicId,
-      slices,
-      placed,
-      entries,
-      problem: undefined,
-      replicationFactor,
-      brokers,
-      isConfigValid: true,
-    }
-    return topicStatus(topic, facts, '') === topic.status
+    return hasOnlyLiveChanges(topic, entries, placed)
   }
 
   #plan(key: string, topic: Topic, shared: Shared): TopicPlan {

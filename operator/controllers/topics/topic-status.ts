@@ -1,4 +1,4 @@
-import { canonicalText } from '../../resources/hash.ts'
+import { jsonEqual } from '../../../store/local/json-value.ts'
 import type { Condition } from '../../../crds/types/resource.ts'
 import { effectiveMinIsr, isUnderReplicated } from '../../../crds/rules/in-sync-replicas.ts'
 import { isReadOnly } from '../../../crds/types/mirror.ts'
@@ -92,7 +92,37 @@ export function topicStatus(topic: Topic, facts: TopicFacts, now: string): Topic
     summary,
     partitions: entries.length <= MAX_TOLD_PARTITIONS ? entries.map(partitionStatus) : [],
   }
-  return old !== undefined && isSame(old, status) ? old : status
+  return old !== undefined && jsonEqual(old, status) ? old : status
+}
+
+/** The reasons of `Ready` that follow from entries and brokers alone. */
+const LIVE_REASONS: readonly string[] = ['Placed', 'LeaderMissing', 'LeaderDown']
+
+/** Whether the status has recorded the spec and the placement, so that only what {@link liveStatus} writes may be outdated. */
+export function hasOnlyLiveChanges(
+  topic: Topic,
+  entries: readonly LocatedEntry[],
+  placed: TopicStatus['placed'],
+): boolean {
+  const { status } = topic
+  return (
+    status?.observedGeneration === topic.metadata.generation &&
+    status.conditions?.some(({ type, reason }) => type === 'Ready' && LIVE_REASONS.includes(reason)) === true &&
+    jsonEqual(status.lastValidConfig, topic.spec.config) &&
+    jsonEqual(status.placed, placed) &&
+    wasTiered(topic, status.topicId, entries) === (status.tiered === true)
+  )
+}
+
+/** The status with its conditions, summary and partitions brought up to date. No decision rests on those. */
+export function liveStatus(
+  topic: Topic,
+  entries: readonly LocatedEntry[],
+  brokers: TopicFacts['brokers'],
+  now: string,
+): TopicStatus {
+  const { topicId, slices, placed, replicationFactor } = topic.status ?? {}
+  return topicStatus(topic, { topicId, slices, placed, replicationFactor, entries, brokers, problem: undefined }, now)
 }
 
 type Told = Omit<Condition, 'observedGeneration' | 'lastTransitionTime'>
@@ -179,9 +209,4 @@ function some(which: readonly LocatedEntry[], all: readonly LocatedEntry[], what
 function partitionStatus({ partition, entry }: LocatedEntry): PartitionStatus {
   const { leader, replicas, isr } = entry
   return { partition, leader, replicas, isr }
-}
-
-function isSame(a: TopicStatus, b: TopicStatus): boolean {
-  // Both are built of the same members by this module and by JSON; order of members can differ after a journal's replay.
-  return canonicalText(a) === canonicalText(b)
 }

@@ -8,6 +8,7 @@ import { ApiError } from '../../../store/kubernetes/api-error.ts'
 import { refOf, type ObjectRef } from '../../../crds/types/resource.ts'
 import { StoreError, type ResourceStore } from '../../../store/resource-store.ts'
 import { BrokerFacts } from '../../controllers/broker-facts.ts'
+import type { SliceCache } from '../../controllers/slice-cache.ts'
 import { findCollocation } from '../../planner/collocation.ts'
 import type { ClusterSize } from '../../planner/cluster-size.ts'
 import type { RollStep } from '../../planner/rolling.ts'
@@ -30,7 +31,7 @@ import {
 } from './cluster-recovery.ts'
 import { isRestartRequested, nextRollStep, rollCluster } from './cluster-roll.ts'
 import { clusterStatus, type ClusterFindings } from './cluster-status.ts'
-import { readCluster, type ClusterView } from '../cluster-view.ts'
+import { hasWantedSize, readCluster, type ClusterView } from '../cluster-view.ts'
 import type { Events } from '../events.ts'
 import { findIncidents, type Incident } from '../incidents.ts'
 import { LastingWarnings } from './lasting-warnings.ts'
@@ -40,7 +41,7 @@ import { ListenerRoutes } from './listener-routes.ts'
 import { reconcileMirrorAccess } from './mirror-access.ts'
 import { NewClaims, readClaims } from './new-claims.ts'
 import { applyObject, RefusedObjectError, removeOthers } from '../object-applier.ts'
-import { refreshConfigFiles, setBootstrapLabels, setReadinessGates } from './pod-marks.ts'
+import { opensGate, refreshConfigFiles, setBootstrapLabels, setReadinessGates } from './pod-marks.ts'
 import { reconcileBrokerSecrets, type BrokerSecrets } from '../security/broker-secrets.ts'
 import { renewCertificates } from './certificate-renewal.ts'
 import { clientAccess, type ClientAccess } from '../security/client-access.ts'
@@ -72,6 +73,7 @@ import { makeWay, resizeVolumes, withFeasibleClaims } from './volumes.ts'
 export interface ClusterControllerOptions {
   readonly api: ApiClient
   readonly store: ResourceStore
+  readonly slices: SliceCache
   /** Another one of its name is none of its business. */
   readonly cluster: ObjectRef & { readonly uid: string }
   readonly clock: Clock
@@ -145,7 +147,7 @@ export class ClusterController {
     const state = await this.#ensureState(cluster)
     if (isOfDeleted(state, cluster) && (await removeDeletedData(api, store.namespace))) return 'waiting'
     await noteDeletionPolicy(api, cluster, state)
-    const requested = await readCluster(api, store, cluster)
+    const requested = await this.#readCluster(cluster, state)
     const stage = securityStage(requested, state)
     const view = { ...requested, cluster: withPullSecrets(stage.cluster, installation, requested.serviceAccount) }
     await setReadinessGates(api, view, clock)
@@ -190,6 +192,14 @@ export class ClusterController {
     // No watch reports that a route was accepted, or that a namespace is available again.
     const isPolling = (steps.routes?.problems.length ?? 0) > 0 || this.#grantRefusedSinceMs !== undefined
     return isWaiting || isPolling ? 'waiting' : 'done'
+  }
+
+  /** From the cached slices, unless brokers may be added or removed, or a readiness gate opens (R7). */
+  async #readCluster(cluster: Cluster, state: ClusterState): Promise<ClusterView> {
+    const { api, store, slices } = this.#options
+    const cached = await readCluster(api, store, cluster, await slices.latest())
+    const isRoutine = state.spec.recovery === undefined && hasWantedSize(cached) && !opensGate(cached)
+    return isRoutine ? cached : await readCluster(api, store, cluster, await slices.read())
   }
 
   async #reportIncidents(view: ClusterView): Promise<readonly Incident[]> {
@@ -346,13 +356,13 @@ export class ClusterController {
   }
 
   async #roll(view: ClusterView): Promise<RollStep> {
-    const { api, store, events, defaultImage } = this.#options
+    const { api, store, slices, events, defaultImage } = this.#options
     const { cluster } = view
     const template = podTemplate(cluster, cluster.spec.image ?? defaultImage)
     const step = nextRollStep(view, template)
-    // All objects were compared since the view was read.
+    // The stop gate needs a consistent read, and all objects were compared since the view was taken.
     return step.type === 'restart'
-      ? await rollCluster(api, events, await readCluster(api, store, cluster), template)
+      ? await rollCluster(api, events, await readCluster(api, store, cluster, await slices.read()), template)
       : step
   }
 

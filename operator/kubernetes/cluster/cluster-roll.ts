@@ -14,7 +14,7 @@ const RESTARTED_ANNOTATION = 'kubectl.kubernetes.io/restartedAt'
 /** The next step of a rolling restart, as `planner/rolling.ts` chooses it. Pure. */
 export function nextRollStep(view: ClusterView, template: PodTemplateObject): RollStep {
   return nextRestart(view.statefulSet?.spec.replicas ?? 0, rollingPods(view, template), (brokerId) =>
-    judgeStop(brokerId, view.entries, view),
+    judgeStop(brokerId, view.entriesOf(brokerId), view),
   )
 }
 
@@ -80,7 +80,7 @@ function rollingPods(view: ClusterView, template: PodTemplateObject): RollingPod
       isServing,
       isReady: isPodReady(pod) && view.isLive(brokerId),
       isTerminating: pod.metadata.deletionTimestamp !== undefined,
-      lagging: laggingPartitions(brokerId, view.entries, view),
+      lagging: laggingPartitions(brokerId, view.entriesOf(brokerId), view),
     }
   })
 }

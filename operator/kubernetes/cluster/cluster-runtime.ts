@@ -4,11 +4,13 @@ import type { Random } from '../../../common/random.ts'
 import type { TimerHandle, Timers } from '../../../common/timers.ts'
 import { isFenced, isShuttingDown, type Broker, type BrokerStatus } from '../../../crds/types/broker.ts'
 import type { Cluster, TopicNamespace } from '../../../crds/types/cluster.ts'
+import type { PartitionSlice } from '../../../crds/types/partition-slice.ts'
 import { BrokerConfig } from '../../../config/resolve.ts'
 import type { ApiClient } from '../../../store/kubernetes/api-client.ts'
 import { watchObjects, type ObjectEvent } from '../../../store/kubernetes/watch-objects.ts'
 import { StoreError, type ResourceStore, type WatchEvent } from '../../../store/resource-store.ts'
 import { standByControllers, type StandbyControllers } from '../../controllers/controller-manager.ts'
+import { SliceCache } from '../../controllers/slice-cache.ts'
 import { WorkQueue, type Outcome, type WorkObserver } from '../../controllers/work-queue.ts'
 import { clusterProblem } from '../../resources/cluster-problem.ts'
 import { canonicalText } from '../../resources/hash.ts'
@@ -102,9 +104,12 @@ export class ClusterRuntime {
     this.#granting = cluster
     this.#store = options.openStore(cluster)
     const { store } = this.#store
+    const slices = new SliceCache(store)
+    slices.subscribe((name, slice) => this.#onSlice(name, slice))
     this.#controller = new ClusterController({
       api,
       store,
+      slices,
       cluster: cluster.metadata,
       clock,
       random,
@@ -115,6 +120,7 @@ export class ClusterRuntime {
     })
     this.#controllers = standByControllers({
       store,
+      slices,
       clock,
       timers,
       random,
@@ -147,7 +153,6 @@ export class ClusterRuntime {
         if (event.type !== 'put' || event.object.status?.observedGeneration !== event.object.metadata.generation) look()
       }),
       store.watch('Broker', (event) => this.#onBrokers(event)),
-      store.watch('PartitionSlice', (event) => this.#onSlices(event)),
     ]
   }
 
@@ -299,17 +304,11 @@ export class ClusterRuntime {
   }
 
   /** A topic that comes or goes without trouble is no reason to look. */
-  #onSlices(event: WatchEvent<'PartitionSlice'>): void {
-    let isConcerned = event.type !== 'put'
-    if (event.type === 'sync') this.#concerns.clear()
-    for (const slice of event.type === 'sync' ? event.items : [event.object]) {
-      const { name } = slice.metadata
-      const concern = concernOf(slice)
-      if (this.#concerns.get(name) !== concern) isConcerned = true
-      if (event.type === 'delete') this.#concerns.delete(name)
-      else this.#concerns.set(name, concern)
-    }
-    if (isConcerned) this.#onChange(WAITING_MS)
+  #onSlice(name: string, slice: PartitionSlice | undefined): void {
+    const concern = slice && concernOf(slice)
+    if (this.#concerns.get(name) !== concern) this.#onChange(WAITING_MS)
+    if (concern === undefined) this.#concerns.delete(name)
+    else this.#concerns.set(name, concern)
   }
 
   #onEnd(brokerId: number, isOf: (status: BrokerStatus) => boolean): void {

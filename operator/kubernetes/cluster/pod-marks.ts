@@ -12,9 +12,23 @@ import type { ClusterView } from '../cluster-view.ts'
 /** Keeps the readiness gates of the brokers' pods: False while a lag makes the loss of another broker dangerous. Errors: StoreError. */
 export async function setReadinessGates(api: ApiClient, view: ClusterView, clock: Clock): Promise<void> {
   await onEachPod(view, async (pod, brokerId) => {
-    const status = isLagDangerous(brokerId, view.entries, view) ? 'False' : 'True'
+    const status = gateOf(brokerId, view)
     if (podCondition(pod, IN_SYNC_GATE)?.status !== status) await setGate(api, pod, status, clock)
   })
+}
+
+/** Whether {@link setReadinessGates} would let a pod become ready, after which another one may be evicted. */
+export function opensGate(view: ClusterView): boolean {
+  return [...view.pods].some(
+    ([brokerId, pod]) =>
+      pod.metadata.deletionTimestamp === undefined &&
+      podCondition(pod, IN_SYNC_GATE)?.status !== 'True' &&
+      gateOf(brokerId, view) === 'True',
+  )
+}
+
+function gateOf(brokerId: number, view: ClusterView): 'True' | 'False' {
+  return isLagDangerous(brokerId, view.entriesOf(brokerId), view) ? 'False' : 'True'
 }
 
 /**

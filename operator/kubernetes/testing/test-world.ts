@@ -13,6 +13,7 @@ import { CLUSTER, EVENT, POD, STATEFUL_SET, VOLUME_CLAIM, type VolumeClaim } fro
 import { ClusterController, type ClusterControllerOptions } from '../cluster/cluster-controller.ts'
 import { Events } from '../events.ts'
 import { FakeApi } from './fake-api.ts'
+import { SliceCache } from '../../controllers/slice-cache.ts'
 
 const NAMESPACE = 'kafka'
 export const MISSING_IMAGE = 'ottla:missing'
@@ -53,6 +54,7 @@ export class TestWorld {
     return new ClusterController({
       ...shared,
       store: this.store,
+      slices: new SliceCache(this.store),
       cluster: cluster.metadata,
       events: new Events({ ...shared, instance: 'operator' }),
       defaultImage: 'ottla:1',
