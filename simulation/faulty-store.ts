@@ -38,8 +38,8 @@ export interface StoreFaults {
 export interface StoreLink {
   /** Set while this process can't reach the store. */
   isCut: boolean
-  /** The kind whose watch delivers nothing, while calls go on working. */
-  silentKind?: Kind | undefined
+  /** The kinds whose watches deliver nothing, while calls go on working. */
+  silentKind?: Kind | readonly Kind[] | undefined
 }
 
 export const NO_STORE_FAULTS: StoreFaults = { unavailableRate: 0, unknownRate: 0, slowRate: 0, silenceRate: 0 }
@@ -114,7 +114,7 @@ export class FaultyStore implements ResourceStore {
       silenceMs: () =>
         this.#random.next() < this.#faults.silenceRate ? randomInt(this.#random, 100, LONGEST_SILENCE_MS) : 0,
       canBeSilent: () => this.#faults.silenceRate > 0,
-      isCut: () => this.#link.isCut || this.#link.silentKind === kind,
+      isCut: () => this.#link.isCut || [this.#link.silentKind].flat().includes(kind),
     })
     watch.open()
     return watch

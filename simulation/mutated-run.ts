@@ -29,6 +29,7 @@ registerHooks({
 const { simulate } = await import('./simulation.ts')
 const { runDeletionDrill } = await import('./deletion-drills.ts')
 const { violationOfBucketDrill } = await import('./recovery/bucket-drills.ts')
+const { runWatchDrill } = await import('./watch-drills.ts')
 if (unapplied.size > 0) throw new Error(`${[...unapplied.keys()].join()} was not loaded`)
 let found: { seed: number; violation: string } | undefined
 for (let seed = 1; seed <= mutation.seeds && found === undefined; seed++) {
@@ -37,17 +38,19 @@ for (let seed = 1; seed <= mutation.seeds && found === undefined; seed++) {
       ? await violationOfBucketDrill(mutation.restore, seed)
       : mutation.deletion !== undefined
         ? await runDeletionDrill(mutation.deletion, seed, mutation.brokers)
-        : await simulate({
-            seed,
-            brokers: mutation.brokers,
-            cut: mutation.cut,
-            outage: mutation.outage,
-            isMixed: mutation.isMixed ?? false,
-            shares: mutation.shares ?? false,
-            transactions: mutation.transaction ?? false,
-            tiering: mutation.tiering ?? false,
-            mirroring: mutation.mirroring ?? false,
-          })
+        : mutation.watch !== undefined
+          ? await runWatchDrill(mutation.watch, seed)
+          : await simulate({
+              seed,
+              brokers: mutation.brokers,
+              cut: mutation.cut,
+              outage: mutation.outage,
+              isMixed: mutation.isMixed ?? false,
+              shares: mutation.shares ?? false,
+              transactions: mutation.transaction ?? false,
+              tiering: mutation.tiering ?? false,
+              mirroring: mutation.mirroring ?? false,
+            })
   if (violation !== undefined) found = { seed, violation: violation.message.slice(0, 200) }
 }
 console.log(JSON.stringify(found ?? null))

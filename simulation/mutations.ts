@@ -16,6 +16,8 @@ import type { TieringDrill } from './tiering/drills.ts'
 import { TIERING_MUTATIONS } from './tiering/mutations.ts'
 import type { TransactionDrill } from './transactions/drills.ts'
 import { TRANSACTION_MUTATIONS } from './transactions/mutations.ts'
+import type { WatchDrill } from './watch-drills.ts'
+import { WATCH_MUTATIONS } from './watch-mutations.ts'
 
 export interface SourceEdit {
   /** Relative to the root of the repository. */
@@ -40,6 +42,8 @@ export interface Mutation extends SourceEdit {
   readonly restore?: BucketDrill
   /** The deletion drill that has to find it, in place of random faults. */
   readonly deletion?: DeletionDrill
+  /** The watch drill that has to find it, in place of random faults. */
+  readonly watch?: WatchDrill
   /** Whether the runs have share groups, or the share drill that has to find it. */
   readonly shares?: true | ShareDrill
   /** Whether the runs have transactions, or the transaction drill that has to find it. */
@@ -350,4 +354,5 @@ export const MUTATIONS: readonly Mutation[] = [
   ...TRANSACTION_MUTATIONS,
   ...TIERING_MUTATIONS,
   ...MIRRORING_MUTATIONS,
+  ...WATCH_MUTATIONS,
 ]

@@ -2,12 +2,12 @@
 import { BrokerConfig } from '../config/resolve.ts'
 import { startControllers } from '../operator/controllers/controller-manager.ts'
 import type { World } from './broker-node.ts'
-import { FaultyStore } from './faulty-store.ts'
+import { FaultyStore, type StoreLink } from './faulty-store.ts'
 import { SimProcess } from './sim-process.ts'
 
 export class OperatorNode {
   readonly name: string
-  readonly storeLink = { isCut: false }
+  readonly storeLink: StoreLink = { isCut: false }
   readonly #world: World
   #process: SimProcess
 

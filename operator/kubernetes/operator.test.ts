@@ -349,6 +349,7 @@ describe('the operator', () => {
   it('looks at no Cluster because of topics that come and go, but when replicas fall behind', async () => {
     api.put(CLUSTER, cluster('ottla', '2026-01-01T00:00:00Z'))
     begin()
+    await seconds(1)
     const epochs = { leader: 1, leaderEpoch: 0, partitionEpoch: 0, brokerEpochs: [1, 1] }
     const calm = { topicId: 'AAAAAAAAAAAAAAAAAAAAAA', replicas: [1, 0], isr: [0, 1], elr: [], minIsr: 1, ...epochs }
     const putEntries = async (...entries: readonly object[]): Promise<void> => {
