@@ -22,6 +22,8 @@ export interface ClusterView extends StopFacts {
   readonly entries: readonly KeyedEntry[]
   /** The entries of which a broker has a replica. */
   readonly entriesOf: (brokerId: number) => readonly KeyedEntry[]
+  /** Those of them that have a replica outside the ISR. */
+  readonly incompleteOf: (brokerId: number) => readonly KeyedEntry[]
   readonly brokers: ReadonlyMap<number, Broker>
   /** Ids of the brokers that entries name, also where a key stands, wrongly, in two slices. */
   readonly holders: ReadonlySet<number>
@@ -49,19 +51,32 @@ export async function readCluster(
     const ordinal = ordinalOf(cluster, pod.metadata.name)
     if (ordinal !== undefined) pods.set(ordinal, pod)
   }
-  const byBroker = new Map<number, KeyedEntry[]>([...holders].map((brokerId) => [brokerId, []]))
-  for (const keyed of entries) for (const brokerId of keyed[1].replicas) byBroker.get(brokerId)?.push(keyed)
   return {
     cluster,
     statefulSet,
     serviceAccount,
     pods,
     entries,
-    entriesOf: (brokerId) => byBroker.get(brokerId) ?? [],
+    entriesOf: byBroker(entries),
+    incompleteOf: byBroker(entries.filter(([, { isr, replicas }]) => isr.length < replicas.length)),
     brokers,
     holders,
     isLive: (brokerId) => facts.liveness(brokerId) === 'live',
     isOffline: (brokerId, key) => facts.isOffline(brokerId, key),
+  }
+}
+
+/** Groups the entries in one pass, on the first call. */
+function byBroker(entries: readonly KeyedEntry[]): (brokerId: number) => readonly KeyedEntry[] {
+  let groups: Map<number, KeyedEntry[]> | undefined
+  return (brokerId) => {
+    if (groups === undefined) {
+      groups = new Map()
+      for (const keyed of entries) {
+        for (const id of keyed[1].replicas) if (groups.get(id)?.push(keyed) === undefined) groups.set(id, [keyed])
+      }
+    }
+    return groups.get(brokerId) ?? []
   }
 }
 

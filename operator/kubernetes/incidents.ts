@@ -3,9 +3,10 @@ import { problemOf } from '../../crds/rules/broker-health.ts'
 import type { Broker } from '../../crds/types/broker.ts'
 import { apiPath, type ApiClient } from '../../store/kubernetes/api-client.ts'
 import { StoreError } from '../../store/resource-store.ts'
-import { BROKER_CONTAINER, claimRef } from '../resources/names.ts'
+import { BROKER_CONTAINER } from '../resources/names.ts'
 import { quantityValue } from '../resources/quantity.ts'
-import { isPodReady, NODE, VOLUME_CLAIM, type Node, type Pod, type VolumeClaim } from './api.ts'
+import { isPodReady, NODE, type Node, type Pod, type VolumeClaim } from './api.ts'
+import { readClaims } from './cluster/new-claims.ts'
 import type { ClusterView } from './cluster-view.ts'
 import { excerpt } from './excerpt.ts'
 
@@ -27,11 +28,18 @@ const SEVERITY: readonly Incident['kind'][] = ['broker', 'volume', 'pending']
 
 /** The most severe first. Errors: StoreError. */
 export async function findIncidents(api: ApiClient, view: ClusterView): Promise<Incident[]> {
-  const byPod = await Promise.all([...view.pods].map(([brokerId, pod]) => incidentsOf(api, view, brokerId, pod)))
+  const claims = await readClaims(api, view.cluster, Math.max(-1, ...view.pods.keys()) + 1)
+  const byPod = await Promise.all([...view.pods].map(([id, pod]) => incidentsOf(api, view, id, pod, claims[id])))
   return byPod.flat().sort((a, b) => SEVERITY.indexOf(a.kind) - SEVERITY.indexOf(b.kind) || a.brokerId - b.brokerId)
 }
 
-async function incidentsOf(api: ApiClient, view: ClusterView, brokerId: number, pod: Pod): Promise<Incident[]> {
+async function incidentsOf(
+  api: ApiClient,
+  view: ClusterView,
+  brokerId: number,
+  pod: Pod,
+  claim: VolumeClaim | undefined,
+): Promise<Incident[]> {
   const { name } = pod.metadata
   const node = pod.spec.nodeName ?? ''
   const ofBroker = brokerFinding(view.brokers.get(brokerId), pod)
@@ -39,7 +47,6 @@ async function incidentsOf(api: ApiClient, view: ClusterView, brokerId: number, 
   // A node that loses the API becomes NotReady too, although it runs.
   const mayBeNode = isSuspect && node !== '' && ofBroker?.reason !== 'ApiUnreachable'
   const ofNode = mayBeNode ? await nodeFinding(api, node) : undefined
-  const claim = await api.get(VOLUME_CLAIM, claimRef(view.cluster, brokerId))
   const where = node === '' ? name : `${name} on node ${node}`
   return [ofNode ?? ofBroker, claim && volumeFinding(claim)]
     .filter((finding) => finding !== undefined)

@@ -54,7 +54,9 @@ export class BrokerSize {
     }
     const wanted = cluster.spec.brokers
     const shrinkable = wanted < current ? await readManagedTopics(this.#store) : []
-    return planSize({ wanted, current, holders, drained, largest: largestTopic(entries, shrinkable.map(topicNameOf)) })
+    const isShrinking = wanted < Math.max(current, ...[...holders].map((brokerId) => brokerId + 1))
+    const largest = isShrinking ? largestTopic(entries, shrinkable.map(topicNameOf)) : undefined
+    return planSize({ wanted, current, holders, drained, largest })
   }
 
   /** Says of brokers that are to join a cluster that they are to get their share of its replicas. Errors: StoreError. */

@@ -80,7 +80,7 @@ function rollingPods(view: ClusterView, template: PodTemplateObject): RollingPod
       isServing,
       isReady: isPodReady(pod) && view.isLive(brokerId),
       isTerminating: pod.metadata.deletionTimestamp !== undefined,
-      lagging: laggingPartitions(brokerId, view.entriesOf(brokerId), view),
+      lagging: laggingPartitions(brokerId, view.incompleteOf(brokerId), view),
     }
   })
 }

@@ -9,7 +9,7 @@ import { annotate } from '../../../store/annotations.ts'
 import type { ApiClient } from '../../../store/kubernetes/api-client.ts'
 import { ApiError } from '../../../store/kubernetes/api-error.ts'
 import { StoreError } from '../../../store/resource-store.ts'
-import { claimRef } from '../../resources/names.ts'
+import { claimRef, selectorLabels, selectorText } from '../../resources/names.ts'
 import { VOLUME_CLAIM, type VolumeClaim } from '../api.ts'
 
 /** The uids of the PVC itself and of the ClusterState, so that it applies neither to a copy nor to a later installation. */
@@ -19,9 +19,21 @@ export function isNewClaim(claim: VolumeClaim, state: ClusterState): boolean {
   return claim.metadata.annotations?.[CREATED_FOR_ANNOTATION] === markOf(claim, state)
 }
 
-/** The PVCs of the first `brokers` ordinals. Errors: StoreError. */
-export function readClaims(api: ApiClient, cluster: Cluster, brokers: number): Promise<(VolumeClaim | undefined)[]> {
-  return Promise.all(Array.from({ length: brokers }, (_, ordinal) => api.get(VOLUME_CLAIM, claimRef(cluster, ordinal))))
+/** The PVCs with the StatefulSet's labels. Errors: StoreError. */
+export async function listClaims(api: ApiClient, cluster: Cluster): Promise<readonly VolumeClaim[]> {
+  const selection = { namespace: cluster.metadata.namespace, labelSelector: selectorText(selectorLabels(cluster)) }
+  return (await api.list(VOLUME_CLAIM, selection)).items
+}
+
+/** The PVCs of the first `brokers` ordinals. One that was restored may lack the labels. Errors: StoreError. */
+export async function readClaims(
+  api: ApiClient,
+  cluster: Cluster,
+  brokers: number,
+): Promise<(VolumeClaim | undefined)[]> {
+  const listed = new Map((await listClaims(api, cluster)).map((claim) => [claim.metadata.name, claim]))
+  const refs = Array.from({ length: brokers }, (_, ordinal) => claimRef(cluster, ordinal))
+  return await Promise.all(refs.map(async (ref) => listed.get(ref.name) ?? (await api.get(VOLUME_CLAIM, ref))))
 }
 
 export class NewClaims {

@@ -28,7 +28,7 @@ export function opensGate(view: ClusterView): boolean {
 }
 
 function gateOf(brokerId: number, view: ClusterView): 'True' | 'False' {
-  return isLagDangerous(brokerId, view.entriesOf(brokerId), view) ? 'False' : 'True'
+  return isLagDangerous(brokerId, view.incompleteOf(brokerId), view) ? 'False' : 'True'
 }
 
 /**

@@ -1,14 +1,13 @@
 /** PVCs that cannot hold records. Only these are deleted regardless of `deletionPolicy`. */
-import type { Cluster } from '../../../crds/types/cluster.ts'
 import type { ClusterState } from '../../../crds/types/cluster-state.ts'
 import { refOf } from '../../../crds/types/resource.ts'
 import type { ApiClient } from '../../../store/kubernetes/api-client.ts'
-import { DATA_VOLUME, ordinalOf, selectorLabels, selectorText } from '../../resources/names.ts'
+import { DATA_VOLUME, ordinalOf } from '../../resources/names.ts'
 import { quantityValue } from '../../resources/quantity.ts'
 import { VOLUME_CLAIM, type VolumeClaim } from '../api.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import type { Events } from '../events.ts'
-import { isNewClaim, type NewClaims } from './new-claims.ts'
+import { isNewClaim, listClaims, type NewClaims } from './new-claims.ts'
 
 export function requestOf(claim: Partial<Pick<VolumeClaim, 'spec'>> | undefined): string | undefined {
   return claim?.spec?.resources?.requests?.['storage']
@@ -61,10 +60,4 @@ export async function deleteUnboundClaims(
     const message = `deleted the PVC ${name}, which never had a volume: ${cause}`
     events.tell(cluster, { type: 'Normal', reason: 'UnboundClaimDeleted', message })
   }
-}
-
-/** The PVCs with the StatefulSet's labels. Errors: StoreError. */
-export async function listClaims(api: ApiClient, cluster: Cluster): Promise<readonly VolumeClaim[]> {
-  const selection = { namespace: cluster.metadata.namespace, labelSelector: selectorText(selectorLabels(cluster)) }
-  return (await api.list(VOLUME_CLAIM, selection)).items
 }

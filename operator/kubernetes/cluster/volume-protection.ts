@@ -4,7 +4,7 @@ import { refOf } from '../../../crds/types/resource.ts'
 import type { ApiClient } from '../../../store/kubernetes/api-client.ts'
 import { withPruneProtection } from '../../resources/argo-cd.ts'
 import { VOLUME_CLAIM } from '../api.ts'
-import { listClaims } from './unused-claims.ts'
+import { listClaims } from './new-claims.ts'
 
 /** Keeps Argo CD from pruning the PVCs. They are patched because a StatefulSet's claim templates are immutable. Errors: StoreError. */
 export async function protectVolumes(api: ApiClient, cluster: Cluster): Promise<void> {

@@ -10,6 +10,7 @@ import { statefulSet as statefulSetObject } from '../../resources/stateful-set.t
 import { STATEFUL_SET, VOLUME_CLAIM, type StatefulSet, type VolumeClaim } from '../api.ts'
 import type { Events } from '../events.ts'
 import { applyObject } from '../object-applier.ts'
+import { readClaims } from './new-claims.ts'
 import { isUnbound, requestOf } from './unused-claims.ts'
 
 /** On a PVC: the size that the operator requested. A size that a user requested there is never lowered. */
@@ -161,11 +162,7 @@ function isOfEarlier({ kind, metadata }: Cluster, statefulSet: StatefulSet): boo
 
 /** Whether a volume goes with a StatefulSet. */
 async function areClaimsOwned(api: ApiClient, cluster: Cluster, brokers: number): Promise<boolean> {
-  for (let ordinal = 0; ordinal < brokers; ordinal++) {
-    const claim = await api.get(VOLUME_CLAIM, claimRef(cluster, ordinal))
-    if (claim !== undefined && isOwned(claim)) return true
-  }
-  return false
+  return (await readClaims(api, cluster, brokers)).some((claim) => claim !== undefined && isOwned(claim))
 }
 
 /** Whether volumes of the deleted Cluster of that name are there to stay. Errors: StoreError. */

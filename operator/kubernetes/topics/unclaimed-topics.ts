@@ -7,7 +7,7 @@ import type { ApiClient, ApiKind } from '../../../store/kubernetes/api-client.ts
 import { received } from '../../../store/kubernetes/kubernetes-store.ts'
 import { watchObjects, type ObjectEvent } from '../../../store/kubernetes/watch-objects.ts'
 import { API_VERSION, refOf } from '../../../crds/types/resource.ts'
-import { StoreError } from '../../../store/resource-store.ts'
+import { StoreError, type PatchOperation } from '../../../store/resource-store.ts'
 import { TOPIC_FINALIZER, type Topic } from '../../../crds/types/topic.ts'
 import { withCondition } from '../../controllers/conditions.ts'
 import { REPLICA_CONDITIONS } from '../../controllers/topics/topic-status.ts'
@@ -57,7 +57,7 @@ export class UnclaimedTopics {
     })
   }
 
-  /** All Topics, as watches have shown them. */
+  /** The outlines of all Topics, as watches have shown them. */
   topics(): Iterable<Topic> {
     return this.#topics.values()
   }
@@ -66,7 +66,7 @@ export class UnclaimedTopics {
     const { api, namespaces, logger, random } = this.#options
     for (const namespace of namespaces ?? [undefined]) {
       const selection = namespace === undefined ? {} : { namespace }
-      const options = { selection, logger, random, prepare: received<Topic> }
+      const options = { selection, logger, random, prepare: outline }
       this.#watches.push(watchObjects(api, TOPIC, (event) => this.#onTopics(event), options))
     }
   }
@@ -122,12 +122,13 @@ export class UnclaimedTopics {
         return 'done'
       }
       const condition = { type: 'Ready', status: 'False', ...reason, observedGeneration: generation } as const
-      const known = topic.status?.conditions?.filter(({ type }) => !REPLICA_CONDITIONS.includes(type))
-      const conditions = withCondition(known, condition, clock)
-      const status = { ...topic.status, conditions, observedGeneration: generation }
-      await api.patch(TOPIC, refOf(topic), [test, { op: 'add', path: '/status', value: status }], {
-        subresource: 'status',
-      })
+      const conditions = withCondition(topic.status?.conditions, condition, clock)
+      const fields = { conditions, observedGeneration: generation }
+      const operations: PatchOperation[] =
+        topic.status === undefined
+          ? [{ op: 'add', path: '/status', value: fields }]
+          : Object.entries(fields).map(([name, value]) => ({ op: 'add', path: `/status/${name}`, value }))
+      await api.patch(TOPIC, refOf(topic), [test, ...operations], { subresource: 'status' })
       return 'done'
     } catch (error) {
       // It has changed: its watch brings it back.
@@ -135,6 +136,15 @@ export class UnclaimedTopics {
       throw error
     }
   }
+}
+
+/**
+ * A Topic without what only its cluster needs, which holds it in full. Of the status, only the conditions remain that hold
+ * without a cluster.
+ */
+function outline({ metadata: { annotations, labels, ...metadata }, spec, status, ...rest }: Topic): Topic {
+  const conditions = status?.conditions?.filter(({ type }) => !REPLICA_CONDITIONS.includes(type)) ?? []
+  return received({ ...rest, metadata, spec: { ...spec, config: {} }, ...(status && { status: { conditions } }) })
 }
 
 function isSettled({ metadata, status }: Topic, { reason, message }: UnclaimedTopic): boolean {
