@@ -30,7 +30,7 @@ import { RecoveryController } from './recovery/recovery-controller.ts'
 import { SettlementController } from './settlement-controller.ts'
 import { SliceCache } from './slice-cache.ts'
 import type { SliceView } from './slice-view.ts'
-import { StatusWriter } from './topics/status-writer.ts'
+import { StatusWriter, type StatusChange } from './topics/status-writer.ts'
 import { TopicController } from './topics/topic-controller.ts'
 import type { TeardownCheck } from './topics/topic-deletion.ts'
 import { topicKey, TopicView } from './topics/topic-view.ts'
@@ -177,10 +177,7 @@ class ControllerManager implements StandbyControllers {
     const ofQueues = { timers, random, logger, observer }
     this.#statusWriter = new StatusWriter({
       ...shared,
-      changeOf: (key) => {
-        const topic = this.#isActing() ? this.#topics.get(key) : undefined
-        return topic && this.#topicController.statusChange(topic, this.#facts)
-      },
+      changeOf: (key) => this.#statusChangeOf(key),
       write: (change) => this.#topicController.writeStatus(change),
       shouldYield: () => this.#entryQueue.isBusy || this.#brokerQueue.isBusy,
     })
@@ -413,6 +410,15 @@ class ControllerManager implements StandbyControllers {
       }
     }
     return due.length === 0 ? deferred : new Map([...deferred, ...(await this.#topicController.process(due))])
+  }
+
+  #statusChangeOf(key: string): StatusChange | undefined {
+    const topic = this.#topics.get(key)
+    if (topic === undefined || !this.#isActing()) return undefined
+    if (this.#topicController.isSettled(topic, this.#slices.view, this.#facts))
+      return this.#topicController.statusChange(topic, this.#facts)
+    this.#topicQueue.add(key)
+    return undefined
   }
 
   async #processBrokers(keys: readonly string[]): Promise<ReadonlyMap<string, Outcome>> {

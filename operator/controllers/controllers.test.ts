@@ -312,6 +312,31 @@ describe('controllers', () => {
     await world.store.patch('Topic', ref(topic), [{ op: 'add', path: '/metadata/annotations', value }])
   }
 
+  it('elect uncleanly while the status of the Topic still says that it is ready', async () => {
+    let isStatusHeld = false
+    const refusal = new StoreError('Unavailable', 'held')
+    world.startControllers(
+      wrapped(world.store, (_write, run, kind) => (isStatusHeld && kind === 'Topic' ? Promise.reject(refusal) : run())),
+    )
+    const setStatus = (brokerId: number, field: string, value: unknown): Promise<unknown> =>
+      world.store.patch('Broker', ref(brokerObjectName(brokerId)), [{ op: 'add', path: `/status/${field}`, value }], {
+        subresource: 'status',
+      })
+    await world.startBroker(0)
+    await world.startBroker(1)
+    const config = { 'unclean.leader.election.enable': 'true', 'min.insync.replicas': '1' }
+    await world.createTopic('t', { replicas: 2, assignments: [[0, 1]], config })
+    await world.ready('t')
+    isStatusHeld = true
+    const brokerEpoch = await world.startBroker(1, { directoryId: 'empty' })
+    await setStatus(0, 'offline', ['t-0'])
+    await untilAsync(async () => (await world.entry('t-0')).leader === -1)
+    const { topicId, leaderEpoch } = await world.entry('t-0')
+    const end = { topicId, leaderEpoch, lastEpoch: -1, endOffset: 0, highWatermark: 0 }
+    await setStatus(1, 'logEnds', { brokerEpoch, partitions: { 't-0': end } })
+    await untilAsync(async () => (await world.entry('t-0')).leader === 1)
+  })
+
   it('carry a change of min.insync.replicas into the entries', async () => {
     world.startControllers()
     await world.startBroker(0)

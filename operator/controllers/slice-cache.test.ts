@@ -109,10 +109,11 @@ describe('the slice cache', () => {
     const restored = cache.view.slice('a') ?? assert.fail()
     const spec = { allocationEpoch: 0, entries: { 'a-0': entry({ partitionEpoch: 9 }) } }
     const lost = { ...restored, metadata: { ...restored.metadata, generation: 9, resourceVersion: '99' }, spec }
-    for (const notice of [() => cache.apply({ type: 'put', object: restored }), () => cache.read()]) {
-      cache.apply({ type: 'put', object: lost })
-      await notice()
-      assert.equal(epochs()['a-0'], 0)
-    }
+    cache.apply({ type: 'put', object: lost })
+    cache.apply({ type: 'put', object: restored })
+    assert.equal(epochs()['a-0'], 0)
+    cache.apply({ type: 'put', object: lost })
+    await cache.read()
+    assert.equal(epochs()['a-0'], 0)
   })
 })

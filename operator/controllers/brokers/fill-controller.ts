@@ -38,7 +38,10 @@ async function fill(options: FillOptions, isConsistent = false): Promise<void> {
   const { brokers, entries, facts, apply } = await readAssignment(options, { isConsistent })
   const { changes, done } = planFill(entries, { ...facts, isFilling: (brokerId) => isFilling(brokers, brokerId) })
   // Nothing resumes a fill that was ended on stale entries.
-  if (done.length > 0 && !isConsistent) return await fill(options, true)
+  if (done.length > 0 && !isConsistent) {
+    await fill(options, true)
+    return
+  }
   await apply(changes)
   if (changes.size > 0) logger.info({ partitions: changes.size }, 'reassigning replicas to new brokers')
   const path = annotationPointer(FILL_ANNOTATION)

@@ -117,10 +117,9 @@ export class TopicController {
     return this.#planner.isSettled(topic, view, brokers)
   }
 
-  /** The status that a topic should get from the cached entries; undefined if it has that, or has to be planned. */
+  /** The status that a settled topic should get from the cached entries; undefined if it has that. */
   statusChange(topic: Topic, brokers: BrokerFacts): StatusChange | undefined {
     const { view } = this.#options.slices
-    if (!this.isSettled(topic, view, brokers)) return undefined
     const status = liveStatus(topic, view.topic(topicNameOf(topic)), brokers, this.#now())
     return status === topic.status ? undefined : { topic, status }
   }
