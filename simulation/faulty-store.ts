@@ -81,7 +81,7 @@ export class FaultyStore implements ResourceStore {
     return this.#call(`list ${kind}`, false, (store) => store.list(kind))
   }
 
-  listMetadata(kind: 'PartitionSlice'): Promise<readonly { readonly metadata: ObjectMeta }[]> {
+  listMetadata(kind: 'PartitionSlice' | 'VolumeReport'): Promise<readonly { readonly metadata: ObjectMeta }[]> {
     return this.#call(`list metadata of ${kind}`, false, async (store) =>
       (await store.list(kind)).map(({ metadata }) => ({ metadata })),
     )

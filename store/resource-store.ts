@@ -71,7 +71,7 @@ export interface ResourceStore {
   get<K extends Kind>(kind: K, ref: ObjectRef): Promise<Kinds[K] | undefined>
   list<K extends Kind>(kind: K): Promise<readonly Kinds[K][]>
   /** As `list`, but only the metadata. Absent where that saves nothing. */
-  listMetadata?(kind: 'PartitionSlice'): Promise<readonly { readonly metadata: ObjectMeta }[]>
+  listMetadata?(kind: 'PartitionSlice' | 'VolumeReport'): Promise<readonly { readonly metadata: ObjectMeta }[]>
   /** Errors: AlreadyExists, Invalid, Unavailable, UnknownOutcome. */
   create<K extends Kind>(resource: NewResource<K>): Promise<Kinds[K]>
   /**

@@ -1,9 +1,14 @@
+import { hash } from 'node:crypto'
+import { memoized } from '../../common/memoized.ts'
 import { isDown, isIsolated, problemOf } from '../../crds/rules/broker-health.ts'
 import { isFenced, isShuttingDown, rackOf, type Broker, type ReplicaLogEnd } from '../../crds/types/broker.ts'
 import { FENCED_EPOCH, type PartitionEntry } from '../../crds/types/partition-slice.ts'
 import type { PlacementBroker } from '../planner/placement.ts'
 import type { RecoveryFacts } from '../planner/recovery.ts'
 import type { Liveness, ReplicaFacts } from '../planner/settlement.ts'
+
+/** After a recovery, every broker reports a thousand log ends each second. */
+const digestOf = memoized((report: object) => hash('sha256', JSON.stringify(report), 'base64'))
 
 /** What placement and election need to know of the brokers, from one consistent read of them. */
 export class BrokerFacts implements ReplicaFacts, RecoveryFacts {
@@ -122,7 +127,7 @@ export class BrokerFacts implements ReplicaFacts, RecoveryFacts {
     if (known !== undefined) return known
     const { offline, logEnds } = this.#brokers.get(brokerId)?.status ?? {}
     const state = [this.liveness(brokerId), this.acknowledgedEpoch(brokerId), this.isIsolated(brokerId)]
-    const fingerprint = JSON.stringify([state, offline, logEnds])
+    const fingerprint = JSON.stringify([state, offline && digestOf(offline), logEnds && digestOf(logEnds)])
     this.#entryFingerprints.set(brokerId, fingerprint)
     return fingerprint
   }
@@ -132,7 +137,7 @@ export class BrokerFacts implements ReplicaFacts, RecoveryFacts {
     return JSON.stringify([
       this.placement(),
       [...this.#brokers.values()].map(({ status }) => [
-        status?.logEnds,
+        status?.logEnds && digestOf(status.logEnds),
         status?.topicSpecVersion,
         status?.storage?.strayCount,
         status?.storage?.stray.map(({ id }) => id),

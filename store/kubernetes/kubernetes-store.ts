@@ -97,7 +97,7 @@ class ApiStore implements KubernetesStore {
     return lists.flat().filter((object) => this.#isShown(object))
   }
 
-  async listMetadata(kind: 'PartitionSlice'): Promise<readonly { readonly metadata: ObjectMeta }[]> {
+  async listMetadata(kind: 'PartitionSlice' | 'VolumeReport'): Promise<readonly { readonly metadata: ObjectMeta }[]> {
     this.#checkOpen()
     return (await this.#client.list(apiKind(kind), { namespace: this.namespace }, { isMetadataOnly: true })).items
   }

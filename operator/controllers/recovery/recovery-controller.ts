@@ -66,7 +66,7 @@ export class RecoveryController {
   async reconcile(): Promise<Outcome> {
     const { store, clock, timers } = this.#options
     // Before the ClusterState, so that the reports of a recovery that begins meanwhile are not deleted.
-    const reports = await store.list('VolumeReport')
+    const reports = await (store.listMetadata?.('VolumeReport') ?? store.list('VolumeReport'))
     const state = await this.#readState()
     if (state?.spec.recovery === undefined) {
       this.#reader = undefined
