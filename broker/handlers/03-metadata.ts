@@ -1,5 +1,6 @@
 /** Metadata, versions 0 to 13: brokers, topics by name or id (KIP-516), and auto-creation of topics. */
 import { createTurnQueue } from '../../common/turn-queue.ts'
+import { elementOf, preEncoded } from '../protocol/codec.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import { metadataApi, type MetadataRequest, type MetadataResponseInput } from '../protocol/messages/03-metadata.ts'
 import { ZERO_UUID } from '../protocol/wire/uuid.ts'
@@ -30,46 +31,12 @@ const AUTO_CREATION_WAIT_MS = 5000
 /** Topics that one request creates. Clients ask again for what is unknown, so others of a longer list come after them. */
 const MAX_AUTO_CREATED_TOPICS = 100
 const MAX_AUTO_CREATED_PARTITIONS = 10_000
-/** A response with more partitions takes several milliseconds, and waits for its turn. */
-const MAX_PARTITIONS_AT_ONCE = 5000
+/** A response with more partitions waits for other large ones, and is made over several turns. */
+const PARTITIONS_PER_TURN = 5000
+const PARTITION_ELEMENT = elementOf(metadataApi.response, 'topics', 'partitions')
 
 export function metadataHandler(broker: BrokerContext): ApiHandler {
   const largeResponses = createTurnQueue()
-
-  const describe = (name: string, includeOperations: boolean, context: RequestContext): TopicResponse => {
-    // A client that hears of a part of the partitions keeps to them for minutes: it writes keys elsewhere, and reads no others.
-    const topic = broker.metadata.isBeingMade(name) ? undefined : broker.metadata.topic(name)
-    if (topic === undefined) {
-      const errorCode =
-        topicNameProblem(name) === undefined ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION
-      return { errorCode, name }
-    }
-    const listenerError =
-      context.apiVersion >= FIRST_VERSION_WITH_LISTENER_ERROR
-        ? ErrorCode.LISTENER_NOT_FOUND
-        : ErrorCode.LEADER_NOT_AVAILABLE
-    return {
-      errorCode: ErrorCode.NONE,
-      name,
-      topicId: topic.topicId,
-      isInternal: isInternalTopic(name),
-      partitions: [...topic.partitions]
-        .sort(([a], [b]) => a - b)
-        .map(([index, entry]) => describePartition(broker.metadata, index, entry, context.listener, listenerError)),
-      topicAuthorizedOperations: includeOperations ? ALL_TOPIC_OPERATIONS : OPERATIONS_NOT_REQUESTED,
-    }
-  }
-
-  const describeById = (topicId: string, includeOperations: boolean, context: RequestContext): TopicResponse => {
-    const name = broker.metadata.topicNameById(topicId)
-    if (name === undefined || broker.metadata.isBeingMade(name))
-      return {
-        errorCode: ErrorCode.UNKNOWN_TOPIC_ID,
-        name: null,
-        topicId,
-      }
-    return describe(name, includeOperations, context)
-  }
 
   const handle = async (request: MetadataRequest, context: RequestContext): Promise<MetadataResponseInput | null> => {
     const usesIds = request.topics?.some(({ name, topicId }) => name === null || topicId !== ZERO_UUID) === true
@@ -79,47 +46,20 @@ export function metadataHandler(broker: BrokerContext): ApiHandler {
     if (request.allowAutoTopicCreation && broker.config.get('auto.create.topics.enable')) {
       await autoCreate(broker, wanted?.names ?? [], context)
     }
-    if (partitionCountOf(broker, wanted) <= MAX_PARTITIONS_AT_ONCE) return respond(request, wanted, context)
+    if (partitionCountOf(broker, wanted) <= PARTITIONS_PER_TURN) {
+      return {
+        ...describeCluster(broker, request, context),
+        topics: [...describeTopics(broker, request, wanted, context)],
+      }
+    }
     return await largeResponses(async () => {
       if (context.signal.isClosed) return null
-      const response = respond(request, wanted, context)
-      // Authorization and encoding get a turn of their own.
-      await new Promise(setImmediate)
-      return response
+      const cluster = describeCluster(broker, request, context)
+      return {
+        ...cluster,
+        topics: await encodeInTurns(describeTopics(broker, request, wanted, context), context.apiVersion),
+      }
     })
-  }
-
-  const respond = (
-    request: MetadataRequest,
-    wanted: Wanted | undefined,
-    context: RequestContext,
-  ): MetadataResponseInput => {
-    const includeOperations = request.includeTopicAuthorizedOperations
-    const topics =
-      wanted === undefined
-        ? broker.metadata
-            .topics()
-            .filter(({ name }) => !broker.metadata.isBeingMade(name))
-            .map(({ name }) => describe(name, includeOperations, context))
-        : [
-            ...wanted.topicIds.map((topicId) => describeById(topicId, includeOperations, context)),
-            ...wanted.names.map((name) => describe(name, includeOperations, context)),
-          ]
-    return {
-      brokers: broker.metadata.aliveBrokers(context.listener).map(({ brokerId, endpoint, rack }) => ({
-        nodeId: brokerId,
-        host: endpoint.host,
-        port: endpoint.port,
-        rack: rack ?? null,
-      })),
-      clusterId: broker.clusterId,
-      // Any live broker serves as the controller, since admin calls work on each; this one is alive.
-      controllerId: broker.brokerId,
-      topics,
-      clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
-        ? ALL_CLUSTER_OPERATIONS
-        : OPERATIONS_NOT_REQUESTED,
-    }
   }
 
   return defineApi(metadataApi, {
@@ -133,6 +73,88 @@ export function metadataHandler(broker: BrokerContext): ApiHandler {
       })),
     }),
   })
+}
+
+function describeCluster(
+  broker: BrokerContext,
+  request: MetadataRequest,
+  { listener }: RequestContext,
+): MetadataResponseInput {
+  return {
+    brokers: broker.metadata.aliveBrokers(listener).map(({ brokerId, endpoint, rack }) => ({
+      nodeId: brokerId,
+      host: endpoint.host,
+      port: endpoint.port,
+      rack: rack ?? null,
+    })),
+    clusterId: broker.clusterId,
+    // Any live broker serves as the controller, since admin calls work on each; this one is alive.
+    controllerId: broker.brokerId,
+    clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
+      ? ALL_CLUSTER_OPERATIONS
+      : OPERATIONS_NOT_REQUESTED,
+  }
+}
+
+/** Each topic as it is when its turn comes, but with the brokers of the beginning, which the response lists. */
+function* describeTopics(
+  { metadata }: BrokerContext,
+  request: MetadataRequest,
+  wanted: Wanted | undefined,
+  { apiVersion, listener }: RequestContext,
+): Generator<TopicResponse> {
+  const brokers = metadata.brokersById()
+  const listenerError =
+    apiVersion >= FIRST_VERSION_WITH_LISTENER_ERROR ? ErrorCode.LISTENER_NOT_FOUND : ErrorCode.LEADER_NOT_AVAILABLE
+  const describe = (name: string | undefined): TopicResponse | undefined => {
+    // A client that hears of a part of the partitions keeps to them for minutes: it writes keys elsewhere, and reads no others.
+    const topic = name === undefined || metadata.isBeingMade(name) ? undefined : metadata.topic(name)
+    return (
+      topic && {
+        errorCode: ErrorCode.NONE,
+        name: topic.name,
+        topicId: topic.topicId,
+        isInternal: isInternalTopic(topic.name),
+        partitions: [...topic.partitions]
+          .sort(([a], [b]) => a - b)
+          .map(([index, entry]) => describePartition(brokers, index, entry, listener, listenerError)),
+        topicAuthorizedOperations: request.includeTopicAuthorizedOperations
+          ? ALL_TOPIC_OPERATIONS
+          : OPERATIONS_NOT_REQUESTED,
+      }
+    )
+  }
+  for (const { name } of wanted === undefined ? metadata.topics() : []) {
+    const topic = describe(name)
+    if (topic !== undefined) yield topic
+  }
+  for (const topicId of wanted?.topicIds ?? []) {
+    yield describe(metadata.topicNameById(topicId)) ?? { errorCode: ErrorCode.UNKNOWN_TOPIC_ID, name: null, topicId }
+  }
+  for (const name of wanted?.names ?? []) {
+    yield (
+      describe(name) ?? {
+        errorCode:
+          topicNameProblem(name) === undefined
+            ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+            : ErrorCode.INVALID_TOPIC_EXCEPTION,
+        name,
+      }
+    )
+  }
+}
+
+async function encodeInTurns(topics: Iterable<TopicResponse>, version: number): Promise<TopicResponse[]> {
+  const encoded: TopicResponse[] = []
+  let count = 0
+  for (const topic of topics) {
+    encoded.push(topic)
+    count += topic.partitions === undefined ? 1 : preEncoded(PARTITION_ELEMENT, version, topic.partitions).length
+    if (count < PARTITIONS_PER_TURN) continue
+    count = 0
+    await new Promise(setImmediate)
+  }
+  return encoded
 }
 
 /**

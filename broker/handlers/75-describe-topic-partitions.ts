@@ -66,7 +66,7 @@ function describe(
         const entry = topic.partitions.get(index)
         if (entry === undefined) return []
         return {
-          ...describePartition(metadata, index, entry, listener),
+          ...describePartition(metadata.brokersById(), index, entry, listener),
           eligibleLeaderReplicas: entry.elr,
           lastKnownElr: [],
         }

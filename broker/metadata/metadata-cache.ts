@@ -301,9 +301,9 @@ export class MetadataCache {
     return this.#brokerImages
   }
 
-  broker(brokerId: number): BrokerImage | undefined {
-    this.#brokerImagesById ??= new Map(this.brokers().map((image) => [image.brokerId, image]))
-    return this.#brokerImagesById.get(brokerId)
+  /** As of now: a change of the brokers makes another map. */
+  brokersById(): ReadonlyMap<number, BrokerImage> {
+    return (this.#brokerImagesById ??= new Map(this.brokers().map((image) => [image.brokerId, image])))
   }
 
   /** Brokers that are alive and reachable at `listener`. */

@@ -1,8 +1,8 @@
 /**
  * Metrics per topic and partition: Kafka's own (by the names of the JMX exporter's usual rules) and kafka_exporter's.
  *
- * A snapshot is taken in one turn of the event loop, so that offsets in different metrics fit together; the text is made
- * from it afterwards. Each series comes from one broker of a cluster, so that sums over brokers are right: that of a
+ * The replicas' numbers are taken in one turn of the event loop, so that offsets in different metrics fit together; the
+ * rest is read while the text is made. Each series comes from one broker of a cluster, so that sums over brokers are right: that of a
  * partition from its leader, that of a partition without one from the first broker that is alive.
  */
 import { NO_LEADER, type PartitionEntry } from '../../crds/types/partition-slice.ts'
@@ -54,18 +54,17 @@ export interface PartitionSources {
   readonly isPerPartition?: boolean
 }
 
-/** The text of all metrics per topic and partition, as of the call. */
+/** The text of all metrics per topic and partition, with the offsets as of the call. */
 export function partitionMetrics(sources: PartitionSources): Iterable<string> {
-  const { isPerPartition = true } = sources
-  const families = [
-    familiesText(TOPIC_FAMILIES, topicRows(sources), labelsOf),
-    isPerPartition
-      ? familiesText(REPLICA_FAMILIES, replicaRows(sources), labelsOf)
-      : familiesText(TOTALS_FAMILIES, totalsRows(sources), labelsOf),
-    familiesText(TOPIC_SIZE_FAMILIES, topicSizeRows(sources), labelsOf),
-    isPerPartition ? familiesText(CLUSTER_FAMILIES, clusterRows(sources), labelsOf) : [],
-  ]
-  return families.values().flatMap((chunks) => chunks)
+  return textOf(sources, sources.isPerPartition === false ? undefined : replicaRows(sources))
+}
+
+function* textOf(sources: PartitionSources, replicas: readonly ReplicaRow[] | undefined): Generator<string, void> {
+  yield* familiesText(TOPIC_FAMILIES, topicRows(sources), labelsOf)
+  if (replicas === undefined) yield* familiesText(TOTALS_FAMILIES, totalsRows(sources), labelsOf)
+  else yield* familiesText(REPLICA_FAMILIES, replicas, labelsOf)
+  yield* familiesText(TOPIC_SIZE_FAMILIES, topicSizeRows(sources), labelsOf)
+  if (replicas !== undefined) yield* familiesText(CLUSTER_FAMILIES, clusterRows(sources), labelsOf)
 }
 
 function topicRows({ replicas }: PartitionSources): TopicRow[] {

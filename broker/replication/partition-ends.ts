@@ -107,7 +107,7 @@ export class PartitionEnds {
   async #ask(leader: number, partitions: Partitions): Promise<void> {
     // Each request may name thousands of partitions, so each is made in a turn of its own.
     await this.#turns(() => undefined)
-    const isAlive = this.#options.metadata.broker(leader)?.isFenced === false
+    const isAlive = this.#options.metadata.brokersById().get(leader)?.isFenced === false
     const topics = [...partitions].map(([name, indexes]) => ({
       name,
       partitions: indexes.map((partitionIndex) => ({ partitionIndex, timestamp: LATEST })),

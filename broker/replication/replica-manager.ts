@@ -5,6 +5,7 @@
  * at a time and level-based: each takes the newest entry, so nothing is missed and nothing is applied twice.
  */
 import { invariant } from '../../common/invariant.ts'
+import { mapInTurns } from '../../common/map-in-turns.ts'
 import type { Clock } from '../../common/clock.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { ReplicaLogEnd } from '../../crds/types/broker.ts'
@@ -104,8 +105,13 @@ export class ReplicaManager {
     const { metadata } = this.#dependencies
     this.#brokerEpoch = brokerEpoch
     this.#unsubscribe = metadata.subscribe((delta) => this.#onMetadata(delta))
-    for (const key of metadata.keys()) this.#dirty.add(key)
-    this.#applyDirty()
+    // The Lease has to be renewed meanwhile.
+    await mapInTurns([...metadata.keys()], (key) => {
+      if (this.#isClosed) return
+      this.#dirty.add(key)
+      this.#applyDirty()
+    })
+    if (this.#isClosed) return
     await this.whenSettled([...metadata.keys()])
     this.#isStarted = true
   }

@@ -43,6 +43,19 @@ describe('requests for many topics', () => {
     }
   })
 
+  for (const version of [0, 7, 13]) {
+    it(`get the same from Metadata v${version} as in a small response`, async () => {
+      const known = names.map((name) => ({ name }))
+      const invalid = Array.from({ length: 5000 }, (_, index) => ({ name: `#${index}` }))
+      const large = await cluster.call(metadataApi, version, { topics: [...invalid, ...known] })
+      assert.equal(large.topics[0]?.errorCode, ErrorCode.INVALID_TOPIC_EXCEPTION)
+      assert.deepEqual(
+        { ...large, topics: large.topics.slice(5000) },
+        await cluster.call(metadataApi, version, { topics: known }),
+      )
+    })
+  }
+
   for (const version of [1, 4]) {
     it(`get the same from DescribeConfigs v${version} as when they ask for each topic alone`, async () => {
       const resources = [

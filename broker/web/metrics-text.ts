@@ -1,5 +1,5 @@
 /**
- * /metrics: everything a scrape gets, in chunks. The numbers of partitions and groups are taken in one turn of the event loop;
+ * /metrics: everything a scrape gets, in chunks. The offsets of replicas and groups are taken in one turn of the event loop;
  * the text is made while it is sent, a little at a time, so that a scrape of 10,000 replicas delays no client.
  */
 import type { Registry } from 'prom-client'

@@ -1,4 +1,4 @@
-import type { MetadataCache } from '../../metadata/metadata-cache.ts'
+import type { BrokerImage } from '../../metadata/metadata-cache.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
 
@@ -15,19 +15,19 @@ export interface PartitionDescription {
 
 /** A broker without an address on `listener` counts as offline. If it is the leader, the error is `missingListenerError`. */
 export function describePartition(
-  metadata: MetadataCache,
+  brokers: ReadonlyMap<number, BrokerImage>,
   partitionIndex: number,
   entry: PartitionEntry,
   listener: string,
   missingListenerError: number = ErrorCode.LEADER_NOT_AVAILABLE,
 ): PartitionDescription {
   const isOffline = (brokerId: number): boolean => {
-    const broker = metadata.broker(brokerId)
+    const broker = brokers.get(brokerId)
     return broker?.isFenced !== false || broker.endpoints[listener] === undefined
   }
   const hasLeader = !isOffline(entry.leader)
   const leaderError =
-    metadata.broker(entry.leader)?.isFenced === false ? missingListenerError : ErrorCode.LEADER_NOT_AVAILABLE
+    brokers.get(entry.leader)?.isFenced === false ? missingListenerError : ErrorCode.LEADER_NOT_AVAILABLE
   return {
     errorCode: hasLeader ? ErrorCode.NONE : leaderError,
     partitionIndex,

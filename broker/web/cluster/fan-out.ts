@@ -22,7 +22,7 @@ export async function runOn<Name extends Operation>(
   parameters: URLSearchParams,
 ): Promise<Result<Name>> {
   if (brokerId === sources.brokerId) return (await OPERATIONS[operation](sources, parameters)) as Result<Name>
-  const peer = brokerId === undefined ? undefined : sources.broker.metadata.broker(brokerId)
+  const peer = brokerId === undefined ? undefined : sources.broker.metadata.brokersById().get(brokerId)
   if (peer === undefined) throw new ApiError(503, 'BROKER_UNAVAILABLE', 'No leader or coordinator is available.')
   const query: Query = { operation, parameters: parameters.toString(), client: sources.access?.client }
   const timeoutMs = DISK_OPERATIONS.includes(operation) ? DISK_TIMEOUT_MS : TIMEOUT_MS
