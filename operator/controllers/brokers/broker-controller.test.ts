@@ -132,6 +132,24 @@ describe('the broker controller', () => {
     await untilAsync(async () => (await world.entry('t-0')).brokerEpochs[0] === epoch)
   })
 
+  for (const restarts of [false, true]) {
+    it(`lists the Topics once for brokers that crashed together${restarts ? ', and again for a later crash' : ''}`, async () => {
+      const unclean = { cleanShutdownEpoch: 99 }
+      const incarnations: string[] = []
+      for (const brokerId of [0, 1, 2, 3]) incarnations.push(await world.registerBroker(brokerId, unclean))
+      let lists = 0
+      world.startControllers({
+        ...wrapped(world.store, (_write, run) => run()),
+        list: async (kind) => {
+          if (kind === 'Topic' && ++lists === 1 && restarts) incarnations[3] = await world.registerBroker(3, unclean)
+          return await world.store.list(kind)
+        },
+      })
+      for (const [brokerId, incarnation] of incarnations.entries()) await world.acknowledgement(brokerId, incarnation)
+      assert.equal(lists, restarts ? 2 : 1)
+    })
+  }
+
   for (const config of [{}, { 'flush.messages': '10000' }]) {
     const what = 'flush.messages' in config ? 'its own config' : 'the default'
     it(`takes a replica that may have lost its tail out of the ISR, though its Topic is gone: flushed by ${what}`, async () => {

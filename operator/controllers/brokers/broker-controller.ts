@@ -5,6 +5,7 @@ import { BROKER_READY, isIsolated } from '../../../crds/rules/broker-health.ts'
 import { brokerObjectName, FENCED_CONDITION, type Broker } from '../../../crds/types/broker.ts'
 import { ConfigError } from '../../../config/config-def.ts'
 import type { LiveConfig } from '../../../config/live-config.ts'
+import type { BrokerConfig } from '../../../config/resolve.ts'
 import {
   FENCED_EPOCH,
   parsePartitionKey,
@@ -59,6 +60,8 @@ const NOT_FENCED = {
 
 export class BrokerController {
   readonly #options: BrokerControllerOptions
+  /** Within one call of `process`: a read of the Topics, and the Brokers as they were before it. */
+  #flushed: { readonly topics: ReadonlySet<string>; readonly brokers: BrokerFacts } | undefined
 
   constructor(options: BrokerControllerOptions) {
     this.#options = options
@@ -67,6 +70,7 @@ export class BrokerController {
   /** Looks at some brokers, by id as text, one after the other. */
   async process(keys: readonly string[]): Promise<ReadonlyMap<string, Outcome>> {
     const outcomes = new Map<string, Outcome>()
+    this.#flushed = undefined
     for (const key of keys) outcomes.set(key, await this.#reconcile(Number(key)))
     return outcomes
   }
@@ -102,7 +106,7 @@ export class BrokerController {
     const brokerEpoch = Math.max(brokers.highestEpoch(), highestEpochIn(slices)) + 1
     const isDataLost = isDirectoryLost(broker, slices)
     const isUnclean = broker.status?.cleanShutdownEpoch !== broker.status?.acknowledged?.brokerEpoch
-    const flushed = isUnclean ? await this.#topicsFlushedAtOnce() : undefined
+    const flushed = isUnclean ? await this.#topicsFlushedAtOnce(broker, brokers) : undefined
     const tails = new Set(broker.status?.lost?.tails)
     const logs = new Set(broker.status?.lost?.logs)
     const incarnationFor = (key: string): Incarnation => ({
@@ -172,21 +176,30 @@ export class BrokerController {
 
   /**
    * Topics whose appends count once they are fsynced. An unclean stop may have lost some of all others, also of those without a
-   * Topic.
+   * Topic. Brokers that have registered together, as after a recovery, share one read.
    */
-  async #topicsFlushedAtOnce(): Promise<ReadonlySet<string>> {
+  async #topicsFlushedAtOnce(broker: Broker, brokers: BrokerFacts): Promise<ReadonlySet<string>> {
     const { store, config } = this.#options
-    const flushed = new Set<string>()
-    for (const [topicName, topic] of topicsByName(await store.list('Topic'))) {
-      try {
-        config.current.validateTopic(topic.spec.config)
-        if (config.current.topic(topic.spec.config).get('flush.messages') === 1) flushed.add(topicName)
-      } catch (error) {
-        if (!(error instanceof ConfigError)) throw error
-        // Brokers run such a topic with what they knew before; nothing is known of its flushing.
-      }
+    const known = this.#flushed
+    if (known !== undefined && isSameIncarnation(broker, known.brokers.get(broker.spec.brokerId))) return known.topics
+    const all = topicsByName(await store.list('Topic'))
+    const topics = new Set<string>()
+    for (const alike of Map.groupBy(all, ([, { spec }]) => JSON.stringify(spec.config)).values()) {
+      if (isFlushedAtOnce(config.current, alike[0]?.[1].spec.config ?? {})) for (const [name] of alike) topics.add(name)
     }
-    return flushed
+    this.#flushed = { topics, brokers }
+    return topics
+  }
+}
+
+function isFlushedAtOnce(config: BrokerConfig, topicConfig: Readonly<Record<string, string>>): boolean {
+  try {
+    config.validateTopic(topicConfig)
+    return config.topic(topicConfig).get('flush.messages') === 1
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error
+    // Brokers run such a topic with what they knew before; nothing is known of its flushing.
+    return false
   }
 }
 
