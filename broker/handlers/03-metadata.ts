@@ -57,7 +57,7 @@ export function metadataHandler(broker: BrokerContext): ApiHandler {
       const cluster = describeCluster(broker, request, context)
       return {
         ...cluster,
-        topics: await encodeInTurns(describeTopics(broker, request, wanted, context), context.apiVersion),
+        topics: await encodeInTurns(describeTopics(broker, request, wanted, context), context),
       }
     })
   }
@@ -144,16 +144,20 @@ function* describeTopics(
   }
 }
 
-async function encodeInTurns(topics: Iterable<TopicResponse>, version: number): Promise<TopicResponse[]> {
+async function encodeInTurns(topics: Iterator<TopicResponse>, context: RequestContext): Promise<TopicResponse[]> {
   const encoded: TopicResponse[] = []
-  let count = 0
-  for (const topic of topics) {
-    encoded.push(topic)
-    count += topic.partitions === undefined ? 1 : preEncoded(PARTITION_ELEMENT, version, topic.partitions).length
-    if (count < PARTITIONS_PER_TURN) continue
-    count = 0
-    await new Promise(setImmediate)
+  /** Returns whether there may be more. */
+  const encodeSome = (): boolean => {
+    for (let count = 0; count < PARTITIONS_PER_TURN;) {
+      const next = topics.next()
+      if (next.done === true) return false
+      const { partitions } = next.value
+      encoded.push(next.value)
+      count += partitions === undefined ? 1 : preEncoded(PARTITION_ELEMENT, context.apiVersion, partitions).length
+    }
+    return true
   }
+  while (context.charged(encodeSome)) await new Promise(setImmediate)
   return encoded
 }
 

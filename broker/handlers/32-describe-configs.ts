@@ -97,20 +97,22 @@ export function describeConfigsHandler(broker: BrokerContext): ApiHandler {
   /** Most topics have the same settings as many others, and so share one encoded list of their configs. */
   const answerInTurns = async (
     request: DescribeConfigsRequest,
-    { apiVersion, signal }: RequestContext,
+    context: RequestContext,
   ): Promise<DescribeConfigsResponseInput | null> => {
-    if (signal.isClosed) return null
+    if (context.signal.isClosed) return null
     const shared = new Map<string, Configs>()
-    const results = await mapInTurns(merged(request.resources), (wanted): Result => {
+    const answerShared = (wanted: Wanted): Result => {
       const { resourceType, resourceName, configurationKeys } = wanted
       const isTopic = resourceType === ConfigResourceType.Topic && broker.metadata.topic(resourceName) !== undefined
       if (!isTopic) return answer(wanted, request)
       const key = JSON.stringify([broker.metadata.topicConfig(resourceName), configurationKeys])
-      const configs = shared.get(key) ?? preEncoded(CONFIG_ELEMENT, apiVersion, answer(wanted, request).configs ?? [])
+      const configs =
+        shared.get(key) ?? preEncoded(CONFIG_ELEMENT, context.apiVersion, answer(wanted, request).configs ?? [])
       shared.set(key, configs)
       return { resourceType, resourceName, errorCode: ErrorCode.NONE, configs }
-    })
-    return { results }
+    }
+    const resources = context.charged(() => merged(request.resources))
+    return { results: await mapInTurns(resources, (wanted) => context.charged(() => answerShared(wanted))) }
   }
 
   return defineApi(describeConfigsApi, {

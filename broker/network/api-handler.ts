@@ -51,6 +51,8 @@ export interface RequestContext<Response = unknown> extends Identity {
    * `trackAppend` before the request is answered.
    */
   holdConnectionFor<T>(work: Promise<T>): Promise<T>
+  /** Runs `work`, which the handler put off, and charges its time to the client's request quota. */
+  charged<T>(work: () => T): T
   /** Keeps what the response refers to until it was sent, or can't be any more. */
   releaseWhenSent(held: readonly Releasable[]): void
 }

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict'
 import { systemClock } from '../../common/clock.ts'
 import { withoutRegions } from '../../common/file-region.ts'
 import { silentLogger } from '../../common/logger.ts'
+import { ManualTime } from '../../common/testing/manual-time.ts'
+import { sleep } from '../../common/timers.ts'
 import { mapReply } from '../handlers/rules/rule.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import { decodeResponse, encodeRequest } from '../protocol/frame.ts'
@@ -81,5 +83,28 @@ describe('a pending response', () => {
     })
     context.respond({})
     assert.deepEqual(errorCodes, [ErrorCode.UNKNOWN_SERVER_ERROR])
+  })
+})
+
+describe('work that a handler puts off', () => {
+  it('is charged to the request quota, but not the wait for it', async () => {
+    const time = new ManualTime()
+    const chargedMs: number[] = []
+    const quotas = { isActive: true, chargeRequest: (_client: unknown, busyMs: number) => (chargedMs.push(busyMs), 0) }
+    const handler = defineApi(heartbeatApi, {
+      handle: async (_request, context) => {
+        await sleep(time, 1000)
+        await context.charged(() => time.freeze(30))
+        return {}
+      },
+      errorResponse: (_request, errorCode) => ({ errorCode }),
+    })
+    const frame = Buffer.concat(encodeRequest(heartbeatApi.request, 4, 1, null, {})).subarray(4)
+    const processor = new RequestProcessor([handler], new RequestMetrics(), time, silentLogger, quotas as never)
+    await new Promise((resolve) => {
+      processor.process(frame, new TestConnection(), 'L', resolve)
+      void time.advance(1000)
+    })
+    assert.deepEqual(chargedMs, [30])
   })
 })

@@ -75,6 +75,8 @@ export class ClientRequest implements RequestContext, PendingResponse<unknown> {
   #startMs = 0
   /** How long the handler ran before it first let go of the request; undefined until then. */
   #busyMs: number | undefined
+  /** What it ran later, in {@link charged}. */
+  #laterMs = 0
   #held = NOTHING_HELD
   #rewrite: ((response: unknown) => unknown) | undefined
   #outcome: 'none' | 'response' | 'error' = 'none'
@@ -157,6 +159,14 @@ export class ClientRequest implements RequestContext, PendingResponse<unknown> {
 
   holdConnectionFor<T>(work: Promise<T>): Promise<T> {
     return this.#connection.holdFor?.(work) ?? work
+  }
+
+  charged<T>(work: () => T): T {
+    const { clock } = this.#api
+    const startMs = clock.monotonicMs()
+    const result = work()
+    this.#laterMs += clock.monotonicMs() - startMs
+    return result
   }
 
   releaseWhenSent(held: readonly Releasable[]): void {
@@ -251,7 +261,8 @@ export class ClientRequest implements RequestContext, PendingResponse<unknown> {
     if (handler.apiKey === ApiKey.Produce)
       throttleTimeMs = Math.max(throttleTimeMs, quotas.chargeProduce(this, this.#frameBytes))
     // A producer that takes no answers can't be told to wait for the time of its requests.
-    if (!isUnanswered) throttleTimeMs = Math.max(throttleTimeMs, quotas.chargeRequest(this, this.#busyMs ?? 0))
+    if (!isUnanswered)
+      throttleTimeMs = Math.max(throttleTimeMs, quotas.chargeRequest(this, (this.#busyMs ?? 0) + this.#laterMs))
     if (throttleTimeMs === 0) return response
     this.#connection.throttle(throttleTimeMs)
     const field = handler.responseSchema.fields['throttleTimeMs']
