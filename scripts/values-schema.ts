@@ -4,6 +4,7 @@
  */
 
 import { CLUSTER_NAME } from '../crds/schemas/definitions.ts'
+import { API_SERVER } from '../operator/resources/installation.ts'
 
 /** JSON Schema, or Kubernetes' dialect of it. */
 export interface JsonSchema {
@@ -44,6 +45,7 @@ export function valuesSchema(clusterSpec: JsonSchema): JsonSchema {
       imagePullSecrets: { type: 'array', items: fields({ name: text }) },
       watchNamespaces: { type: 'array', items: name, uniqueItems: true },
       userIds: { enum: ['auto', 'fixed', 'platform'] },
+      apiServer: { type: 'string', pattern: `^$|${API_SERVER.source}` },
       aggregatedRoles: fields({ enabled: truth }),
       operator: fields({
         replicas: count,

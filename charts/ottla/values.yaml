@@ -20,6 +20,10 @@ watchNamespaces: []
 # auto: platform on OpenShift, fixed elsewhere.
 userIds: auto
 
+# HOST:PORT of the control plane, which must be in the API server's certificate. The operator and all brokers then bypass the
+# kubernetes Service, which can return up to a minute after an outage. A change restarts the brokers.
+apiServer: ''
+
 # Lets the built-in role view read Ottla's resources, and edit and admin write Topics, Users, ClientQuotas, GroupConfigs,
 # ConnectClusters, Connectors and Mirrors.
 aggregatedRoles:

@@ -23,6 +23,19 @@ describe('ottla operator', () => {
     assert.equal(leaseName({}), 'ottla-operator')
   })
 
+  it("takes the API server's address for brokers, and refuses what is none", () => {
+    const parsed = (text: string): unknown =>
+      parseOperatorOptions([], { OTTLA_IMAGE: 'ottla:1', OTTLA_BROKER_API_SERVER: text })?.apiServer
+    assert.deepEqual(['', 'api.example:443', '[2001:db8::1]:6443'].map(parsed), [
+      undefined,
+      { host: 'api.example', port: 443 },
+      { host: '2001:db8::1', port: 6443 },
+    ])
+    for (const text of ['api.example', 'https://api.example:443', 'a:0', 'a:65536', '2001:db8::1:443']) {
+      assert.throws(() => parsed(text), /takes HOST:PORT/, text)
+    }
+  })
+
   it('answers probes at an IPv6 address, as pods may have no other', async function () {
     const hasIpv6 = Object.values(networkInterfaces()).some((each) => each?.some(({ address }) => address === '::1'))
     if (!hasIpv6) this.skip()

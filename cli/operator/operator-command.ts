@@ -8,6 +8,7 @@ import { systemRandom } from '../../common/random.ts'
 import type { Timers } from '../../common/timers.ts'
 import { TimingWheel } from '../../common/timing-wheel.ts'
 import type { ApiClient } from '../../store/kubernetes/api-client.ts'
+import type { Endpoint } from '../../crds/types/broker.ts'
 import type { Cluster } from '../../crds/types/cluster.ts'
 import { LibraryTransport } from '../../store/kubernetes/library-transport.ts'
 import { createKubernetesStore } from '../../store/kubernetes/kubernetes-store.ts'
@@ -17,6 +18,7 @@ import { Events } from '../../operator/kubernetes/events.ts'
 import { LeaderElection } from '../../operator/kubernetes/leader-election.ts'
 import { OperatorMetrics } from '../../operator/kubernetes/metrics.ts'
 import { Operator } from '../../operator/kubernetes/operator.ts'
+import { API_SERVER } from '../../operator/resources/installation.ts'
 import { anyAddress } from '../shared/any-address.ts'
 import { loadKubeconfig, parseWriteTimeoutMs } from '../shared/api-access.ts'
 import { UsageError } from '../shared/errors.ts'
@@ -35,6 +37,7 @@ Environment:
   OTTLA_IMAGE             broker image for Clusters that name none
   OTTLA_PULL_SECRETS      comma-separated image pull secrets for Clusters that name none
   OTTLA_USER_IDS          fixed (default): brokers run as 65532; platform: their pods name no ids, as OpenShift requires
+  OTTLA_BROKER_API_SERVER HOST:PORT at which brokers reach the Kubernetes API; default: its Service
   OTTLA_WATCH_NAMESPACES  comma-separated namespaces to watch; default: all
   POD_NAME, POD_NAMESPACE this replica's identity, and the namespace of the leader election Lease
   OTTLA_LEASE             the name of that Lease (default ottla-operator); each installation in a namespace has its own
@@ -50,6 +53,7 @@ export interface OperatorCommandOptions {
   readonly image: string
   readonly pullSecrets: readonly string[]
   readonly userIds: 'fixed' | 'platform'
+  readonly apiServer: Endpoint | undefined
   /** Undefined: all. */
   readonly namespaces: readonly string[] | undefined
   readonly podName: string
@@ -92,11 +96,21 @@ export function parseOperatorOptions(
     image,
     pullSecrets: splitNames(environment['OTTLA_PULL_SECRETS'] ?? ''),
     userIds,
+    apiServer: parseApiServer(environment['OTTLA_BROKER_API_SERVER'] ?? ''),
     namespaces: namespaces.length === 0 ? undefined : namespaces,
     podName: POD_NAME ?? hostname(),
     podNamespace: POD_NAMESPACE,
     leaseName: OTTLA_LEASE ?? DEFAULT_LEASE_NAME,
   }
+}
+
+function parseApiServer(text: string): Endpoint | undefined {
+  if (text === '') return undefined
+  const [, name, host = name, port] = API_SERVER.exec(text) ?? []
+  if (host === undefined || Number(port) > 65_535) {
+    throw new UsageError(`OTTLA_BROKER_API_SERVER takes HOST:PORT, not '${text}'`)
+  }
+  return { host, port: Number(port) }
 }
 
 function splitNames(list: string): string[] {
@@ -176,7 +190,12 @@ function followAndLead(
       events: new Events({ ...shared, instance: options.podName }),
       observer: metrics,
       defaultImage: options.image,
-      installation: { namespace: options.podNamespace, userIds: options.userIds, pullSecrets: options.pullSecrets },
+      installation: {
+        namespace: options.podNamespace,
+        userIds: options.userIds,
+        pullSecrets: options.pullSecrets,
+        apiServer: options.apiServer,
+      },
       namespaces: options.namespaces,
     })
     operator.start()

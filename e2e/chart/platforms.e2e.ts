@@ -52,6 +52,7 @@ describe('the chart on different platforms', () => {
   it('renders the same without the values that --reuse-values of an older release lacks', async () => {
     const added = [
       'userIds',
+      'apiServer',
       'aggregatedRoles',
       'operator.podSecurityContext',
       'apiPriority.clusters',
@@ -119,6 +120,21 @@ describe('the chart on different platforms', () => {
   it("passes the pull secrets on to the operator's brokers", async () => {
     const deployment = await renderOne('Deployment', 'imagePullSecrets=[{"name":"a"},{"name":"b"}]')
     assert.ok(JSON.stringify(deployment).includes('{"name":"OTTLA_PULL_SECRETS","value":"a,b,"}'))
+  })
+
+  it("gives the operator and its brokers the control plane's own address", async () => {
+    for (const [value, host] of [
+      ['api.example:6443', 'api.example'],
+      ['[2001:db8::1]:6443', '2001:db8::1'],
+    ]) {
+      const [pod] = podsOf(await render(`apiServer="${value}"`))
+      assert.partialDeepStrictEqual(pod?.containers[0]?.env, [
+        { name: 'OTTLA_BROKER_API_SERVER', value },
+        { name: 'KUBERNETES_SERVICE_HOST', value: host },
+        { name: 'KUBERNETES_SERVICE_PORT', value: '6443' },
+      ])
+    }
+    await assert.rejects(render('apiServer="https://api.example"'), /apiServer/)
   })
 
   it('gives API priority to all-namespace requests and to the Leases of listed Clusters', async () => {

@@ -1,12 +1,14 @@
 /**
  * A node loses its power while the API server is stopped, and while it flaps (replication rules R38 and R39), under a steady load
  * whose every record is verified. Prints when each step of the failover happened. Needs the cluster of this machine.
+ *
+ * With OTTLA_E2E_API_SERVER=1, the chart's `apiServer` is set first, so that the times can be compared.
  */
 import assert from 'node:assert/strict'
 import { isFenced, type Broker } from '../../crds/types/broker.ts'
-import { sleep } from '../../common/testing/wait.ts'
-import { Drill, LOAD_NODE } from './lib/drill.ts'
-import type { Objects, Pod } from './lib/objects.ts'
+import { sleep, waitFor } from '../../common/testing/wait.ts'
+import { Drill, LOAD_NODE, untilWhole } from './lib/drill.ts'
+import { isReady, POLL_MS, type Objects, type Pod } from './lib/objects.ts'
 import {
   fencings,
   leaderOf,
@@ -17,8 +19,10 @@ import {
   untilRestarted,
   type Victim,
 } from './lib/victims.ts'
-import { sharedWorld, type World } from './lib/world.ts'
+import { sharedWorld, upgradeValues, type World } from './lib/world.ts'
 
+const HAS_API_SERVER = process.env['OTTLA_E2E_API_SERVER'] === '1'
+const ROLL_TIMEOUT_MS = 300_000
 const OUTAGE_MS = 40_000
 const FLAP_DOWN_MS = 3000
 const FLAP_UP_MS = 7000
@@ -54,9 +58,11 @@ describe('a node loses its power while the API is unhealthy', () => {
   before(async function () {
     world = await sharedWorld()
     if (!world.kubernetes.isOwn) this.skip()
+    if (HAS_API_SERVER) await setApiServer(world, await controlPlaneAddress(world))
     drill = await Drill.begin(world, 'api-outage')
   })
   after(() => (drill as Drill | undefined)?.end())
+  after(() => (HAS_API_SERVER ? setApiServer(world, '') : undefined))
 
   /** `trouble` cuts the victim's power. Afterwards the node comes back, and no other broker may have been fenced. */
   const incident = async (name: string, victim: Victim, trouble: () => Promise<void>): Promise<void> => {
@@ -117,7 +123,7 @@ describe('a node loses its power while the API is unhealthy', () => {
   it('fails over while the API flaps, also if the leading operator is on that node', async () => {
     const { kubernetes } = world
     const operatorNode = await operatorNodeBesides(world, LOAD_NODE)
-    await world.system.kubectl(['rollout', 'status', `deployment/${world.objects.namespace}-operator`])
+    await untilOperatorsReady(world)
     const victim = await leaderOf(world, drill.topic, (node) => node === operatorNode)
     await incident('power cut of a node with the leading operator, while the API flaps', victim, () =>
       whileApiFlaps(world, async () => {
@@ -138,6 +144,29 @@ describe('a node loses its power while the API is unhealthy', () => {
     )
   })
 })
+
+async function controlPlaneAddress({ objects }: World): Promise<string> {
+  return new URL(await objects.kubectl(['config', 'view', '--minify', '-o', 'jsonpath={.clusters[0].cluster.server}']))
+    .host
+}
+
+/** Resolves once the operator and all brokers run with it. */
+async function setApiServer(world: World, apiServer: string): Promise<void> {
+  await upgradeValues(world, { apiServer })
+  await untilOperatorsReady(world)
+  const isUpdated = (pod: Pod): boolean =>
+    isReady(pod) && JSON.stringify(pod.spec).includes('KUBERNETES_SERVICE_HOST') === (apiServer !== '')
+  const probe = async (): Promise<true | undefined> => {
+    const pods = await world.objects.list<Pod>('pod', 'app.kubernetes.io/component=broker')
+    return pods.filter(isUpdated).length === 3 ? true : undefined
+  }
+  await waitFor('the brokers to restart', ROLL_TIMEOUT_MS, probe, POLL_MS)
+  await untilWhole(world)
+}
+
+async function untilOperatorsReady({ system, objects }: World): Promise<void> {
+  await system.kubectl(['rollout', 'status', `deployment/${objects.namespace}-operator`])
+}
 
 /** Drops all packets between the nodes and the API server for 3 s in every 10, until `run` has ended. */
 async function whileApiFlaps({ kubernetes }: World, run: () => Promise<void>): Promise<void> {

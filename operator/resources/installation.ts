@@ -1,5 +1,6 @@
 import type { V1ServiceAccount } from '@kubernetes/client-node'
-import type { Cluster, ClusterNetworkPolicy, PodTemplate } from '../../crds/types/cluster.ts'
+import type { Endpoint } from '../../crds/types/broker.ts'
+import type { Cluster, ClusterNetworkPolicy, ClusterSpec, PodTemplate } from '../../crds/types/cluster.ts'
 import type { NetworkPeer } from '../../crds/types/network-peer.ts'
 import type { Json } from './kubernetes-object.ts'
 
@@ -11,6 +12,15 @@ export interface Installation {
   readonly userIds: 'fixed' | 'platform'
   /** Names of the Secrets by which the operator's image is pulled. */
   readonly pullSecrets?: readonly string[]
+  /** Where brokers reach the Kubernetes API. Default: its Service. */
+  readonly apiServer?: Endpoint | undefined
+}
+
+/** `HOST:PORT`, with an IPv6 address in brackets. */
+export const API_SERVER = /^(?:([A-Za-z0-9.-]+)|\[([0-9A-Fa-f:.]+)\]):([1-9][0-9]{0,4})$/
+
+export interface InstalledSpec extends ClusterSpec {
+  readonly apiServer?: Endpoint
 }
 
 export interface InstalledNetworkPolicy extends ClusterNetworkPolicy {
@@ -19,10 +29,11 @@ export interface InstalledNetworkPolicy extends ClusterNetworkPolicy {
 
 /** The Cluster with what the installation adds to its spec. Pure. */
 export function withInstallation(cluster: Cluster, installation: Installation | undefined): Cluster {
-  const { namespace, userIds } = installation ?? {}
+  const { namespace, userIds, apiServer } = installation ?? {}
   const { template, networkPolicy } = cluster.spec
-  const spec = {
+  const spec: InstalledSpec = {
     ...cluster.spec,
+    ...(apiServer !== undefined && { apiServer }),
     ...(userIds === 'platform' && { template: withoutDefaultIds(template) }),
     ...(namespace !== undefined && { networkPolicy: withOperatorPeer(namespace, networkPolicy) }),
   }

@@ -51,6 +51,16 @@ describe('the objects of a cluster on different platforms', () => {
     ])
   })
 
+  it("reach the API server at the installation's address, if it has one", () => {
+    const apiServer = { host: 'api.example', port: 6443 }
+    const cluster = withInstallation(testCluster(), { namespace: 'system', userIds: 'fixed', apiServer })
+    assert.partialDeepStrictEqual(podTemplate(cluster, 'ottla:1').spec.containers[0]?.env, [
+      { name: 'KUBERNETES_SERVICE_HOST', value: 'api.example' },
+      { name: 'KUBERNETES_SERVICE_PORT', value: '6443' },
+    ])
+    assert.doesNotMatch(JSON.stringify(podTemplate(installed({}), 'ottla:1')), /KUBERNETES_SERVICE/)
+  })
+
   it('admit the listed peers of each port, with brokers and the operator on the Kafka port', () => {
     const peersByPort = (spec: Partial<ClusterSpec>) =>
       new Map(networkPolicy(installed(spec)).spec?.ingress?.map(({ ports, from }) => [ports?.[0]?.port, from]))

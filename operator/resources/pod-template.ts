@@ -3,6 +3,7 @@ import type { Cluster } from '../../crds/types/cluster.ts'
 import { withPruneProtection } from './argo-cd.ts'
 import { CONFIG_FILE, startConfigHash } from './config-map.ts'
 import { hashOf } from './hash.ts'
+import type { InstalledSpec } from './installation.ts'
 import type { Json } from './kubernetes-object.ts'
 import { isNamedList, merged } from './merge.ts'
 import { mirrorMounts, mirrorVolumes } from './mirror-access.ts'
@@ -141,6 +142,7 @@ function container(cluster: Cluster, image: string): Json<V1Container> {
       { name: 'POD_UID', valueFrom: { fieldRef: { fieldPath: 'metadata.uid' } } },
       { name: 'OTTLA_NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } },
       ...(clusterDomain === undefined ? [] : [{ name: 'OTTLA_CLUSTER_DOMAIN', value: clusterDomain }]),
+      ...apiServerEnv(cluster.spec),
       ...heapOption(resources?.limits?.['memory']),
       ...tieringEnv(cluster),
       ...schemaRegistryEnv(cluster),
@@ -170,6 +172,15 @@ function container(cluster: Cluster, image: string): Json<V1Container> {
       ...schemaRegistryMounts(cluster),
     ],
   }
+}
+
+/** These override what the kubelet sets. */
+function apiServerEnv({ apiServer }: InstalledSpec): { name: string; value: string }[] {
+  if (apiServer === undefined) return []
+  return [
+    { name: 'KUBERNETES_SERVICE_HOST', value: apiServer.host },
+    { name: 'KUBERNETES_SERVICE_PORT', value: String(apiServer.port) },
+  ]
 }
 
 function heapOption(memoryLimit: number | string | undefined): { name: string; value: string }[] {

@@ -78,6 +78,11 @@ spec:
             {{- with .Values.operator.apiWriteTimeoutMs }}
             - { name: OTTLA_API_WRITE_TIMEOUT_MS, value: {{ . | int | quote }} }
             {{- end }}
+            {{- with .Values.apiServer }}
+            - { name: OTTLA_BROKER_API_SERVER, value: {{ . | quote }} }
+            - { name: KUBERNETES_SERVICE_HOST, value: {{ regexReplaceAll ":[0-9]+$" . "" | trimAll "[]" | quote }} }
+            - { name: KUBERNETES_SERVICE_PORT, value: {{ regexFind "[0-9]+$" . | quote }} }
+            {{- end }}
             # Long lists are garbage soon: little room for it keeps the process small.
             - { name: NODE_OPTIONS, value: --max-semi-space-size=2 }
           ports:
