@@ -56,6 +56,11 @@ class World {
     return verdicts
   }
 
+  ageOf(brokerId: number): number {
+    const broker = { brokerId, incarnation: `i${brokerId}`, isFenced: this.fenced.has(brokerId), lease: undefined }
+    return this.#judge.stateOf(broker, this.nowMs).age
+  }
+
   #reportOf(brokerId: number): HealthReport | undefined {
     const { reaches } = this
     if (reaches === undefined) return undefined
@@ -304,6 +309,17 @@ describe('lease judge, with the reports of peers', () => {
     assert.deepEqual(runSlowly(), ['2 LeaseExpired'])
     world.dead.clear()
     assert.deepEqual(runSlowly(), ['2 LeaseRenewed'])
+  })
+
+  it('ends the grace period of one that it found dead, so that its status can say why', () => {
+    const world = reporting(3)
+    outage(world)
+    world.dead.add(2)
+    world.run(5)
+    outage(world)
+    world.run(1)
+    assert.ok(world.ageOf(2) > 2)
+    assert.ok(world.ageOf(1) < 0)
   })
 
   it('leaves a broker its whole lease while reads succeed', () => {
