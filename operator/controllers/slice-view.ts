@@ -93,8 +93,9 @@ export class SliceView {
     if (this.#keyed !== undefined) return this.#keyed
     const found: KeyedEntry[] = []
     for (const topicName of this.#topics.keys()) {
-      this.topic(topicName).forEach(({ key, partition, entry }, index, all) => {
-        if (all[index - 1]?.partition !== partition && all[index + 1]?.partition !== partition) found.push([key, entry])
+      this.topic(topicName).forEach(({ key, partition, entry, slice }, index, all) => {
+        if (all[index - 1]?.partition !== partition && all[index + 1]?.partition !== partition)
+          found.push([key, entry, slice])
       })
     }
     return (this.#keyed = found)

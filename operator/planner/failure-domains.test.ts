@@ -5,7 +5,8 @@ import type { PartitionEntry } from '../../crds/types/partition-slice.ts'
 import { findCollocation, planRepair } from './collocation.ts'
 import { planDrain } from './drain.ts'
 import { planFill } from './fill.ts'
-import { loadOf, placePartitions, resizeReplicas, type KeyedEntry, type PlacementBroker } from './placement.ts'
+import { loadOf, resizeReplicas, type KeyedEntry, type PlacementBroker } from './placement.ts'
+import { Placer } from './placer.ts'
 import { complete } from './reassignment.ts'
 
 type Brokers = readonly PlacementBroker[]
@@ -36,9 +37,9 @@ function entriesOf(assignments: readonly Replicas[]): KeyedEntry[] {
 }
 
 function place(brokers: Brokers, partitions: number, replicas: number): Replicas[] {
-  const placement = placePartitions(brokers, loadOf([]), { missing: range(partitions), placed: [], replicas })
+  const placement = new Placer(brokers).place({ missing: range(partitions), placed: [], replicas })
   assert.ok(placement.isPlaced)
-  return [...placement.replicas.values()]
+  return [...placement.places.values()].map((each) => each.replicas)
 }
 
 const factsOf = (brokers: Brokers) => ({ brokers, canLead: () => true, epoch: () => 1, mayMove: () => true })

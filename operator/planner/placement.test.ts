@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { randomInt, SeededRandom } from '../../common/random.ts'
-import { loadOf, placePartitions, resizeReplicas, type Placement, type PlacementBroker } from './placement.ts'
+import { loadOf, resizeReplicas, type PlacementBroker } from './placement.ts'
+import { Placer, type Placement } from './placer.ts'
 
 function brokers(...racks: readonly (string | undefined)[]): PlacementBroker[] {
   return racks.map((rack, brokerId) => ({ brokerId, rack, isUsable: true, isLive: true }))
@@ -8,7 +9,7 @@ function brokers(...racks: readonly (string | undefined)[]): PlacementBroker[] {
 
 function placed(placement: Placement): Map<number, readonly number[]> {
   assert.ok(placement.isPlaced, JSON.stringify(placement))
-  return new Map(placement.replicas)
+  return new Map([...placement.places].map(([partition, { replicas }]) => [partition, replicas]))
 }
 
 const range = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
@@ -16,7 +17,7 @@ const range = (count: number): number[] => Array.from({ length: count }, (_, ind
 describe('placement', () => {
   it('spreads leaders and replicas evenly, each partition on distinct brokers', () => {
     const plan = placed(
-      placePartitions(brokers(undefined, undefined, undefined, undefined), loadOf([]), {
+      new Placer(brokers(undefined, undefined, undefined, undefined)).place({
         missing: range(40),
         placed: [],
         replicas: 3,
@@ -30,7 +31,7 @@ describe('placement', () => {
 
   it('puts the replicas of a partition on different racks', () => {
     const racks = ['a', 'a', 'b', 'b', 'c', 'c']
-    const plan = placed(placePartitions(brokers(...racks), loadOf([]), { missing: range(30), placed: [], replicas: 3 }))
+    const plan = placed(new Placer(brokers(...racks)).place({ missing: range(30), placed: [], replicas: 3 }))
     for (const replicas of plan.values()) assert.equal(new Set(replicas.map((id) => racks[id])).size, 3)
   })
 
@@ -42,9 +43,9 @@ describe('placement', () => {
       [6, 3],
     ] as const) {
       const all = brokers(...range(brokerCount).map(() => undefined))
-      const ofOneTopic = placed(placePartitions(all, loadOf([]), { missing: range(60), placed: [], replicas }))
-      const load = loadOf([])
-      const ofMany = range(60).map(() => placed(placePartitions(all, load, { missing: [0], placed: [], replicas })))
+      const ofOneTopic = placed(new Placer(all).place({ missing: range(60), placed: [], replicas }))
+      const placer = new Placer(all)
+      const ofMany = range(60).map(() => placed(placer.place({ missing: [0], placed: [], replicas })))
       for (const plan of [[...ofOneTopic.values()], ofMany.flatMap((topic) => [...topic.values()])]) {
         for (const dead of range(brokerCount)) {
           const leaders = loadOf(plan.map((ids) => ids.filter((id) => id !== dead))).leaders
@@ -57,7 +58,7 @@ describe('placement', () => {
 
   it('honours explicit assignments and plans the others around them', () => {
     const plan = placed(
-      placePartitions(brokers(undefined, undefined), loadOf([]), {
+      new Placer(brokers(undefined, undefined)).place({
         missing: [0, 1],
         placed: [],
         replicas: 1,
@@ -76,12 +77,11 @@ describe('placement', () => {
   it('uses no broker that takes no replicas, and says when there are too few', () => {
     const some = brokers(undefined, undefined).map((broker) => ({ ...broker, isUsable: broker.brokerId === 1 }))
     const request = { missing: [0, 1], placed: [], replicas: 1 }
-    assert.deepEqual([...placed(placePartitions(some, loadOf([]), request)).values()], [[1], [1]])
+    assert.deepEqual([...placed(new Placer(some).place(request)).values()], [[1], [1]])
     const reason = (placement: Placement): string => (placement.isPlaced ? 'placed' : placement.reason)
-    assert.equal(reason(placePartitions(some, loadOf([]), { ...request, replicas: 2 })), 'InvalidReplicationFactor')
-    assert.equal(reason(placePartitions([], loadOf([]), request)), 'NoBrokers')
-    const explicit = (assignments: number[][]): string =>
-      reason(placePartitions(some, loadOf([]), { ...request, assignments }))
+    assert.equal(reason(new Placer(some).place({ ...request, replicas: 2 })), 'InvalidReplicationFactor')
+    assert.equal(reason(new Placer([]).place(request)), 'NoBrokers')
+    const explicit = (assignments: number[][]): string => reason(new Placer(some).place({ ...request, assignments }))
     assert.equal(explicit([[7], [0]]), 'InvalidAssignment')
     assert.equal(explicit([[0, 0], [0]]), 'InvalidAssignment')
     assert.equal(explicit([[], [0]]), 'placed')
@@ -90,17 +90,15 @@ describe('placement', () => {
 
   it('gives replicas to brokers that are down only where there are not enough others', () => {
     const some = brokers(undefined, undefined, undefined).map((each) => ({ ...each, isLive: each.brokerId !== 0 }))
-    const two = placePartitions(some, loadOf([]), { missing: [0, 1, 2], placed: [], replicas: 2 })
-    assert.ok(two.isPlaced)
-    for (const replicas of two.replicas.values()) assert.deepEqual([...replicas].sort(), [1, 2])
-    const three = placePartitions(some, loadOf([]), { missing: [0, 1, 2], placed: [], replicas: 3 })
-    assert.ok(three.isPlaced)
-    for (const replicas of three.replicas.values()) assert.equal(replicas[2], 0, 'and never as leader')
-    const none = placePartitions(
-      some.map((each) => ({ ...each, isLive: false })),
-      loadOf([]),
-      { missing: [0], placed: [], replicas: 1 },
-    )
+    const two = new Placer(some).place({ missing: [0, 1, 2], placed: [], replicas: 2 })
+    for (const replicas of placed(two).values()) assert.deepEqual([...replicas].sort(), [1, 2])
+    const three = new Placer(some).place({ missing: [0, 1, 2], placed: [], replicas: 3 })
+    for (const replicas of placed(three).values()) assert.equal(replicas[2], 0, 'and never as leader')
+    const none = new Placer(some.map((each) => ({ ...each, isLive: false }))).place({
+      missing: [0],
+      placed: [],
+      replicas: 1,
+    })
     assert.ok(!none.isPlaced && none.reason === 'NoBrokers')
   })
 
@@ -114,25 +112,25 @@ describe('placement', () => {
     for (let seed = 0; seed < 50; seed++) {
       const random = new SeededRandom(seed)
       const all = brokers(...range(randomInt(random, 1, 8)).map(() => (random.next() < 0.5 ? 'a' : 'b')))
-      const load = loadOf([])
-      const twin = loadOf([])
+      const placer = new Placer(all)
+      const twin = new Placer(all.toReversed())
       for (let topic = 0; topic < 10; topic++) {
         const request = {
           missing: range(randomInt(random, 1, 20)),
           placed: [],
           replicas: randomInt(random, 1, all.length),
         }
-        const plan = placed(placePartitions(all, load, request))
-        assert.deepEqual(placed(placePartitions([...all].reverse(), twin, request)), plan)
+        const plan = placed(placer.place(request))
+        assert.deepEqual(placed(twin.place(request)), plan)
         const leaders = loadOf(plan.values()).leaders
         const counts = all.map(({ brokerId }) => leaders.get(brokerId) ?? 0)
         assert.ok(Math.max(...counts) - Math.min(...counts) <= 1, `seed ${seed}`)
         for (const replicas of plan.values()) assert.equal(new Set(replicas).size, request.replicas)
         // Planned is planned: nothing is missing any more.
-        const again = placePartitions(all, load, { ...request, missing: [], placed: [...plan.values()] })
+        const again = placer.place({ ...request, missing: [], placed: [...plan.values()] })
         assert.equal(placed(again).size, 0)
       }
-      const leaders = all.map(({ brokerId }) => load.leaders.get(brokerId) ?? 0)
+      const leaders = all.map(({ brokerId }) => placer.load.leaders.get(brokerId) ?? 0)
       assert.ok(Math.max(...leaders) - Math.min(...leaders) <= 1, `leaders of the cluster, seed ${seed}`)
     }
   })

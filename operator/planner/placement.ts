@@ -1,12 +1,5 @@
-/**
- * Where new partitions go. Pure and deterministic: the same input gives the same plan. Only partitions that have no
- * replicas yet are placed, so that planning a plan changes nothing.
- *
- * Leaders (the first replica of each partition) and replicas are spread evenly, first over the topic's own partitions,
- * then over the whole cluster, and the replicas of a partition over as many racks, and then nodes, as there are. The second
- * replica leads when the first is gone: those are spread as well, so that no single broker gets all that another one led.
- */
-import { parsePartitionKey, type PartitionEntry } from '../../crds/types/partition-slice.ts'
+/** What the planners that choose brokers share: the brokers, their load, and the choice of a partition's followers. Pure. */
+import { NO_LEADER, parsePartitionKey, type PartitionEntry } from '../../crds/types/partition-slice.ts'
 import { FailureDomains, type LocatedBroker } from './failure-domains.ts'
 
 export interface PlacementBroker extends LocatedBroker {
@@ -20,65 +13,13 @@ export interface PlacementBroker extends LocatedBroker {
 export interface PlacementLoad {
   readonly leaders: Map<number, number>
   readonly replicas: Map<number, number>
-  /** By first and second replica, as {@link successionOf} has them. */
-  readonly successions: Map<string, number>
+  /** By first replica, then by second. */
+  readonly successions: Map<number, Map<number, number>>
 }
 
-export interface PlacementRequest {
-  /** The indexes that have no replicas yet. */
-  readonly missing: readonly number[]
-  /** The replicas of the topic's other partitions. */
-  readonly placed: readonly (readonly number[])[]
-  readonly replicas: number
-  /** Explicit replicas by partition index; none: to be planned. */
-  readonly assignments?: readonly (readonly number[])[]
-}
-
-export type Placement =
-  | { readonly isPlaced: true; readonly replicas: ReadonlyMap<number, readonly number[]> }
-  | {
-      readonly isPlaced: false
-      readonly reason: 'NoBrokers' | 'InvalidReplicationFactor' | 'InvalidAssignment'
-      readonly message: string
-    }
-
-type NotPlaced = Placement & { readonly isPlaced: false }
-
-/** Plans replicas for each missing partition, or says why it can't; `load` changes only with a plan. */
-export function placePartitions(
-  brokers: readonly PlacementBroker[],
-  load: PlacementLoad,
-  request: PlacementRequest,
-): Placement {
-  const explicit = new Map<number, readonly number[]>()
-  for (const partition of request.missing) {
-    const replicas = request.assignments?.[partition] ?? []
-    if (replicas.length === 0) continue
-    const problem = assignmentProblem(brokers, replicas)
-    if (problem !== undefined) {
-      return { isPlaced: false, reason: 'InvalidAssignment', message: `partition ${partition}: ${problem}` }
-    }
-    explicit.set(partition, replicas)
-  }
-  const usable = brokers.filter((broker) => broker.isUsable).sort((a, b) => a.brokerId - b.brokerId)
-  if (explicit.size < request.missing.length) {
-    if (!usable.some((broker) => broker.isLive)) {
-      return {
-        isPlaced: false,
-        reason: 'NoBrokers',
-        message: 'no broker accepts new replicas: all are down or draining',
-      }
-    }
-    if (request.replicas > usable.length) return tooFewBrokers(request.replicas, usable.length)
-  }
-  const topic = loadOf(request.placed)
-  const replicas = new Map<number, readonly number[]>()
-  for (const partition of [...request.missing].sort((a, b) => a - b)) {
-    const chosen = explicit.get(partition) ?? choose(usable, request.replicas, topic, load)
-    replicas.set(partition, chosen)
-    for (const counts of [topic, load]) addLoad(counts, chosen)
-  }
-  return { isPlaced: true, replicas }
+export interface PlacementProblem {
+  readonly reason: 'NoBrokers' | 'InvalidReplicationFactor' | 'InvalidAssignment'
+  readonly message: string
 }
 
 /**
@@ -92,10 +33,10 @@ export function resizeReplicas(
   { replicas, isr }: { readonly replicas: readonly number[]; readonly isr: readonly number[] },
   wanted: number,
 ): readonly number[] | undefined {
+  const domains = new FailureDomains(brokers)
   if (wanted < replicas.length) {
     const isUsable = (id: number): boolean => brokers.some((broker) => broker.brokerId === id && broker.isUsable)
     const worth = (id: number): number => 2 * Number(isr.includes(id)) + Number(isUsable(id))
-    const domains = new FailureDomains(brokers)
     let kept = replicas
     while (kept.length > wanted) {
       const dropped = leastBy(kept.toReversed(), (id) => [worth(id), ...domains.crowding(id, kept).map((n) => -n)])
@@ -103,7 +44,8 @@ export function resizeReplicas(
     }
     return kept
   }
-  const chosen = choose(hostsOf(brokers, replicas), wanted, loadOf([]), load, replicas)
+  const cost = followerCost(loadOf([]), load)
+  const chosen = addFollowers(replicas, wanted, hostsOf(brokers, replicas), domains, cost)
   if (chosen.length < wanted) return undefined
   chosen.slice(replicas.length).forEach((brokerId) => load.replicas.set(brokerId, count(load.replicas, brokerId) + 1))
   if (replicas.length === 1) addSuccession(load, chosen)
@@ -115,7 +57,7 @@ export function resizeProblem(
   brokers: readonly PlacementBroker[],
   replicas: readonly number[],
   wanted: number,
-): NotPlaced | undefined {
+): PlacementProblem | undefined {
   const hosts = hostsOf(brokers, replicas).length
   return wanted > Math.max(hosts, replicas.length) ? tooFewBrokers(wanted, hosts) : undefined
 }
@@ -125,9 +67,9 @@ function hostsOf(brokers: readonly PlacementBroker[], replicas: readonly number[
   return brokers.filter((broker) => broker.isUsable || replicas.includes(broker.brokerId))
 }
 
-function tooFewBrokers(replicas: number, brokers: number): NotPlaced {
+export function tooFewBrokers(replicas: number, brokers: number): PlacementProblem {
   const message = `replication factor ${replicas} is larger than the number of registered brokers, ${brokers}`
-  return { isPlaced: false, reason: 'InvalidReplicationFactor', message }
+  return { reason: 'InvalidReplicationFactor', message }
 }
 
 export function loadOf(assignments: Iterable<readonly number[]>): PlacementLoad {
@@ -136,66 +78,60 @@ export function loadOf(assignments: Iterable<readonly number[]>): PlacementLoad 
   return load
 }
 
-function addLoad(load: PlacementLoad, replicas: readonly number[]): void {
-  replicas.forEach((brokerId, index) => {
-    load.replicas.set(brokerId, count(load.replicas, brokerId) + 1)
-    if (index === 0) load.leaders.set(brokerId, count(load.leaders, brokerId) + 1)
-  })
+export function addLoad(load: PlacementLoad, replicas: readonly number[]): void {
+  for (const brokerId of replicas) add(load.replicas, brokerId)
+  if (replicas[0] !== undefined) add(load.leaders, replicas[0])
   addSuccession(load, replicas)
 }
 
-function addSuccession({ successions }: PlacementLoad, replicas: readonly number[]): void {
-  const succession = successionOf(replicas)
-  successions.set(succession, count(successions, succession) + 1)
+function addSuccession({ successions }: PlacementLoad, [leader, successor]: readonly number[]): void {
+  if (leader === undefined || successor === undefined) return
+  const counts = successions.get(leader) ?? new Map<number, number>()
+  if (counts.size === 0) successions.set(leader, counts)
+  add(counts, successor)
 }
 
-function successionOf([leader, successor]: readonly number[]): string {
-  return `${leader ?? ''} ${successor ?? ''}`
+/** How many partitions of `leader` pass to `successor` when it is gone. */
+export function successionCount({ successions }: PlacementLoad, leader: number, successor: number): number {
+  return successions.get(leader)?.get(successor) ?? 0
 }
 
-function assignmentProblem(brokers: readonly PlacementBroker[], replicas: readonly number[]): string | undefined {
-  if (new Set(replicas).size !== replicas.length) return `the assignment [${replicas.join(', ')}] names a broker twice`
-  const unknown = replicas.find((brokerId) => !brokers.some((broker) => broker.brokerId === brokerId))
-  return unknown === undefined ? undefined : `broker ${unknown} is not registered`
-}
+/** What speaks against a broker as the next replica after `chosen`; compared element by element. */
+export type FollowerCost = (brokerId: number, chosen: readonly number[]) => readonly number[]
 
-function choose(
-  usable: readonly PlacementBroker[],
-  replicas: number,
-  topic: PlacementLoad,
-  cluster: PlacementLoad,
-  given: readonly number[] = [],
-): number[] {
-  const chosen = given.flatMap((brokerId) => usable.find((broker) => broker.brokerId === brokerId) ?? [])
-  const domains = new FailureDomains(usable)
-  while (chosen.length < replicas) {
-    const [leader] = chosen
-    const ids = chosen.map(({ brokerId }) => brokerId)
-    const succeeding = ({ successions }: PlacementLoad, { brokerId }: PlacementBroker): number =>
-      chosen.length === 1 ? count(successions, successionOf([leader?.brokerId ?? -1, brokerId])) : 0
-    const cost = (broker: PlacementBroker): number[] =>
-      chosen.length === 0
-        ? [
-            Number(!broker.isLive),
-            count(topic.leaders, broker.brokerId),
-            count(cluster.leaders, broker.brokerId),
-            count(topic.replicas, broker.brokerId),
-            count(cluster.replicas, broker.brokerId),
-          ]
-        : [
-            Number(!broker.isLive),
-            ...domains.crowding(broker.brokerId, ids),
-            count(topic.replicas, broker.brokerId),
-            succeeding(topic, broker),
-            count(cluster.replicas, broker.brokerId),
-            succeeding(cluster, broker),
-          ]
-    const free = usable.filter((broker) => !chosen.includes(broker))
-    const best = leastBy(free, cost)
-    if (best === undefined) break
-    chosen.push(best)
+/** Evens out replicas and successors, first of the topic, then of the cluster. */
+export function followerCost(topic: PlacementLoad, cluster: PlacementLoad): FollowerCost {
+  return (brokerId, chosen) => {
+    const leader = chosen.length === 1 ? (chosen[0] ?? NO_LEADER) : NO_LEADER
+    return [
+      count(topic.replicas, brokerId),
+      successionCount(topic, leader, brokerId),
+      count(cluster.replicas, brokerId),
+      successionCount(cluster, leader, brokerId),
+    ]
   }
-  return chosen.map((broker) => broker.brokerId)
+}
+
+/** Adds candidates until there are `wanted` replicas, or no candidates: live ones first, then by failure domain, then by cost. */
+export function addFollowers(
+  given: readonly number[],
+  wanted: number,
+  candidates: readonly PlacementBroker[],
+  domains: FailureDomains,
+  costOf: FollowerCost,
+): number[] {
+  const chosen = [...given]
+  while (chosen.length < wanted) {
+    const free = candidates.filter(({ brokerId }) => !chosen.includes(brokerId))
+    const best = leastBy(free, ({ brokerId, isLive }) => [
+      Number(!isLive),
+      ...domains.crowding(brokerId, chosen),
+      ...costOf(brokerId, chosen),
+    ])
+    if (best === undefined) break
+    chosen.push(best.brokerId)
+  }
+  return chosen
 }
 
 /** The first of the items with the lowest cost. Costs are compared element by element. */
@@ -209,23 +145,29 @@ export function leastBy<T>(items: readonly T[], costOf: (item: T) => readonly nu
 }
 
 export function isLess(a: readonly number[], b: readonly number[]): boolean {
-  const index = a.findIndex((value, at) => value !== b[at])
-  return index >= 0 && (a[index] ?? 0) < (b[index] ?? 0)
+  for (let index = 0; index < a.length; index++) {
+    if (a[index] !== b[index]) return (a[index] ?? 0) < (b[index] ?? 0)
+  }
+  return false
 }
 
 export function count<Key>(counts: ReadonlyMap<Key, number>, key: Key): number {
   return counts.get(key) ?? 0
 }
 
-export function add(counts: Map<number, number>, brokerId: number, change = 1): void {
-  counts.set(brokerId, count(counts, brokerId) + change)
+export function add<Key>(counts: Map<Key, number>, key: Key, change = 1): void {
+  counts.set(key, count(counts, key) + change)
+}
+
+export function total(counts: ReadonlyMap<number, number>): number {
+  return counts.values().reduce((sum, each) => sum + each, 0)
 }
 
 export function topicOf(key: string): string {
   return parsePartitionKey(key)?.topicName ?? key
 }
 
-export type KeyedEntry = readonly [key: string, entry: PartitionEntry]
+export type KeyedEntry = readonly [key: string, entry: PartitionEntry, slice?: string | undefined]
 
 /** What plans that move replicas know of the brokers. */
 export interface MoveFacts {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import type { PartitionEntry } from '../../crds/types/partition-slice.ts'
-import { isLagDangerous, judgeStop, laggingPartitions, type KeyedEntry } from './stop-gate.ts'
+import type { KeyedEntry } from './placement.ts'
+import { isLagDangerous, judgeStop, laggingPartitions } from './stop-gate.ts'
 
 function entry(replicas: number[], isr: number[], minIsr: number, more: Partial<PartitionEntry> = {}): KeyedEntry {
   const leader = isr[0] ?? -1

@@ -9,8 +9,7 @@
  */
 import { effectiveMinIsr } from '../../crds/rules/in-sync-replicas.ts'
 import { NO_LEADER, type PartitionEntry } from '../../crds/types/partition-slice.ts'
-
-export type KeyedEntry = readonly [key: string, entry: PartitionEntry]
+import type { KeyedEntry } from './placement.ts'
 
 export interface StopFacts {
   /** Acknowledged, not fenced, and not stopping. */

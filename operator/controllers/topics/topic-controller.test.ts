@@ -92,6 +92,16 @@ describe('the topic controller', () => {
     })
   }
 
+  it('spreads a topic that is placed in several steps as one', async () => {
+    for (const brokerId of [1, 2]) await registerBroker(brokerId)
+    await store.patch('Topic', ref('t'), [{ op: 'replace', path: '/spec/partitions', value: 1002 }])
+    await controller().process(TOPIC)
+    const slices = await store.list('PartitionSlice')
+    const leaders = slices.flatMap(({ spec }) => Object.values(spec.entries).map(({ leader }) => leader))
+    const led = [0, 1, 2].map((brokerId) => leaders.filter((leader) => leader === brokerId).length)
+    assert.deepEqual([led, slices.length], [[334, 334, 334], 18])
+  })
+
   it('gives a topic the number of replicas that is asked for while its first entries are made', async () => {
     const seen = heldUp('create', async () => {
       await store.patch('Topic', ref('t'), [{ op: 'replace', path: '/spec/replicas', value: 2 }])

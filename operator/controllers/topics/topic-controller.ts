@@ -96,7 +96,7 @@ export class TopicController {
     const mustList = topics.some((topic) => topic !== undefined && mayTakeEntries(topic, view))
     const listed = mustList ? await store.list('Topic') : []
     const present = topics.filter((topic) => topic !== undefined)
-    const plans = this.#planner.plan(present, listed, view, brokers)
+    const plans = await this.#planner.plan(present, listed, view, brokers)
     await forEachConcurrently(plans, REQUESTS_AT_ONCE, (plan) => this.#hold(plan, brokers))
     await forEachConcurrently(plans, REQUESTS_AT_ONCE, (plan) => this.#takeOver(plan))
     await forEachConcurrently(plans, REQUESTS_AT_ONCE, (plan) => this.#record(plan))

@@ -1,6 +1,7 @@
 /** Which slice entries belong to which Topic, and how `Topic.status` records them. Pure. */
 import { topicNameOf, topicsByName, type Topic, type TopicStatus } from '../../../crds/types/topic.ts'
 import { ELECT_ANNOTATION, REASSIGN_ANNOTATION } from '../../../crds/rules/topic-commands.ts'
+import type { SliceContent } from '../../planner/slice-packing.ts'
 import type { SliceView, LocatedEntry } from '../slice-view.ts'
 
 /** Whether a Topic is to remove or to adopt entries that exist under its name. */
@@ -59,4 +60,25 @@ export function sameRecord(a: TopicStatus['slices'], b: TopicStatus['slices']): 
   const text = (record: TopicStatus['slices']): string =>
     JSON.stringify(Object.entries(record ?? {}).sort(([x], [y]) => (x < y ? -1 : 1)))
   return text(a) === text(b)
+}
+
+/** What each slice holds: its entries, and places that `topics` have recorded for entries that do not exist yet. */
+export function sliceContents(view: SliceView, topics: Iterable<Topic>): SliceContent[] {
+  const contents = new Map<string, { name: string; size: number; assignments: (readonly number[])[] }>()
+  for (const { metadata, spec } of view.slices()) {
+    const assignments = Object.values(spec.entries).map(({ replicas }) => replicas)
+    contents.set(metadata.name, { name: metadata.name, size: assignments.length, assignments })
+  }
+  for (const topic of topics) {
+    const record = Object.entries(topic.status?.slices ?? {})
+    const entries = view.topic(topicNameOf(topic))
+    if (entries.length === record.reduce((sum, [, partitions]) => sum + partitions.length, 0)) continue
+    const existing = new Set(entries.map(({ partition }) => partition))
+    for (const [name, partitions] of record) {
+      const content = contents.get(name) ?? { name, size: 0, assignments: [] }
+      content.size += partitions.filter((partition) => !existing.has(partition)).length
+      contents.set(name, content)
+    }
+  }
+  return [...contents.values()]
 }

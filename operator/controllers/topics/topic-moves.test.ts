@@ -65,7 +65,7 @@ describe('the moves of a topic', () => {
       spec: { partitions: 1, replicas: 1, config: {} },
     }
     const brokers = new BrokerFacts([brokerOf(0, 0), brokerOf(1, 50)])
-    const moves = planMoves(topic, brokers, loadOf([]), false)
+    const moves = planMoves(topic, brokers, () => loadOf([]), false)
     const { leader, isr } = moves.change({ key: 't-0', partition: 0, slice: 's', entry })
     assert.deepEqual([leader, isr], [1, [1]])
   })

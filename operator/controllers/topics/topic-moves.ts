@@ -39,7 +39,12 @@ export interface TopicMoves {
 }
 
 /** `allowsUnclean`: `unclean.leader.election.enable` of the topic. */
-export function planMoves(topic: Topic, brokers: BrokerFacts, load: PlacementLoad, allowsUnclean: boolean): TopicMoves {
+export function planMoves(
+  topic: Topic,
+  brokers: BrokerFacts,
+  load: () => PlacementLoad,
+  allowsUnclean: boolean,
+): TopicMoves {
   const { annotations } = topic.metadata
   const asked = reassignCommandOf(annotations)
   // A broker that holds a replica exists: nothing is moved to one that there is not.
@@ -70,7 +75,7 @@ export function planMoves(topic: Topic, brokers: BrokerFacts, load: PlacementLoa
       let target = command === null ? originOf(entry) : command
       if (!isSized(located)) {
         const current = { replicas: targetOf(entry), isr: entry.isr }
-        target = resizeReplicas(brokers.placement(), load, current, wanted)
+        target = resizeReplicas(brokers.placement(), load(), current, wanted)
       }
       const moved = target === undefined ? entry : retarget(entry, target, epochOf, canLead)
       // One that has to wait may wait for a leader.

@@ -1,7 +1,10 @@
 /** Decides what the topic controller has to do for each Topic. Writes nothing to the store. */
 import { upgradeProblem } from './topic-support-0.1.ts'
 import { compatibilityPatch } from './topic-compatibility.ts'
+import type { Clock } from '../../../common/clock.ts'
+import { pauseEachTurn, type Pause } from '../../../common/pause.ts'
 import { randomUuid, type Random } from '../../../common/random.ts'
+import type { Timers } from '../../../common/timers.ts'
 import type { ClusterState } from '../../../crds/types/cluster-state.ts'
 import { ConfigError } from '../../../config/config-def.ts'
 import type { LiveConfig } from '../../../config/live-config.ts'
@@ -9,9 +12,8 @@ import { effectiveMinIsr, withInSyncReplicas } from '../../../crds/rules/in-sync
 import { FENCED_EPOCH, NO_LEADER, partitionKey, type PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import { isValidClaim, TOPIC_FINALIZER, topicNameOf, topicObjectName, type Topic } from '../../../crds/types/topic.ts'
 import { newPartitionMirror } from '../../planner/mirroring/partition-states.ts'
-import { loadOf, placePartitions, type PlacementLoad } from '../../planner/placement.ts'
+import { Placer, type Place, type Placement } from '../../planner/placer.ts'
 import { electUncleanly } from '../../planner/recovery.ts'
-import { SlicePacker } from '../../planner/slice-packing.ts'
 import type { BrokerFacts } from '../broker-facts.ts'
 import type { Notice } from '../notices.ts'
 import { placedRecord, placementProblem, supersededProblem } from './placement-guard.ts'
@@ -22,7 +24,15 @@ import { hasOnlyLiveChanges, type TopicProblem } from './topic-status.ts'
 import { mustTier, validateTieringChange } from './topic-tiering.ts'
 import { topicKey, type TopicView } from './topic-view.ts'
 import type { Outcome } from '../work-queue.ts'
-import { hasCommand, hasEntries, ownEntries, ownersOf, recordOf, slicesByPartition } from './topic-entries.ts'
+import {
+  hasCommand,
+  hasEntries,
+  ownEntries,
+  ownersOf,
+  recordOf,
+  sliceContents,
+  slicesByPartition,
+} from './topic-entries.ts'
 
 interface Birth {
   readonly partition: number
@@ -61,20 +71,26 @@ export interface TopicPlan {
 interface Shared {
   readonly view: SliceView
   readonly brokers: BrokerFacts
-  readonly load: PlacementLoad
-  readonly packer: SlicePacker
+  /** Built on first use, because it reads all entries. */
+  readonly placer: () => Placer
+  readonly pause: Pause
   /** By topic name: the Topic that has the topic. */
   readonly owners: ReadonlyMap<string, Topic>
 }
 
 export interface TopicPlannerOptions {
   readonly namespace: string
+  readonly clock: Clock
+  readonly timers: Timers
   readonly random: Random
   readonly config: LiveConfig
   readonly topics: TopicView
   readonly state?: () => ClusterState | undefined
   readonly warn: (plan: Pick<TopicPlan, 'topic' | 'topicName'>, notice: Omit<Notice, 'type'>) => void
 }
+
+/** So many take about 20 ms. */
+const PARTITIONS_PER_STEP = 1000
 
 export class TopicPlanner {
   readonly #options: TopicPlannerOptions
@@ -84,17 +100,28 @@ export class TopicPlanner {
   }
 
   /** Plans one pass over `topics`. `listed` holds the Topics of a consistent read, if one was needed. */
-  plan(topics: readonly Topic[], listed: readonly Topic[], view: SliceView, brokers: BrokerFacts): TopicPlan[] {
-    const { topics: seen } = this.#options
+  async plan(
+    topics: readonly Topic[],
+    listed: readonly Topic[],
+    view: SliceView,
+    brokers: BrokerFacts,
+  ): Promise<TopicPlan[]> {
+    const { topics: seen, clock, timers } = this.#options
     const known = new Map([...seen.values(), ...listed].map((topic) => [topic.metadata.uid, topic]))
+    let placer: Placer | undefined
     const shared: Shared = {
       view,
       brokers,
-      load: clusterLoad(view),
-      packer: new SlicePacker(slicesInUse(view, seen.values())),
+      placer: () => (placer ??= new Placer(brokers.placement(), sliceContents(view, seen.values()))),
+      pause: pauseEachTurn(clock, timers),
       owners: ownersOf(known.values(), view),
     }
-    return topics.map((topic) => this.#plan(topicKey(topic), topic, shared))
+    const plans: TopicPlan[] = []
+    for (const topic of topics) {
+      await shared.pause()
+      plans.push(await this.#plan(topicKey(topic), topic, shared))
+    }
+    return plans
   }
 
   /** Whether a topic, by what was seen, needs no more than `liveStatus`; false when it has to be planned. */
@@ -125,7 +152,7 @@ export class TopicPlanner {
     return hasOnlyLiveChanges(topic, entries, placed)
   }
 
-  #plan(key: string, topic: Topic, shared: Shared): TopicPlan {
+  async #plan(key: string, topic: Topic, shared: Shared): Promise<TopicPlan> {
     const topicName = topicNameOf(topic)
     const located = shared.view.topic(topicName)
     const idle = {
@@ -175,33 +202,27 @@ export class TopicPlanner {
       this.#options.warn(living, { reason: 'OtherRecords', message })
     }
     if (typeof minIsr !== 'number') return { ...living, problem: minIsr }
-    return this.#placed({ ...living, minIsr, problem: undefined }, located, shared)
+    return await this.#placed({ ...living, minIsr, problem: undefined }, located, shared)
   }
 
   /** The plan with replicas, leaders and slices for the partitions that have no entry. */
-  #placed(plan: TopicPlan, located: readonly LocatedEntry[], shared: Shared): TopicPlan {
+  async #placed(plan: TopicPlan, located: readonly LocatedEntry[], shared: Shared): Promise<TopicPlan> {
     const { topic, topicName, minIsr } = plan
     const { spec } = topic
     const entries = ownEntries(located, plan.topicId, topic.status)
     const present = new Set(entries.map(({ partition }) => partition))
     const missing = Array.from({ length: spec.partitions }, (_, index) => index).filter((index) => !present.has(index))
-    const placement = placePartitions(shared.brokers.placement(), shared.load, {
-      missing,
-      placed: entries.map(({ entry }) => entry.replicas),
-      replicas: spec.replicas,
-      ...(spec.assignments === undefined ? {} : { assignments: spec.assignments }),
-    })
-    // What can't be placed holds up nothing of the partitions that there are.
-    const moves = planMoves(topic, shared.brokers, shared.load, this.#allowsUnclean(topic))
-    const problem =
+    const refusal =
       placementProblem(topic, missing, this.#options.state?.(), shared.brokers) ??
-      supersededProblem(topic, entries, this.#options.state?.(), shared.brokers) ??
-      (placement.isPlaced ? moves.problem(entries) : placement)
+      supersededProblem(topic, entries, this.#options.state?.(), shared.brokers)
+    const placement = await placeMissing(topic, refusal === undefined ? missing : [], entries, shared)
+    // What can't be placed holds up nothing of the partitions that there are.
+    const moves = planMoves(topic, shared.brokers, () => shared.placer().load, this.#allowsUnclean(topic))
+    const problem = refusal ?? (placement.isPlaced ? moves.problem(entries) : placement)
     const isTiered = mustTier(topic, plan.topicId, entries, this.#options.state?.())
     const moving = { ...plan, isTiered, moves, isResizing: moves.canResize(entries) }
     if (!placement.isPlaced || problem !== undefined) return { ...moving, slices: recordOf(entries), problem }
     const topicId = plan.topicId ?? randomUuid(this.#options.random)
-    const recorded = slicesByPartition(topic.status)
     // Otherwise another namespace could read any topic of the source, with the Mirror's credentials.
     const declared = topic.metadata.namespace === this.#options.namespace ? spec.mirror : undefined
     const mirror = newPartitionMirror(
@@ -209,16 +230,12 @@ export class TopicPlanner {
       declared,
     )
     const births: Birth[] = []
-    for (const [partition, replicas] of placement.replicas) {
+    for (const [partition, { replicas, slice }] of placement.places) {
       const entry = newEntry(topicId, replicas, minIsr ?? 1, shared.brokers)
       if (typeof entry === 'string') {
         const message = `partition ${partition}: ${entry}`
         return { ...moving, slices: recordOf(entries), problem: { reason: 'NoBrokers', message } }
       }
-      // The packer counts what is recorded as taken, so a record stands unless its slice was filled by others.
-      const before = recorded.get(partition)
-      const slice =
-        before !== undefined && shared.packer.isWithin(before) ? before : shared.packer.allocate(replicas[0] ?? 0)
       births.push({
         partition,
         key: partitionKey(topicName, partition),
@@ -247,6 +264,30 @@ export class TopicPlanner {
   }
 }
 
+/** Places a topic's missing partitions, in steps that do not block the operator. */
+async function placeMissing(
+  { spec, status }: Topic,
+  missing: readonly number[],
+  entries: readonly LocatedEntry[],
+  shared: Shared,
+): Promise<Placement> {
+  const places = new Map<number, Place>()
+  for (let start = 0; start < missing.length; start += PARTITIONS_PER_STEP) {
+    const placer = shared.placer()
+    await shared.pause()
+    const step = placer.place({
+      missing: missing.slice(start, start + PARTITIONS_PER_STEP),
+      placed: [...entries.map(({ entry }) => entry), ...places.values()].map(({ replicas }) => replicas),
+      replicas: spec.replicas,
+      assignments: spec.assignments,
+      recorded: slicesByPartition(status),
+    })
+    if (!step.isPlaced) return step
+    for (const [partition, place] of step.places) places.set(partition, place)
+  }
+  return { isPlaced: true, places }
+}
+
 /**
  * The entry of a partition without records: whoever is not there is as complete as the others, and eligible while these are too
  * few to commit anything. Of a broker without a recorded directory nobody could tell whether it comes back with the same one,
@@ -269,25 +310,4 @@ function newEntry(
   if (entry.isr.length >= effectiveMinIsr(entry)) return withInSyncReplicas(entry, isr)
   const unknown = replicas.filter((brokerId) => !isKnown(brokerId))
   return `the brokers [${unknown.join(', ')}] have never been accepted, and the others are fewer than min.insync.replicas; start them, or change the assignment`
-}
-
-function clusterLoad(view: SliceView): PlacementLoad {
-  return loadOf([...view.slices()].flatMap(({ spec }) => Object.values(spec.entries).map((entry) => entry.replicas)))
-}
-
-/** Places taken in each slice: by entries, and by records whose entries are not born yet. */
-function slicesInUse(view: SliceView, topics: Iterable<Topic>): Map<string, number> {
-  const used = new Map<string, number>()
-  for (const slice of view.slices()) used.set(slice.metadata.name, Object.keys(slice.spec.entries).length)
-  for (const topic of topics) {
-    const entries = view.topic(topicNameOf(topic))
-    const partitions = Object.values(topic.status?.slices ?? {}).reduce((sum, each) => sum + each.length, 0)
-    if (entries.length === partitions) continue
-    const born = new Set(entries.map(({ partition }) => partition))
-    for (const [name, recorded] of Object.entries(topic.status?.slices ?? {})) {
-      const unborn = recorded.filter((partition) => !born.has(partition)).length
-      used.set(name, (used.get(name) ?? 0) + unborn)
-    }
-  }
-  return used
 }

@@ -1,7 +1,7 @@
 import { parsePartitionKey } from '../../../crds/types/partition-slice.ts'
 import type { Condition } from '../../../crds/types/resource.ts'
 import { isInternalTopic } from '../../../crds/types/topic.ts'
-import type { KeyedEntry } from '../../planner/stop-gate.ts'
+import type { KeyedEntry } from '../../planner/placement.ts'
 
 /** Every failover writes the entries of a broker's partitions to the Kubernetes API. */
 const SUPPORTED_PARTITIONS = 10_000
