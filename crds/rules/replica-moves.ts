@@ -1,8 +1,8 @@
 import { NO_LEADER, type PartitionEntry } from '../types/partition-slice.ts'
 
 /** The replicas that a partition is to have in the end. */
-export function targetOf({ replicas, removingReplicas = [] }: PartitionEntry): readonly number[] {
-  return replicas.filter((brokerId) => !removingReplicas.includes(brokerId))
+export function targetOf({ replicas, removingReplicas }: PartitionEntry): readonly number[] {
+  return removingReplicas === undefined ? replicas : replicas.filter((brokerId) => !removingReplicas.includes(brokerId))
 }
 
 /** The replicas that a partition had before it was being moved. */

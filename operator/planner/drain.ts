@@ -5,6 +5,7 @@ import {
   count,
   leastBy,
   topicOf,
+  total,
   type KeyedEntry,
   type MoveFacts,
   loadOf,
@@ -14,6 +15,7 @@ import {
 import { electFirst, type CanLead } from './election.ts'
 import { FailureDomains } from './failure-domains.ts'
 import { retarget } from './reassignment.ts'
+import { movesWholeSlices } from './slice-packing.ts'
 
 /**
  * How brokers give up all their replicas. Pure and level-based: a plan looks at the entries alone, so that one that was cut
@@ -23,6 +25,7 @@ import { retarget } from './reassignment.ts'
  *  2. Each replica gets a successor in its place, in another rack and on another node than the others where there is one, by
  *     the moves that `reassignment.ts` describes: the old replica goes when the new one is in the ISR, so that no partition ever
  *     has less. A replica waits for a busy broker rather than go to one in a more crowded failure domain.
+ *  3. In a large cluster the entries of a slice get the same successor.
  * A broker takes part in only so many moves at once. Moves that wait for a dead broker count for nobody. A replica
  * for which there is no other broker stays where it is.
  */
@@ -52,7 +55,7 @@ export interface DrainPlan {
 
 export function planDrain(entries: readonly KeyedEntry[], facts: DrainFacts, limits = DRAIN_LIMITS): DrainPlan {
   const planner = new DrainPlanner(entries, facts, limits)
-  for (const [key, entry] of entries) planner.plan(key, entry)
+  for (const keyed of entries) planner.plan(keyed)
   return planner
 }
 
@@ -63,7 +66,10 @@ class DrainPlanner implements DrainPlan {
   readonly #limits: typeof DRAIN_LIMITS
   readonly #domains: FailureDomains
   readonly #load: PlacementLoad
+  readonly #byTopic: ReadonlyMap<string, readonly KeyedEntry[]>
   readonly #topicLoads = new Map<string, PlacementLoad>()
+  /** By slice, in a large cluster: the brokers that its entries are to have. */
+  readonly #sliceBrokers = new Map<string | undefined, Set<number>>()
   /** Moves under way, by broker. */
   readonly #moves = new Map<number, number>()
   #elections = 0
@@ -73,8 +79,14 @@ class DrainPlanner implements DrainPlan {
     this.#limits = limits
     this.#domains = new FailureDomains(facts.brokers)
     this.#load = loadOf(entries.map(([, entry]) => targetOf(entry)))
-    const byTopic = Map.groupBy(entries, ([key]) => topicOf(key))
-    for (const [topic, own] of byTopic) this.#topicLoads.set(topic, loadOf(own.map(([, entry]) => targetOf(entry))))
+    this.#byTopic = Map.groupBy(entries, ([key]) => topicOf(key))
+    if (movesWholeSlices(total(this.#load.replicas), facts.brokers.length)) {
+      for (const [slice, own] of Map.groupBy(entries, ([, , slice]) => slice)) {
+        const brokerIds = new Set<number>()
+        for (const [, entry] of own) for (const brokerId of targetOf(entry)) brokerIds.add(brokerId)
+        if (slice !== undefined) this.#sliceBrokers.set(slice, brokerIds)
+      }
+    }
     for (const { brokerId } of facts.brokers) {
       if (facts.isDraining(brokerId)) this.progress.set(brokerId, { replicas: 0, stuck: 0 })
     }
@@ -87,7 +99,7 @@ class DrainPlanner implements DrainPlan {
     }
   }
 
-  plan(key: string, entry: PartitionEntry): void {
+  plan([key, entry, slice]: KeyedEntry): void {
     const facts = this.#facts
     const mayLead: CanLead = (brokerId) => facts.canLead(brokerId, key)
     const leaving = entry.replicas.filter((brokerId) => facts.isDraining(brokerId))
@@ -101,7 +113,8 @@ class DrainPlanner implements DrainPlan {
         return
       }
     }
-    const target = this.#targetFor(key, entry)
+    const named = this.#sliceBrokers.get(slice)
+    const target = this.#targetFor(key, entry, named)
     const next = retarget(entry, target, (brokerId) => facts.epoch(brokerId), mayLead)
     if (next === entry) return
     this.changes.set(key, next)
@@ -109,6 +122,7 @@ class DrainPlanner implements DrainPlan {
     before.forEach((brokerId, index) => {
       const successor = target[index]
       if (successor === undefined || successor === brokerId) return
+      named?.add(successor)
       for (const taken of [brokerId, successor]) add(this.#moves, taken)
       for (const load of [this.#load, this.#topicLoad(key)]) {
         add(load.replicas, successor)
@@ -121,7 +135,7 @@ class DrainPlanner implements DrainPlan {
   }
 
   /** The replicas that the partition is to have, with a successor in the place of each that leaves and may for now. */
-  #targetFor(key: string, entry: PartitionEntry): readonly number[] {
+  #targetFor(key: string, entry: PartitionEntry, named: ReadonlySet<number> | undefined): readonly number[] {
     let target = targetOf(entry)
     for (const [index, brokerId] of target.entries()) {
       if (!this.#facts.isDraining(brokerId)) continue
@@ -135,7 +149,7 @@ class DrainPlanner implements DrainPlan {
       }
       if (!this.#hasBudget(brokerId)) continue
       const staying = target.filter((id) => !this.#facts.isDraining(id))
-      const chosen = this.#best(free, index, staying, this.#topicLoad(key))
+      const chosen = this.#best(free, index, staying, this.#topicLoad(key), named)
       if (chosen !== undefined && this.#hasBudget(chosen)) target = target.with(index, chosen)
     }
     return target
@@ -146,9 +160,11 @@ class DrainPlanner implements DrainPlan {
     index: number,
     others: readonly number[],
     topic: PlacementLoad,
+    named: ReadonlySet<number> | undefined,
   ): number | undefined {
     const cost = ({ brokerId }: PlacementBroker): number[] => [
       ...this.#domains.crowding(brokerId, others),
+      Number(named?.has(brokerId) !== true),
       Number(!this.#hasBudget(brokerId)),
       ...(index === 0 ? [count(topic.leaders, brokerId), count(this.#load.leaders, brokerId)] : []),
       count(topic.replicas, brokerId),
@@ -163,7 +179,11 @@ class DrainPlanner implements DrainPlan {
   }
 
   #topicLoad(key: string): PlacementLoad {
-    return this.#topicLoads.get(topicOf(key)) ?? loadOf([])
+    const topic = topicOf(key)
+    const load =
+      this.#topicLoads.get(topic) ?? loadOf(this.#byTopic.get(topic)?.map(([, entry]) => targetOf(entry)) ?? [])
+    this.#topicLoads.set(topic, load)
+    return load
   }
 
   #of(brokerId: number): DrainProgress {

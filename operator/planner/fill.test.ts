@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import type { PartitionEntry } from '../../crds/types/partition-slice.ts'
 import { targetOf } from '../../crds/rules/replica-moves.ts'
-import { MAX_FILLING_MOVES, planFill, type FillPlan } from './fill.ts'
+import { FILL_LIMITS, planFill, type FillPlan } from './fill.ts'
 import { loadOf } from './placement.ts'
 import { complete } from './reassignment.ts'
 
@@ -26,10 +26,14 @@ function entriesOf(assignments: readonly (readonly number[])[]): Entries {
   )
 }
 
-function plan(entries: Entries, racks: readonly string[], filling: readonly number[], maxMoves?: number): FillPlan {
+function plan(entries: Entries, racks: readonly string[], filling: readonly number[], minMoves = 10): FillPlan {
   const brokers = racks.map((rack, brokerId) => ({ brokerId, rack, isUsable: true, isLive: true }))
   const isFilling = (id: number): boolean => filling.includes(id)
-  return planFill([...entries], { brokers, isFilling, canLead: () => true, epoch: () => 1 }, maxMoves)
+  return planFill(
+    [...entries],
+    { brokers, isFilling, canLead: () => true, epoch: () => 1 },
+    { ...FILL_LIMITS, minMoves },
+  )
 }
 
 /** Until nothing is left to do; every move ends. */
@@ -81,6 +85,16 @@ describe('the share of new brokers', () => {
     assert.deepEqual([second.changes.size, second.done], [0, []])
   })
 
+  it('comes faster where the volumes show that replicas are small', () => {
+    const brokers = [0, 1, 2, 3].map((brokerId) => ({ brokerId, rack: 'a', isUsable: true, isLive: true }))
+    const facts = { brokers, isFilling: (id: number) => id === 3, canLead: () => true, epoch: () => 1 }
+    const entries = [...entriesOf(rotated(512))]
+    const moves = (...gibibytes: number[]): number =>
+      planFill(entries, { ...facts, usedBytes: new Map(gibibytes.map((used) => used * 2 ** 30).entries()) }).changes
+        .size
+    assert.deepEqual([moves(0, 0, 0), moves(1, 8, 1), moves(1, 1, 500), moves(0, 0)], [256, 64, 10, 10])
+  })
+
   it('takes no partition out of a rack', () => {
     const entries = entriesOf(Array.from({ length: 12 }, (_, index) => (index % 2 === 0 ? [0, 1] : [1, 0])))
     filled(entries, ['a', 'b', 'b'], [2])
@@ -104,7 +118,7 @@ describe('the share of new brokers', () => {
     for (let rounds = 0; rounds < 20 && !isDone; rounds++) {
       const { changes, done } = planFill([...entries], facts)
       isDone = done.length > 0
-      assert.ok(changes.size <= MAX_FILLING_MOVES)
+      assert.ok(changes.size <= FILL_LIMITS.minMoves)
       entries = new Map(
         [...entries].map(([key, before]) => {
           const entry = changes.get(key) ?? before

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import type { PartitionEntry } from '../../crds/types/partition-slice.ts'
 import { LeaderHistory } from './leader-balance.ts'
+import type { KeyedEntry } from './placement.ts'
 
-const limits = { minLedMs: 60_000, minLiveMs: 30_000, maxMoves: 2 }
+const limits = { minLedMs: 60_000, minLiveMs: 30_000, maxMoves: 2, maxShare: 0.01 }
 
 function entryOf(more: Partial<PartitionEntry> = {}): PartitionEntry {
   return {
@@ -26,7 +27,7 @@ class World {
     [1, 11],
     [2, 12],
   ])
-  entries: (readonly [string, PartitionEntry])[] = [['t-0', entryOf()]]
+  entries: KeyedEntry[] = [['t-0', entryOf()]]
   readonly history = new LeaderHistory()
 
   /** The keys of the elections that are due `afterMs` later. */
@@ -88,5 +89,12 @@ describe('leader balance', () => {
     world.entries = Array.from({ length: 5 }, (_, i) => [`t-${i}`, entryOf()] as const)
     world.plan(0)
     assert.deepEqual(world.plan(100_000), ['t-0', 't-1'])
+  })
+
+  it('moves a hundredth of a large cluster at a time, slice by slice', () => {
+    const world = new World()
+    world.entries = Array.from({ length: 400 }, (_, i) => [`t-${i}`, entryOf(), `slice-${i % 150}`] as const)
+    world.plan(0)
+    assert.deepEqual(world.plan(100_000), ['t-0', 't-150', 't-300', 't-1'])
   })
 })

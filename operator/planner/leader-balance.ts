@@ -1,5 +1,6 @@
 import type { PartitionEntry } from '../../crds/types/partition-slice.ts'
 import { isReassigned } from '../../crds/rules/replica-moves.ts'
+import type { KeyedEntry } from './placement.ts'
 import { electPreferred } from './preferred-leader.ts'
 
 /**
@@ -14,7 +15,9 @@ export const BALANCE_LIMITS = {
   minLedMs: 60_000,
   /** Since the broker was acknowledged, or unfenced. */
   minLiveMs: 30_000,
+  /** In one plan: so many, or this share of all partitions if that is more. */
   maxMoves: 100,
+  maxShare: 0.01,
 }
 
 export interface BalanceFacts {
@@ -35,24 +38,31 @@ export class LeaderHistory {
 
   /** Takes note of what is, and answers the elections that are due, by key. */
   plan(
-    entries: readonly (readonly [key: string, entry: PartitionEntry])[],
+    entries: readonly KeyedEntry[],
     facts: BalanceFacts,
     limits = BALANCE_LIMITS,
   ): ReadonlyMap<string, PartitionEntry> {
     this.#forgetMissing(entries)
-    const elections = new Map<string, PartitionEntry>()
-    for (const [key, entry] of entries) {
-      for (const brokerId of entry.replicas) this.#noteBroker(brokerId, facts)
+    const due: KeyedEntry[] = []
+    const noted = new Set<number>()
+    for (const [key, entry, slice = ''] of entries) {
+      for (const brokerId of entry.replicas) {
+        if (!noted.has(brokerId)) this.#noteBroker(brokerId, facts)
+        noted.add(brokerId)
+      }
       const ledMs = facts.nowMs - this.#ledSince(key, entry, facts.nowMs)
-      if (elections.size >= limits.maxMoves || ledMs < limits.minLedMs || isReassigned(entry)) continue
+      if (entry.leader === entry.replicas[0] || ledMs < limits.minLedMs || isReassigned(entry)) continue
       const isReady = (brokerId: number): boolean => {
         const sinceMs = this.#brokers.get(brokerId)?.sinceMs
         return sinceMs !== undefined && facts.nowMs - sinceMs >= limits.minLiveMs && facts.canLead(brokerId, key)
       }
       const next = electPreferred(entry, isReady)
-      if (next !== entry) elections.set(key, next)
+      if (next !== entry) due.push([key, next, slice])
     }
-    return elections
+    // Slice by slice, because a write costs the same for one entry as for all.
+    const bySlice = [...Map.groupBy(due, ([, , slice]) => slice).values()].flat()
+    const maxMoves = Math.max(limits.maxMoves, limits.maxShare * entries.length)
+    return new Map(bySlice.slice(0, maxMoves).map(([key, entry]) => [key, entry]))
   }
 
   #noteBroker(brokerId: number, facts: BalanceFacts): void {
@@ -69,7 +79,7 @@ export class LeaderHistory {
     return nowMs
   }
 
-  #forgetMissing(entries: readonly (readonly [key: string, entry: PartitionEntry])[]): void {
+  #forgetMissing(entries: readonly KeyedEntry[]): void {
     if (this.#leaders.size <= entries.length) return
     const present = new Set(entries.map(([key]) => key))
     for (const key of this.#leaders.keys()) if (!present.has(key)) this.#leaders.delete(key)

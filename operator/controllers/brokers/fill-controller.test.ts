@@ -3,11 +3,24 @@ import { silentLogger } from '../../../common/logger.ts'
 import { SeededRandom } from '../../../common/random.ts'
 import { ManualTime } from '../../../common/testing/manual-time.ts'
 import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
+import { encodeHealthReport, HEALTH_REPORT_ANNOTATION } from '../../../crds/rules/health-report.ts'
 import { brokerObjectName, FILL_ANNOTATION } from '../../../crds/types/broker.ts'
 import { openLocalStore, type LocalStore } from '../../../store/local/local-store.ts'
 import { LOCAL_NAMESPACE } from '../../../crds/types/resource.ts'
 import { fillController } from './fill-controller.ts'
 import { SliceCache } from '../slice-cache.ts'
+
+const ENTRY = {
+  topicId: 'A'.repeat(22),
+  replicas: [0],
+  brokerEpochs: [1],
+  leader: 0,
+  leaderEpoch: 0,
+  isr: [0],
+  elr: [],
+  minIsr: 1,
+  partitionEpoch: 0,
+}
 
 describe('the fill controller', () => {
   let store: LocalStore
@@ -51,22 +64,11 @@ describe('the fill controller', () => {
     for (const ref of [existing, newcomer]) {
       await store.patch('Broker', ref, [{ op: 'add', path: '/status', value }], { subresource: 'status' })
     }
-    const entry = {
-      topicId: 'A'.repeat(22),
-      replicas: [0],
-      brokerEpochs: [1],
-      leader: 0,
-      leaderEpoch: 0,
-      isr: [0],
-      elr: [],
-      minIsr: 1,
-      partitionEpoch: 0,
-    }
     const slice = { namespace: LOCAL_NAMESPACE, name: 'slice-0' }
     await store.create({
       kind: 'PartitionSlice',
       metadata: slice,
-      spec: { allocationEpoch: 1, entries: { 't-0': entry, 't-1': entry } },
+      spec: { allocationEpoch: 1, entries: { 't-0': ENTRY, 't-1': ENTRY } },
     })
     let brokers = await store.list('Broker')
     const shared = { store, namespace: LOCAL_NAMESPACE, timers: time, logger: silentLogger }
@@ -81,6 +83,33 @@ describe('the fill controller', () => {
     await store.patch('Broker', newcomer, [{ op: 'add', path: '/spec/endpoints', value: endpoints }])
     brokers = await store.list('Broker')
     assert.deepEqual(await addedReplicas(), [3])
+    await controller.close()
+  })
+
+  it("moves as many replicas at once as the brokers' Leases show to be small enough", async () => {
+    const existing = { namespace: LOCAL_NAMESPACE, name: brokerObjectName(0) }
+    await store.create({ kind: 'Broker', metadata: existing, spec: { brokerId: 0 } })
+    const value = { incarnation: 'i', acknowledged: { incarnation: 'i', brokerEpoch: 1 } }
+    for (const ref of [existing, newcomer]) {
+      await store.patch('Broker', ref, [{ op: 'add', path: '/status', value }], { subresource: 'status' })
+    }
+    const volume = { totalBytes: 100 * 2 ** 30, freeBytes: 96 * 2 ** 30, floorBytes: 0 }
+    const report = encodeHealthReport('i', { reachable: [], unreachable: [], isDiskFull: false, volume })
+    await store.create({
+      kind: 'Lease',
+      metadata: { ...existing, annotations: { [HEALTH_REPORT_ANNOTATION]: report } },
+      spec: { holderIdentity: 'i', leaseDurationSeconds: 9, renewTime: '2026-01-01T00:00:00.000000Z' },
+    })
+    const slice = { namespace: LOCAL_NAMESPACE, name: 'slice-0' }
+    const entries = Object.fromEntries(Array.from({ length: 64 }, (_, index) => [`t-${index}`, ENTRY]))
+    await store.create({ kind: 'PartitionSlice', metadata: slice, spec: { allocationEpoch: 1, entries } })
+    const brokers = await store.list('Broker')
+    const shared = { store, slices: new SliceCache(store), timers: time, logger: silentLogger }
+    const controller = fillController({ ...shared, brokers: () => brokers })
+    controller.start()
+    for (let i = 0; i < 3; i++) await time.advance(2000)
+    const after = Object.values((await store.get('PartitionSlice', slice))?.spec.entries ?? {})
+    assert.equal(after.filter(({ replicas }) => replicas.includes(3)).length, 16)
     await controller.close()
   })
 })

@@ -3,8 +3,11 @@ import type { Logger } from '../../../common/logger.ts'
 import type { PeriodicTask } from '../../../common/periodic-task.ts'
 import type { Timers } from '../../../common/timers.ts'
 import { annotationPointer } from '../../../store/annotations.ts'
+import { healthReportOf } from '../../../crds/rules/health-report.ts'
 import { FILL_ANNOTATION, type Broker } from '../../../crds/types/broker.ts'
+import { leaseName } from '../../../crds/types/lease.ts'
 import { refOf } from '../../../crds/types/resource.ts'
+import type { ResourceStore } from '../../../store/resource-store.ts'
 import { planFill } from '../../planner/fill.ts'
 import { BrokerFacts } from '../broker-facts.ts'
 import { periodicController } from '../periodic-controller.ts'
@@ -36,7 +39,12 @@ async function fill(options: FillOptions, isConsistent = false): Promise<void> {
   if (!seen.placement().some(({ brokerId, isUsable, isLive }) => isUsable && isLive && isFilling(seen, brokerId)))
     return
   const { brokers, entries, facts, apply } = await readAssignment(options, { isConsistent })
-  const { changes, done } = planFill(entries, { ...facts, isFilling: (brokerId) => isFilling(brokers, brokerId) })
+  const usedBytes = await readUsedBytes(store, brokers)
+  const { changes, done } = planFill(entries, {
+    ...facts,
+    usedBytes,
+    isFilling: (brokerId) => isFilling(brokers, brokerId),
+  })
   // Nothing resumes a fill that was ended on stale entries.
   if (done.length > 0 && !isConsistent) {
     await fill(options, true)
@@ -52,6 +60,17 @@ async function fill(options: FillOptions, isConsistent = false): Promise<void> {
     ])
     logger.info({ brokerId: broker.spec.brokerId }, 'a new broker has its share of the replicas')
   }
+}
+
+/** By broker: the used space of its volume, from its last Lease renewal. Errors: StoreError. */
+async function readUsedBytes(store: ResourceStore, brokers: BrokerFacts): Promise<Map<number, number>> {
+  const leases = new Map((await store.list('Lease')).map((lease) => [lease.metadata.name, lease]))
+  const used = new Map<number, number>()
+  for (const { spec, status } of brokers.all()) {
+    const { volume } = healthReportOf(leases.get(leaseName(spec.brokerId)), status?.incarnation ?? '') ?? {}
+    if (volume !== undefined) used.set(spec.brokerId, volume.totalBytes - volume.freeBytes)
+  }
+  return used
 }
 
 /**
