@@ -8,8 +8,8 @@ export const WATCH_MUTATIONS: readonly Mutation[] = [
   {
     name: 'R7: entries are taken from the cache after the Brokers were read',
     file: `${CONTROLLERS}/settlement-controller.ts`,
-    find: 'cached.filter(',
-    replace: '[...slices.view.slices()].filter(',
+    find: '#unsettled(cached,',
+    replace: '#unsettled([...slices.view.slices()],',
     watch: 'lateBrokers',
     ...RUNS,
   },

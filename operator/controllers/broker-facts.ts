@@ -121,8 +121,16 @@ export class BrokerFacts implements ReplicaFacts, RecoveryFacts {
     }))
   }
 
-  /** Changes with anything about a broker that the settlement of an entry depends on. */
-  entryFingerprint(brokerId: number): string {
+  /** Whether `other` agrees on all that the settlement of entries depends on, for these brokers or for all. */
+  settlesLike(
+    other: BrokerFacts,
+    ids: Iterable<number> = [...this.#brokers.keys(), ...other.#brokers.keys()],
+  ): boolean {
+    for (const id of ids) if (this.#entryFingerprint(id) !== other.#entryFingerprint(id)) return false
+    return true
+  }
+
+  #entryFingerprint(brokerId: number): string {
     const known = this.#entryFingerprints.get(brokerId)
     if (known !== undefined) return known
     const { offline, logEnds } = this.#brokers.get(brokerId)?.status ?? {}

@@ -292,18 +292,17 @@ class ControllerManager implements StandbyControllers {
   }
 
   #onBrokers(event: WatchEvent<'Broker'>): void {
-    const before = this.#facts.fingerprint()
-    const problemsBefore = this.#facts.problemFingerprint()
+    const before = this.#facts
     const changed = applyTo(this.#brokers, event)
     this.#facts = new BrokerFacts([...this.#brokers.values()])
     for (const key of changed) this.#lookAtBroker(this.#brokers.get(key)?.spec.brokerId)
-    this.#lookAtEntries(this.#slices.view.slices())
+    if (this.#isActing() && !this.#settlementController.knows(this.#facts)) this.#entryQueue.add(ENTRIES)
     // Where no broker was to be had, one may be now.
-    if (this.#facts.fingerprint() !== before) {
+    if (this.#facts.fingerprint() !== before.fingerprint()) {
       for (const topic of this.#topics.values())
         if (!isReady(topic, this.#slices.view)) this.#lookAtTopic(topicKey(topic))
     }
-    if (this.#facts.problemFingerprint() !== problemsBefore) {
+    if (this.#facts.problemFingerprint() !== before.problemFingerprint()) {
       for (const key of this.#topics.keys()) this.#lookAtTopic(key)
     }
     this.#checkFeatures()
@@ -321,7 +320,7 @@ class ControllerManager implements StandbyControllers {
       for (const key of this.#touchedTopics) this.#lookAtTopic(key)
       this.#touchedTopics.clear()
     })
-    if (slice !== undefined) this.#lookAtEntries([slice])
+    if (slice !== undefined && !this.#settlementController.isSettled(slice, this.#facts)) this.#entryQueue.add(ENTRIES)
     this.#lookAtMirrors()
   }
 
@@ -346,11 +345,6 @@ class ControllerManager implements StandbyControllers {
       this.#mirrorTimer = undefined
       this.#mirrorQueue.add(MIRRORS)
     })
-  }
-
-  #lookAtEntries(slices: Iterable<PartitionSlice>): void {
-    if (!this.#isActing() || this.#settlementController.isSettled(slices, this.#facts)) return
-    this.#entryQueue.add(ENTRIES)
   }
 
   #lookAtTopic(key: string): void {

@@ -1,5 +1,5 @@
 import type { Logger } from '../../common/logger.ts'
-import type { Timers } from '../../common/timers.ts'
+import { sleep, type Timers } from '../../common/timers.ts'
 import type { PartitionEntry, PartitionSlice } from '../../crds/types/partition-slice.ts'
 import type { ResourceStore } from '../../store/resource-store.ts'
 import { complete } from '../planner/reassignment.ts'
@@ -29,20 +29,31 @@ export interface SettlementOptions {
 }
 
 const MAX_ROUNDS = 20
+/** A new leader has to check every slice. */
+const CHECKS_PER_TURN = 200
 
 export class SettlementController {
   readonly #options: SettlementOptions
   /** The facts under which a version of a slice was found settled. */
   readonly #settledUnder = new WeakMap<PartitionSlice, BrokerFacts>()
+  #lastRead: BrokerFacts | undefined
 
   constructor(options: SettlementOptions) {
     this.#options = options
   }
 
-  /** Whether there is nothing to do for these slices, by what watches have shown. */
-  isSettled(slices: Iterable<PartitionSlice>, brokers: BrokerFacts): boolean {
-    for (const slice of slices) if (!this.#isSliceSettled(slice, brokers)) return false
-    return true
+  /** Whether the last pass went by the same facts, so that they call for no other. */
+  knows(brokers: BrokerFacts): boolean {
+    return this.#lastRead?.settlesLike(brokers) === true
+  }
+
+  /** Whether there is nothing to do for a slice. */
+  isSettled(slice: PartitionSlice, brokers: BrokerFacts): boolean {
+    const isSettled =
+      this.#isKnownSettled(slice, brokers) ||
+      Object.entries(slice.spec.entries).every(([key, entry]) => settled(key, entry, brokers) === entry)
+    if (isSettled) this.#settledUnder.set(slice, brokers)
+    return isSettled
   }
 
   /** Settles all entries; patches until nothing is left to do, or only handovers that have to wait for others. */
@@ -51,7 +62,8 @@ export class SettlementController {
     for (let round = 0; round < MAX_ROUNDS; round++) {
       const cached = [...(await slices.latest()).slices()]
       const brokers = new BrokerFacts(await store.list('Broker'))
-      const unsettled = cached.filter((slice) => !this.#isSliceSettled(slice, brokers))
+      this.#lastRead = brokers
+      const unsettled = await this.#unsettled(cached, brokers)
       if (unsettled.length === 0) return 'done'
       const edits = decide(unsettled, brokers)
       const outcomes = await slices.edit(edits, { pace: { timers, brokers, maxSlices: HANDOVERS_PER_PASS } })
@@ -63,22 +75,27 @@ export class SettlementController {
     return 'retry'
   }
 
-  /** Goes through the entries only if the slice, or one of its brokers, has changed since it was found settled. */
-  #isSliceSettled(slice: PartitionSlice, brokers: BrokerFacts): boolean {
+  async #unsettled(slices: readonly PartitionSlice[], brokers: BrokerFacts): Promise<PartitionSlice[]> {
+    const unsettled: PartitionSlice[] = []
+    let checks = 0
+    for (const slice of slices) {
+      if (!this.#isKnownSettled(slice, brokers) && ++checks % CHECKS_PER_TURN === 0)
+        await sleep(this.#options.timers, 0)
+      if (!this.isSettled(slice, brokers)) unsettled.push(slice)
+    }
+    return unsettled
+  }
+
+  /** Whether this version of the slice was found settled, and none of its brokers has changed since. */
+  #isKnownSettled(slice: PartitionSlice, brokers: BrokerFacts): boolean {
     const known = this.#settledUnder.get(slice)
-    const isUnchanged = (brokerId: number): boolean =>
-      known?.entryFingerprint(brokerId) === brokers.entryFingerprint(brokerId)
-    const isSettled =
-      brokersOf(slice).values().every(isUnchanged) ||
-      Object.entries(slice.spec.entries).every(([key, entry]) => settled(key, entry, brokers) === entry)
-    if (isSettled) this.#settledUnder.set(slice, brokers)
-    return isSettled
+    return known !== undefined && known.settlesLike(brokers, brokersOf(slice))
   }
 }
 
 /**
  * What life and death ask for comes first; one step at a time, each with an epoch of its own. Of `brokers` it may use only what
- * `entryFingerprint` covers, for the entry's replicas.
+ * `settlesLike` compares, for the entry's replicas.
  */
 function settled(key: string, entry: PartitionEntry, brokers: BrokerFacts): PartitionEntry {
   const steps = [

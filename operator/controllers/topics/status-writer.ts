@@ -26,7 +26,7 @@ const NAME = 'topic-status'
 const WRITES_PER_SECOND = 20
 const BURST = 200
 const WRITES_AT_ONCE = 20
-const CHECKS_PER_TURN = 200
+const CHECKS_PER_TURN = 100
 const POLL_MS = 50
 /** Entries that never settle must not freeze the status. */
 const MAX_YIELD_MS = 10_000
