@@ -7,7 +7,7 @@ import { isReassigned, targetOf } from '../../crds/rules/replica-moves.ts'
 import type { ResourceStore } from '../../store/resource-store.ts'
 import { BrokerFacts } from '../controllers/broker-facts.ts'
 import { brokersOf, type SliceView } from '../controllers/slice-view.ts'
-import type { KeyedEntry } from '../planner/placement.ts'
+import { add, type KeyedEntry } from '../planner/placement.ts'
 import type { StopFacts } from '../planner/stop-gate.ts'
 import { brokerAccountName, ordinalOf, selectorLabels, selectorText } from '../resources/names.ts'
 import { POD, SERVICE_ACCOUNT, STATEFUL_SET, type Pod, type ServiceAccount, type StatefulSet } from './api.ts'
@@ -28,6 +28,8 @@ export interface ClusterView extends StopFacts {
   readonly brokers: ReadonlyMap<number, Broker>
   /** Ids of the brokers that entries name, also where a key stands, wrongly, in two slices. */
   readonly holders: ReadonlySet<number>
+  /** By holder: how many slices name it. */
+  readonly sliceCounts: ReadonlyMap<number, number>
 }
 
 /** `slices` may be the cache's own view. Errors: StoreError. */
@@ -39,7 +41,8 @@ export async function readCluster(
 ): Promise<ClusterView> {
   const { namespace, name } = cluster.metadata
   const entries = slices.unambiguous()
-  const holders = new Set([...slices.slices()].flatMap((slice) => [...brokersOf(slice)]))
+  const sliceCounts = new Map<number, number>()
+  for (const slice of slices.slices()) for (const brokerId of brokersOf(slice)) add(sliceCounts, brokerId)
   const [statefulSet, serviceAccount, { items }] = await Promise.all([
     api.get(STATEFUL_SET, { namespace, name }),
     api.get(SERVICE_ACCOUNT, { namespace, name: brokerAccountName(cluster) }),
@@ -61,7 +64,8 @@ export async function readCluster(
     entriesOf: byBroker(entries),
     incompleteOf: byBroker(entries.filter(([, { isr, replicas }]) => isr.length < replicas.length)),
     brokers,
-    holders,
+    holders: new Set(sliceCounts.keys()),
+    sliceCounts,
     isLive: (brokerId) => facts.liveness(brokerId) === 'live',
     isOffline: (brokerId, key) => facts.isOffline(brokerId, key),
   }

@@ -53,7 +53,8 @@ export class RealApi implements Api {
    */
   async load(objects: AsyncIterable<ApiObject>): Promise<void> {
     await this.#install()
-    const all = await Array.fromAsync(objects)
+    const all: ApiObject[] = []
+    for await (const object of objects) all.push(object)
     for (const object of all) if (object.kind === 'ClusterState') await this.#create(object)
     const state = await this.#store.get('ClusterState', clusterStateRef(NAMESPACE))
     if (state === undefined) throw new Error('the saved resources have no ClusterState')

@@ -11,8 +11,8 @@ export interface Result {
 const OPERATORS = 2
 /** The share of writes that a real API server may see twice, after a timeout. */
 const REPEATED_WRITES = 0.05
-/** The operator lists all slices this often in any case, and a failover may or may not meet that. */
-const RECHECK_SECONDS = 30
+/** The operator's periodic recheck lists all slices if it finds many changed, and a failover may or may not meet it. */
+const RECHECK_LISTS = 1
 
 const number = (value: number | undefined, digits = 0): string =>
   value?.toLocaleString('en-US', { minimumFractionDigits: digits, maximumFractionDigits: digits }) ?? '-'
@@ -82,8 +82,7 @@ export function disagreement(model: Result, real: Result): string | undefined {
   if (Math.abs(found.sliceWrites - expected.sliceWrites) > expected.sliceWrites * REPEATED_WRITES) {
     return `${found.sliceWrites} slice writes, but ${expected.sliceWrites} in the model`
   }
-  const periodicLists = Math.ceil(Math.max(found.seconds, expected.seconds) / RECHECK_SECONDS)
-  if (Math.abs(found.sliceLists - expected.sliceLists) > periodicLists) {
+  if (Math.abs(found.sliceLists - expected.sliceLists) > RECHECK_LISTS) {
     return `${found.sliceLists} lists of all slices, but ${expected.sliceLists} in the model`
   }
   return undefined

@@ -192,7 +192,10 @@ export class ScaleCluster {
 
   /** Ends the cluster, and measures the watches of one broker alone, after their first lists. */
   async watchesAtRest(): Promise<Figures> {
-    await this.close()
+    // Not awaited: that would resume in a turn of the operator.
+    let isClosed = false
+    void this.close().then(() => (isClosed = true))
+    await this.#until('the operator to stop', () => isClosed)
     const store = this.#openStore()
     await Promise.all(BROKER_KINDS.map((kind) => new Promise((resolve) => store.watch(kind, resolve))))
     return await this.#measure(() => sleep(WATCH_REST_MS))

@@ -4,16 +4,16 @@ import { ModelApi } from './model-api.ts'
 import { ScaleCluster, type Figures } from './scale-cluster.ts'
 import { VirtualTime } from './virtual-time.ts'
 
-/** The most slice writes and lists of each event. */
+/** The most slice writes of each event. The cluster has about 100 slices, and a broker has replicas in about 14. */
 const BOUNDS = [
-  ['create', 90, 4],
-  ['death', 50, 4],
-  ['return', 140, 7],
-  ['shutdown', 50, 8],
+  ['create', 190],
+  ['death', 18],
+  ['return', 45],
+  ['shutdown', 18],
 ] as const
 
-describe('the requests of a cluster of 3,000 partitions on 15 brokers', () => {
-  const shape = { topics: 12, partitions: 250, brokers: 15 }
+describe('the requests of a cluster of 4,000 partitions on 30 brokers', () => {
+  const shape = { topics: 8, partitions: 500, brokers: 30 }
   let figures: Record<'create' | 'death' | 'return' | 'shutdown', Figures>
 
   before(async () => {
@@ -35,11 +35,15 @@ describe('the requests of a cluster of 3,000 partitions on 15 brokers', () => {
     })
   })
 
-  for (const [event, sliceWrites, sliceLists] of BOUNDS) {
-    it(`are at most ${sliceWrites} slice writes and ${sliceLists} lists of all slices for the event ${event}`, () => {
+  for (const [event, sliceWrites] of BOUNDS) {
+    it(`are at most ${sliceWrites} slice writes and no list of all slices for the event ${event}`, () => {
       const found = figures[event]
       assert.ok(found.sliceWrites > 0 && found.sliceWrites <= sliceWrites, `${found.sliceWrites} slice writes`)
-      assert.ok(found.sliceLists <= sliceLists, `${found.sliceLists} lists`)
+      assert.equal(found.sliceLists, 0)
     })
   }
+
+  it('include no status of a Topic before a failover has ended', () => {
+    assert.equal(figures.death.topicWrites, 0)
+  })
 })

@@ -65,7 +65,7 @@ export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock
     ...(listenerProblems
       ? [['ListenersReady', listenersReady(listenerProblems, findings.routes?.doubts)] as const]
       : []),
-    ['TooManyPartitions', tooManyPartitions(view?.entries ?? [])],
+    ['TooManyPartitions', tooManyPartitions(view)],
     ...(collocation ? [['CollocatedReplicas', collocatedReplicas(cluster, collocation)] as const] : []),
     ...(tieredStorage ? [[TIERED_STORAGE_READY, tieredStorage] as const] : []),
     ...(growth ? [[VOLUMES_EXPANDABLE, growth.condition] as const] : []),

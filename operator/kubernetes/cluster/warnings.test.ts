@@ -70,7 +70,7 @@ describe('what a Ready Cluster warns of', () => {
     })
   }
 
-  it('has a condition above 10,000 partitions, not counting internal topics', async () => {
+  it('has a condition above 10,000 replicas per broker, not counting internal topics', async () => {
     world = new TestWorld()
     await world.rounds(4)
     const place = async (count: number): Promise<void> => {
