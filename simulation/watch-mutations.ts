@@ -1,10 +1,9 @@
 /** One mutation for each step of rule R7, with the drill that has to find it. */
-import type { Mutation } from './mutations.ts'
 
 const CONTROLLERS = 'operator/controllers'
 const RUNS = { brokers: 4, seeds: 3 }
 
-export const WATCH_MUTATIONS: readonly Mutation[] = [
+export const WATCH_MUTATIONS = [
   {
     name: 'R7: entries are taken from the cache after the Brokers were read',
     file: `${CONTROLLERS}/settlement-controller.ts`,
@@ -61,4 +60,4 @@ export const WATCH_MUTATIONS: readonly Mutation[] = [
     watch: 'unseenLostDisk',
     ...RUNS,
   },
-]
+] as const

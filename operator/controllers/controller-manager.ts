@@ -183,7 +183,7 @@ class ControllerManager implements StandbyControllers {
     })
     this.#topicQueue = new WorkQueue({
       name: 'topics',
-      maxBatch: TOPIC_BATCH.max,
+      maxBatch: (due) => this.#topicBatchSize(due),
       // Each batch reads all slices, and writes to some.
       restsBy: options.clock,
       process: (keys) => this.#processTopics(keys),
@@ -385,25 +385,28 @@ class ControllerManager implements StandbyControllers {
     this.#lookAtMirrors()
   }
 
+  #topicBatchSize(due: Iterable<string>): number {
+    const { min, max, slicesPerTopic, maxPartitions } = TOPIC_BATCH
+    const limit = Math.min(max, Math.floor(this.#slices.view.sliceCount / slicesPerTopic))
+    let [count, partitions] = [0, 0]
+    for (const key of due) {
+      partitions += this.#topics.get(key)?.spec.partitions ?? 0
+      if (partitions > maxPartitions) return Math.max(min, count)
+      if (++count >= limit) break
+    }
+    return Math.max(min, limit)
+  }
+
   async #processTopics(keys: readonly string[]): Promise<ReadonlyMap<string, Outcome>> {
     if (!this.#isActing()) return new Map()
-    const { view } = this.#slices
-    const { min, slicesPerTopic, maxPartitions } = TOPIC_BATCH
     const due: string[] = []
-    const deferred = new Map<string, Outcome>()
-    let partitions = 0
     for (const key of keys) {
       const topic = this.#topics.get(key)
       if (topic === undefined) continue
-      const hasRoom = due.length < min || (due.length < view.sliceCount / slicesPerTopic && partitions < maxPartitions)
-      if (this.#topicController.isSettled(topic, view, this.#facts)) this.#statusWriter.add(key)
-      else if (!hasRoom) deferred.set(key, 'more')
-      else {
-        due.push(key)
-        partitions += topic.spec.partitions
-      }
+      if (this.#topicController.isSettled(topic, this.#slices.view, this.#facts)) this.#statusWriter.add(key)
+      else due.push(key)
     }
-    return due.length === 0 ? deferred : new Map([...deferred, ...(await this.#topicController.process(due))])
+    return due.length === 0 ? new Map() : await this.#topicController.process(due)
   }
 
   #statusChangeOf(key: string): StatusChange | undefined {

@@ -39,7 +39,8 @@ export interface WorkQueueOptions {
   readonly random: Random
   readonly logger: Logger
   readonly observer?: WorkObserver | undefined
-  readonly maxBatch?: number
+  /** A function is given the keys that are due, in order. */
+  readonly maxBatch?: number | ((due: Iterable<string>) => number)
   /**
    * After work on several keys at once the queue rests for as long as that took, unless a full batch is due then, so that keys that come
    * in a stream are worked on together: for work that costs about as much for one key as for many. Who waits for one key before
@@ -104,7 +105,7 @@ export class WorkQueue {
     const { restsBy } = this.#options
     while (this.#due.size > 0 && this.#rest === undefined) {
       const startMs = restsBy?.monotonicMs() ?? 0
-      const keys = take(this.#due, this.#options.maxBatch)
+      const keys = take(this.#due, this.#maxBatch())
       const end = this.#options.observer?.begin(this.#options.name)
       let outcomes: ReadonlyMap<string, Outcome>
       try {
@@ -119,12 +120,17 @@ export class WorkQueue {
       for (const key of keys) this.#settle(key, outcomes.get(key) ?? 'done', jitter)
       // What is done in parts is one piece of work.
       const isStream = outcomes.size > 1 && ![...outcomes.values()].includes('more')
-      const isFullDue = this.#due.size >= this.#options.maxBatch
+      const isFullDue = this.#due.size >= this.#maxBatch()
       if (restsBy !== undefined && isStream && !isFullDue) this.#restFor(restsBy.monotonicMs() - startMs)
       // Batches that need no request would otherwise follow each other in one turn of the event loop.
       else if (isFullDue && outcomes.size === 0 && restsBy !== undefined) this.#restFor(0)
     }
     this.#running = undefined
+  }
+
+  #maxBatch(): number {
+    const { maxBatch } = this.#options
+    return typeof maxBatch === 'number' ? maxBatch : maxBatch(this.#due)
   }
 
   #restFor(ms: number): void {
