@@ -30,6 +30,7 @@ const { simulate } = await import('./simulation.ts')
 const { runDeletionDrill } = await import('./deletion-drills.ts')
 const { violationOfBucketDrill } = await import('./recovery/bucket-drills.ts')
 const { runWatchDrill } = await import('./watch-drills.ts')
+const { simulateCopy } = await import('./recovery/copy-run.ts')
 if (unapplied.size > 0) throw new Error(`${[...unapplied.keys()].join()} was not loaded`)
 let found: { seed: number; violation: string } | undefined
 for (let seed = 1; seed <= mutation.seeds && found === undefined; seed++) {
@@ -40,7 +41,7 @@ for (let seed = 1; seed <= mutation.seeds && found === undefined; seed++) {
         ? await runDeletionDrill(mutation.deletion, seed, mutation.brokers)
         : mutation.watch !== undefined
           ? await runWatchDrill(mutation.watch, seed)
-          : await simulate({
+          : await (mutation.isCopied === true ? simulateCopy : simulate)({
               seed,
               brokers: mutation.brokers,
               cut: mutation.cut,

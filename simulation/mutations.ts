@@ -40,6 +40,8 @@ export interface Mutation extends SourceEdit {
   readonly outage?: Outage
   /** The restore drill that has to find it, in place of random faults. */
   readonly restore?: BucketDrill
+  /** Random runs of a copied cluster have to find it. */
+  readonly isCopied?: boolean
   /** The deletion drill that has to find it, in place of random faults. */
   readonly deletion?: DeletionDrill
   /** The watch drill that has to find it, in place of random faults. */

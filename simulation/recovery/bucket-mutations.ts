@@ -232,4 +232,13 @@ export const BUCKET_MUTATIONS = [
     '> 2 * RENEWALS_PER_WRITE',
     '=== Infinity',
   ),
+  {
+    name: 'B8: every claim starts at the remote end',
+    file: 'broker/tiering/claim.ts',
+    find: '!(await mustKeep(partition, remote.folder, manifest, context))',
+    replace: 'true',
+    isCopied: true,
+    brokers: 3,
+    seeds: 80,
+  },
 ]
