@@ -133,7 +133,7 @@ export class RemoteReader {
       for (const [rangeEnd, , maxTimestamp] of (await this.#folder.trailer(object)).ranges) {
         if (rangeEnd > startOffset && isWanted({ baseOffset, maxTimestamp })) {
           let found: TimestampAndOffset | undefined
-          await this.#scan(Math.max(baseOffset, startOffset), (bytes, position) => {
+          await this.#scan(Math.max(baseOffset, startOffset), rangeEnd, (bytes, position) => {
             found ??= findInBatch(bytes, position, startOffset, timestamp)
           })
           if (found !== undefined) return found
@@ -155,29 +155,34 @@ export class RemoteReader {
       return isPartlyDeleted(extent)
     }
     let partial = -1
+    let partialEnd = startOffset
     for await (const object of this.#folder.objects(manifest, startOffset, noteWhole)) {
       const [first, ...rest] = (await this.#folder.trailer(object)).ranges.filter(
         ([rangeEnd]) => rangeEnd > startOffset,
       )
       partial = first?.[2] ?? -1
+      partialEnd = first?.[0] ?? startOffset
       for (const [, , maxTimestamp] of rest) largest = Math.max(largest, maxTimestamp)
     }
     // The largest timestamp of the range with the log start may be that of a deleted record.
     if (partial > largest) {
-      await this.#scan(startOffset, (bytes, position) => {
+      await this.#scan(startOffset, partialEnd, (bytes, position) => {
         largest = Math.max(largest, maxTimestampOfBatch(bytes, position, startOffset))
       })
     }
     return largest
   }
 
-  /** Visits the batches of the span that holds `offset`. */
-  async #scan(offset: number, visit: (bytes: Buffer, position: number) => void): Promise<void> {
-    let span = this.#cached(offset)
-    for (; span === undefined; span = this.#cached(offset)) await this.#load(offset)
-    const { bytes } = span.batches
-    for (const position of recordBatch.batchPositions(bytes)) visit(bytes, position)
-    this.#dependencies.cache.touch(span.key, 0, true)
+  /** Visits the batches of the spans that hold these offsets. One from before tiering was turned off may end inside a range. */
+  async #scan(startOffset: number, endOffset: number, visit: (bytes: Buffer, position: number) => void): Promise<void> {
+    for (let offset = startOffset; offset < endOffset;) {
+      let span = this.#cached(offset)
+      for (; span === undefined; span = this.#cached(offset)) await this.#load(offset)
+      const { bytes } = span.batches
+      for (const position of recordBatch.batchPositions(bytes)) visit(bytes, position)
+      this.#dependencies.cache.touch(span.key, 0, true)
+      offset = span.endOffset
+    }
   }
 
   #spanAt(offset: number): Span | undefined {
