@@ -142,13 +142,13 @@ class OutageDrill {
     await this.#returnLate(randomInt(this.#targets.world.random, 15_000, 60_000))
   }
 
-  /** The last reports before the outage accuse the victim, whose links then work again. */
+  /** The last reports before the outage accuse the victim, whose links then work again. The operator reads them before new ones come. */
   async #oldReports(): Promise<void> {
     const { network } = this.#targets.world
     for (const peer of this.#peers) network.cut(peer.name, this.#victim.name)
     await this.#wait(7000)
     network.mendAll()
-    await this.#returnLate(15_000)
+    await this.#returnLate(15_000, 5000)
   }
 
   /** Besides, no node is ready in the first seconds after the outage. */
@@ -162,10 +162,12 @@ class OutageDrill {
   }
 
   /** The victim lives, and reaches the store as late as R24 allows: by the length of the outage. */
-  async #returnLate(outageMs: number): Promise<void> {
+  async #returnLate(outageMs: number, peersLateMs = 0): Promise<void> {
     await this.#stopStore(outageMs)
-    this.#setCut(false, [...this.#peers, ...this.#targets.operators])
-    await this.#wait(outageMs)
+    this.#setCut(false, this.#targets.operators)
+    await this.#wait(peersLateMs)
+    this.#setCut(false, this.#peers)
+    await this.#wait(outageMs - peersLateMs)
     this.#setCut(false)
     await this.#wait(2000)
   }
@@ -177,7 +179,10 @@ class OutageDrill {
     await this.#wait(waitMs)
   }
 
-  #setCut(isCut: boolean, nodes = [...this.#targets.brokers, ...this.#targets.operators]): void {
+  #setCut(
+    isCut: boolean,
+    nodes: readonly (BrokerNode | OperatorNode)[] = [...this.#targets.brokers, ...this.#targets.operators],
+  ): void {
     for (const { storeLink } of nodes) storeLink.isCut = isCut
   }
 

@@ -53,7 +53,7 @@ export interface SimulationOptions {
   readonly hasRestores?: boolean
   /** Runs only this cut drill, without random faults. Needs three brokers or more. */
   readonly cut?: Cut | undefined
-  /** Runs only this outage drill, without random faults. Needs two brokers or more. */
+  /** Runs only this outage drill, without random faults. Needs three brokers or more. */
   readonly outage?: Outage | undefined
   /** Whether transactional clients run; default: with every third seed. Or a drill to run alone, on three brokers. */
   readonly transactions?: boolean | TransactionDrill
