@@ -7,6 +7,7 @@ import { MANIFEST_NAME, matches, revisionOf, type Manifest, type Trailer } from 
 import { ObjectStoreError } from '../storage/remote/object-store.ts'
 import type { RemoteFolder } from '../storage/remote/remote-folder.ts'
 import { historyOf, type RemoteLog } from '../storage/remote/remote-log.ts'
+import { followLogStart } from './log-start.ts'
 import type { ManifestWriter } from './manifest-writer.ts'
 import { hasOwnHistory } from './own-history.ts'
 import { RoleEndedError, type TieringContext } from './tiering-context.ts'
@@ -38,7 +39,7 @@ export async function claim(
       replicas.decideRole(partition)
     }
   }
-  await remote.followLogStart(manifest)
+  await followLogStart(partition, remote, manifest, context)
   const endsTransactions = trailer !== undefined && (await remote.verify(manifest))
   writer.checkElected()
   // The markers are appended in the turn in which the replica becomes leader, ahead of any client's batch.

@@ -1,8 +1,9 @@
 /** What an elected replica does with the bucket in one leader epoch, one step at a time. */
 import type { Partition } from '../replication/partition.ts'
-import type { Manifest } from '../storage/remote/manifest.ts'
+import { reachOf, type Manifest } from '../storage/remote/manifest.ts'
 import type { RemoteLog } from '../storage/remote/remote-log.ts'
 import { claim } from './claim.ts'
+import { followLogStart } from './log-start.ts'
 import { ManifestWriter } from './manifest-writer.ts'
 import { RemoteRetention } from './remote-retention.ts'
 import { ObjectStoreError } from '../storage/remote/object-store.ts'
@@ -59,6 +60,7 @@ export class LeaderTasks {
     let manifest = known ?? (await remote.refresh())
     this.#knowsManifest = true
     await this.writer.checkEpoch(manifest)
+    await followLogStart(partition, remote, manifest, this.#context)
     this.writer.checkElected()
     const isOff = partition.log.config.tiering === 'deleting'
     if (isOff) manifest = await this.#retention.turnOff(manifest)
@@ -66,7 +68,6 @@ export class LeaderTasks {
     if (isOff && (await copyBack(partition, remote.folder, this.#context))) return true
     await this.#checkMatch(manifest)
     await this.#uploader.notePending()
-    await remote.followLogStart(manifest)
     await this.#retention.expire(manifest)
     manifest = await this.#retention.dropDeleted(manifest)
     if (this.#uploader.isDue) await this.#uploader.upload(manifest)
@@ -78,11 +79,11 @@ export class LeaderTasks {
     const isMatch = await this.#remote.verify(manifest)
     const { log, key } = this.#partition
     const { logStartOffset, localLogStartOffset, nextOffset } = log
-    const hasGap = Math.max(logStartOffset, manifest.logStartOffset, manifest.endOffset) < localLogStartOffset
+    const hasGap = Math.max(logStartOffset, reachOf(manifest)) < localLogStartOffset
     if (!hasGap && isMatch) return
     // Another cluster's manifest is a consequence, not the fault.
     await this.#context.checkWritable()
-    const endOffset = Math.max(manifest.logStartOffset, manifest.endOffset)
+    const endOffset = reachOf(manifest)
     throw new ObjectStoreError(
       'LogMismatch',
       hasGap

@@ -45,13 +45,11 @@ describe('a log that is behind a bucket whose records have expired', () => {
     assert.equal(await isKept({}, 1001), true)
   })
 
-  it('is kept if the first batch of the epoch was deleted, unless the bucket has retention.bytes', async () => {
+  it('is kept if the first batch of the epoch was deleted, however much the bucket holds', async () => {
     await open({ retentionBytes: 5000, segmentBytes: 1000 })
     log.updateHighWatermark(4)
     await log.deleteRecordsBefore(2)
-    assert.equal(await isKept({ epochs: [epoch], sizeBytes: 3999 }), true)
-    assert.equal(await isKept({ epochs: [epoch], sizeBytes: 4000 }), false)
-    assert.equal(await isKept({ sizeBytes: 4000 }), true)
+    assert.equal(await isKept({ epochs: [epoch], sizeBytes: 10_000 }), true)
   })
 
   it('is kept for records above its high watermark', async () => {

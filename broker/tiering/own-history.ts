@@ -3,7 +3,6 @@ import { ageMs } from '../storage/log/log-retention.ts'
 import type { UnifiedLog } from '../storage/log/unified-log.ts'
 import { differ, localFingerprintAt } from '../storage/remote/fingerprint.ts'
 import type { Manifest } from '../storage/remote/manifest.ts'
-import { MAX_OBJECT_BYTES } from '../storage/remote/object-builder.ts'
 import type { RemoteFolder } from '../storage/remote/remote-folder.ts'
 import { needsBucket } from './turn-off.ts'
 
@@ -21,7 +20,7 @@ export async function hasOwnHistory(
 }
 
 /** An epoch has one leader, so two logs that share one of its batches share all up to the end of the shorter. */
-async function endsInUploadedEpoch(log: UnifiedLog, { epochs, sizeBytes }: Manifest): Promise<boolean> {
+async function endsInUploadedEpoch(log: UnifiedLog, { epochs }: Manifest): Promise<boolean> {
   const uploaded = epochs?.find(({ epoch }) => epoch === log.lastEpoch)
   if (uploaded === undefined || log.nextOffset <= uploaded.startOffset || log.nextOffset > uploaded.endOffset)
     return false
@@ -29,13 +28,8 @@ async function endsInUploadedEpoch(log: UnifiedLog, { epochs, sizeBytes }: Manif
     return (
       uploaded.fingerprint !== null && uploaded.fingerprint === (await localFingerprintAt(log, uploaded.startOffset))
     )
-  if (log.epochForOffset(log.localLogStartOffset - 1) !== uploaded.epoch) return false
   // A batch of the epoch was compared before it left the volume.
-  if (needsBucket(log)) return true
-  // Retention by size would delete the log. It counts one object's worth of records that wait for their upload.
-  const { cleanupPolicy, retentionBytes, segmentBytes } = log.config
-  const pendingBytes = Math.min(segmentBytes, MAX_OBJECT_BYTES)
-  return cleanupPolicy.delete && retentionBytes >= 0 && sizeBytes + pendingBytes >= retentionBytes
+  return log.epochForOffset(log.localLogStartOffset - 1) === uploaded.epoch && needsBucket(log)
 }
 
 async function isPastRetention(log: UnifiedLog, nowMs: number): Promise<boolean> {

@@ -3,7 +3,14 @@ import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { LogConfig } from '../storage/log/log-config.ts'
 import { ageMs } from '../storage/log/log-retention.ts'
-import { NO_MANIFEST, revisionOf, type Extent, type Manifest, type RemoteObject } from '../storage/remote/manifest.ts'
+import {
+  NO_MANIFEST,
+  reachOf,
+  revisionOf,
+  type Extent,
+  type Manifest,
+  type RemoteObject,
+} from '../storage/remote/manifest.ts'
 import type { RemoteFolder, StoredManifest } from '../storage/remote/remote-folder.ts'
 import type { ManifestWriter } from './manifest-writer.ts'
 import type { TieringContext } from './tiering-context.ts'
@@ -77,7 +84,7 @@ export class RemoteRetention {
   async turnOff(found: StoredManifest): Promise<StoredManifest> {
     const { log } = this.#partition
     const { config } = log
-    const isEmpty = found.objectCount === 0 && Math.max(found.endOffset, found.logStartOffset) <= log.logStartOffset
+    const isEmpty = found.objectCount === 0 && reachOf(found) <= log.logStartOffset
     if (isEmpty && !needsBucket(log)) return found
     const base = found.isClosing === true ? found : await this.#writer.write(found, { isClosing: true })
     const starts = await startsOfReplicas(this.#partition, this.#context)
@@ -89,10 +96,12 @@ export class RemoteRetention {
   }
 
   async #dropAll(base: StoredManifest): Promise<StoredManifest> {
-    const { logStartOffset } = this.#partition.log
+    const { log } = this.#partition
+    const { logStartOffset } = log
     const { endOffset, lastEpoch, sizeBytes, objectCount, pages, objects } = NO_MANIFEST
     const changes = { logStartOffset, endOffset, lastEpoch, sizeBytes, objectCount, pages, objects, isClosing: false }
-    const written = await this.#writer.write(base, { ...changes, epochs: [] })
+    const lastDeleted = await log.lastDeleted(logStartOffset)
+    const written = await this.#writer.write(base, { ...changes, epochs: [], lastBatch: undefined, lastDeleted })
     this.expectGarbage()
     return written
   }
@@ -106,7 +115,8 @@ export class RemoteRetention {
 
   /** Brings the log start into the manifest, whatever has moved it. */
   async dropDeleted(base: StoredManifest): Promise<StoredManifest> {
-    const { logStartOffset } = this.#partition.log
+    const { log } = this.#partition
+    const { logStartOffset } = log
     if (logStartOffset <= base.logStartOffset) return base
     const isKept = ({ endOffset }: Extent): boolean => endOffset > logStartOffset
     const names = base.pages.filter((page) => !isKept(page)).map(({ name }) => name)
@@ -118,7 +128,8 @@ export class RemoteRetention {
       objectCount--
     }
     const kept = { pages: base.pages.filter(isKept), objects: base.objects.filter(isKept) }
-    const written = await this.#writer.write(base, { ...kept, logStartOffset, sizeBytes, objectCount })
+    const lastDeleted = logStartOffset > base.endOffset ? await log.lastDeleted(logStartOffset) : undefined
+    const written = await this.#writer.write(base, { ...kept, logStartOffset, lastDeleted, sizeBytes, objectCount })
     for (const name of names) this.#dropped.set(name, this.#dueMs(1))
     return written
   }

@@ -96,7 +96,7 @@ async function copyObject(
   })
 }
 
-async function listOffset(
+export async function listOffset(
   peers: PeerPool,
   brokerId: number,
   { topicName: name, partition: partitionIndex, leaderEpoch }: Partition,

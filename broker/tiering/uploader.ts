@@ -2,7 +2,7 @@
 import { randomUuid } from '../../common/random.ts'
 import type { UnifiedLog } from '../storage/log/unified-log.ts'
 import { encodeDocument } from '../storage/remote/document.ts'
-import { extentName, type Manifest, type RemoteObject } from '../storage/remote/manifest.ts'
+import { extentName, reachOf, type Manifest, type RemoteObject } from '../storage/remote/manifest.ts'
 import { MAX_OBJECT_BYTES, ObjectBuilder } from '../storage/remote/object-builder.ts'
 import type { StoredManifest } from '../storage/remote/remote-folder.ts'
 import type { RemoteLog } from '../storage/remote/remote-log.ts'
@@ -58,7 +58,7 @@ export class Uploader {
     const log = this.#log
     const { cutCount } = log
     const { store, prefix } = this.#remote.folder
-    const baseOffset = Math.max(base.endOffset, base.logStartOffset)
+    const baseOffset = reachOf(base)
     const name = extentName(baseOffset, base.revision, randomUuid(random), 'log')
     const builder = new ObjectBuilder(log, baseOffset, await this.#remote.lastTrailer(base), base.epochs)
     await checkWritable()
@@ -86,7 +86,7 @@ export class Uploader {
       sizeBytes: base.sizeBytes + sizeBytes,
       objectCount: base.objectCount + 1,
     })
-    this.#remote.noteUploaded(written, cutCount)
+    this.#remote.noteMatch(written, cutCount)
     await this.notePending()
   }
 

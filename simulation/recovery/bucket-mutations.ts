@@ -198,6 +198,20 @@ export const BUCKET_MUTATIONS = [
     'true ? ErrorCode',
   ),
   mutation(
+    'B13: a log start above the remote end is believed',
+    'forkedCopyOfDeletedRecords',
+    'broker/storage/remote/remote-log.ts',
+    'local !== uploaded',
+    'false',
+  ),
+  mutation(
+    'B13: an emptied manifest matches any log',
+    'forkedCopyOfUntieredTopic',
+    'broker/storage/remote/remote-log.ts',
+    'reachOf(manifest) <= this.#log.localLogStartOffset',
+    'manifest.endOffset <= this.#log.localLogStartOffset',
+  ),
+  mutation(
     'B9: a copy takes a lease that is being renewed',
     'clonedNamespace',
     `${BUCKET}/bucket-lease.ts`,
@@ -240,5 +254,14 @@ export const BUCKET_MUTATIONS = [
     isCopied: true,
     brokers: 3,
     seeds: 80,
+  },
+  {
+    name: 'B9: a manifest is written without the lease',
+    file: 'broker/tiering/manifest-writer.ts',
+    find: 'await this.#context.checkWritable()',
+    replace: '',
+    isCopied: true,
+    brokers: 3,
+    seeds: 20,
   },
 ]

@@ -6,6 +6,7 @@ import type { Manifest } from '../../broker/storage/remote/manifest.ts'
 import { isTieringFinalized } from '../../crds/rules/features.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { CLUSTER_ID } from '../broker-node.ts'
+import type { SimBucket } from '../tiering/bucket.ts'
 import { STATE, type ClusterCopy, type RecoveryDrill } from './recovery-drill.ts'
 
 const CONFIG = {
@@ -18,7 +19,8 @@ export const ORDERS = { namespace: LOCAL_NAMESPACE, name: 'orders' }
 /** Long enough for a takeover, and for local retention. */
 const SETTLE_MS = 8000
 
-const objectsOf = ({ world }: RecoveryDrill): Map<string, Buffer> => world.bucket?.contents.objects ?? assert.fail()
+const bucketOf = ({ world }: RecoveryDrill): SimBucket => world.bucket ?? assert.fail()
+const objectsOf = (drill: RecoveryDrill): Map<string, Buffer> => bucketOf(drill).contents.objects
 const manifestsOf = (drill: RecoveryDrill): [string, Buffer][] =>
   [...objectsOf(drill)].filter(([key]) => key.endsWith('/manifest'))
 const problemsOf = ({ brokers }: RecoveryDrill): string[] =>
@@ -48,6 +50,27 @@ async function expireAll(drill: RecoveryDrill): Promise<void> {
   await drill.client.sleep(SETTLE_MS)
 }
 
+/** All but one record have left the volumes, so the emptied manifest gets a log start. */
+async function turnOff(drill: RecoveryDrill): Promise<void> {
+  await drill.client.sleep(SETTLE_MS)
+  await drill.store.patch('Topic', ORDERS, [{ op: 'add', path: '/spec/config/local.retention.ms', value: '-2' }])
+  await write(drill, 1)
+  await drill.store.patch('Topic', ORDERS, [
+    { op: 'add', path: '/spec/config/remote.log.delete.on.disable', value: 'true' },
+    { op: 'add', path: '/spec/config/remote.storage.enable', value: 'false' },
+  ])
+  await drill.until('an empty manifest', () =>
+    manifestsOf(drill).every(([key, content]) => (decodeDocument(content, key) as Manifest).endOffset === 0),
+  )
+}
+
+/** Ends an outage of the bucket with a log start above the remote end. */
+async function deleteAll(drill: RecoveryDrill): Promise<void> {
+  await drill.until('the deletion', () => drill.deleteRecords('orders', -1))
+  bucketOf(drill).isDown = false
+  await drill.client.sleep(2 * SETTLE_MS)
+}
+
 /** The manifest's later epoch makes a copy elect again, and claim. */
 async function restartOften(drill: RecoveryDrill): Promise<void> {
   for (let round = 0; round < 4; round++) {
@@ -59,10 +82,15 @@ async function restartOften(drill: RecoveryDrill): Promise<void> {
 }
 
 /** The original restarts from the copy too, so that both reach the same leader epoch. It writes, and is lost. */
-async function copyAndLose(old: RecoveryDrill, whileRunning?: (drill: RecoveryDrill) => Promise<void>) {
+async function copyAndLose(
+  old: RecoveryDrill,
+  whileRunning?: (drill: RecoveryDrill) => Promise<void>,
+  isOutage = false,
+) {
   await fill(old)
   const copy = old.copy()
   await old.loseKubernetes(0)
+  bucketOf(old).isDown = isOutage
   const original = await old.startCopy(copy)
   await write(original, 3)
   await whileRunning?.(original)
@@ -73,7 +101,7 @@ async function copyAndLose(old: RecoveryDrill, whileRunning?: (drill: RecoveryDr
 /** The copy gets the bucket, as if it were too recent to be told from the original. It must keep its own records. */
 async function fork(old: RecoveryDrill, copy: ClusterCopy, hasSharedRecords = true): Promise<RecoveryDrill> {
   objectsOf(old).delete(ownerKey(CLUSTER_ID))
-  const bucket = old.world.bucket ?? assert.fail()
+  const bucket = bucketOf(old)
   bucket.isDown = true
   const drill = await old.startCopy(copy)
   await write(drill, 5)
@@ -170,6 +198,14 @@ export const COPY_DRILLS = {
 
   async forkedCopyOfExpiredRecords(old) {
     await fork(old, (await copyAndLose(old, expireAll)).copy, false)
+  },
+
+  async forkedCopyOfDeletedRecords(old) {
+    await fork(old, (await copyAndLose(old, deleteAll, true)).copy, false)
+  },
+
+  async forkedCopyOfUntieredTopic(old) {
+    await fork(old, (await copyAndLose(old, turnOff)).copy, false)
   },
 
   async forkedCopyOfEarlierEpoch(old) {

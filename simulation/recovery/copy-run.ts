@@ -26,6 +26,9 @@ interface Side {
   readonly acknowledged: Set<string>
   /** Its retention is short, and not unlimited. */
   mayExpire: boolean
+  /** It has deleted records, or turned tiering off. */
+  hasDeleted?: boolean
+  tiering?: 'off' | 'on again'
   /** When the other side took the bucket from it, unless the user has handed it back. */
   replacedAtMs?: number | undefined
 }
@@ -60,14 +63,19 @@ class CopyRun {
   readonly #random: Random
   readonly #bucket: SimBucket
   readonly #sideOf = new WeakMap<SimProcess, Side>()
-  /** By offset: what the manifest has listed, also if it has expired since. */
+  /** By offset: what the manifest has listed since it was last emptied, also if that has expired. */
   readonly #uploaded = new Map<number, string>()
+  /** The values that may be missing from the volumes: they were uploaded, or a side that had them deleted them. */
+  readonly #released = new Set<string>()
   readonly #story: string[] = []
   /** At most one side shortens its retention, so that the other must keep everything. */
   readonly #expiringName: string | undefined
   #manifest: Manifest | undefined
   #owner: Side
   #count = 0
+  /** How many values the original had sent when it was copied. */
+  #sharedCount = 0
+  #highestLogStart = 0
 
   constructor(drill: RecoveryDrill) {
     this.#owner = this.#original = { name: 'original', drill, acknowledged: new Set(), mayExpire: false }
@@ -93,9 +101,10 @@ class CopyRun {
     if (this.#chance(0.5)) await this.#setConfig(original, 'local.retention.ms', '-2')
     const lossPhase = randomInt(this.#random, 0, PHASES)
     const durationMs = randomInt(this.#random, 1000, 15_000)
-    const copied = drill.client
-      .sleep(randomInt(this.#random, 0, durationMs))
-      .then(() => ({ disks: drill.copy(), acknowledged: new Set(original.acknowledged) }))
+    const copied = drill.client.sleep(randomInt(this.#random, 0, durationMs)).then(() => {
+      this.#sharedCount = this.#count
+      return { disks: drill.copy(), acknowledged: new Set(original.acknowledged) }
+    })
     await this.#runPhase(original, durationMs, lossPhase === 0)
     const { disks, acknowledged } = await copied
     const isRollback = this.#chance(0.3)
@@ -136,6 +145,9 @@ class CopyRun {
       this.#say(`the ${side.name} expires`)
       await this.#setConfig(side, 'retention.ms', '100')
     }
+    if (this.#chance(0.25)) await this.#deleteRecords(side)
+    if (this.#chance(side.tiering === 'off' ? 0.5 : 0.15)) await this.#switchTiering(side)
+    if (side.mayExpire && side.tiering !== undefined) this.#releaseShared()
     if (mayTakeBucket && this.#owner !== side && this.#chance(0.6)) {
       side.replacedAtMs = undefined
       this.#say('handover')
@@ -161,6 +173,31 @@ class CopyRun {
     }
   }
 
+  /** All of them, the last ones before their upload. */
+  async #deleteRecords(side: Side): Promise<void> {
+    this.#say(`the ${side.name} deletes`)
+    this.#bucket.isDown = true
+    await this.#produce(side, 1000)
+    side.hasDeleted = true
+    this.#releaseShared()
+    for (const value of side.acknowledged) this.#released.add(value)
+    await side.drill.deleteRecords('orders', -1)
+    this.#bucket.isDown = false
+  }
+
+  async #switchTiering(side: Side): Promise<void> {
+    side.hasDeleted = true
+    side.tiering = side.tiering === 'off' ? 'on again' : 'off'
+    this.#say(`the ${side.name} turns tiering ${side.tiering}`)
+    await this.#setConfig(side, 'remote.log.delete.on.disable', 'true')
+    await this.#setConfig(side, 'remote.storage.enable', String(side.tiering !== 'off'))
+  }
+
+  /** A side may follow the other's deletion of records that both have. */
+  #releaseShared(): void {
+    for (let count = 0; count < this.#sharedCount; count++) this.#released.add(`original:${count}`)
+  }
+
   async #setConfig({ drill }: Side, name: string, value: string): Promise<void> {
     await drill.until('the Topic', async () => drill.world.store.current && (await drill.topic('orders')))
     await drill.store.patch('Topic', ORDERS, [{ op: 'add', path: `/spec/config/${name}`, value }])
@@ -183,7 +220,7 @@ class CopyRun {
         return log.localLogStartOffset === startOffset
       })
     }
-    for (const value of this.#uploaded.values()) missing.delete(value)
+    for (const value of this.#released) missing.delete(value)
     if (missing.size > 0 && !mayExpire) this.#fail(NOTHING_LOST, `the ${name} has lost ${[...missing].join()}`)
   }
 
@@ -208,12 +245,16 @@ class CopyRun {
       this.#fail(NOTHING_LOST, `the ${side.name} deletes ${key}, which is listed`)
   }
 
-  #checkManifest({ name, mayExpire }: Side, key: string): void {
+  #checkManifest({ name, mayExpire, hasDeleted, tiering }: Side, key: string): void {
     const { objects } = this.#bucket.contents
     const manifest = decodeDocument(objects.get(key) ?? assert.fail(), key) as Manifest
-    const { logStartOffset = 0, endOffset = 0 } = this.#manifest ?? {}
+    const endOffset = this.#manifest?.endOffset ?? 0
     this.#manifest = manifest
-    if (manifest.endOffset < endOffset || (manifest.logStartOffset > logStartOffset && !mayExpire))
+    const isEmptied = tiering !== undefined && manifest.endOffset === 0
+    const isCut = manifest.logStartOffset > this.#highestLogStart
+    this.#highestLogStart = Math.max(this.#highestLogStart, manifest.logStartOffset)
+    if (isEmptied) this.#uploaded.clear()
+    if ((manifest.endOffset < endOffset && !isEmptied) || (isCut && !mayExpire && hasDeleted !== true))
       this.#fail(NOTHING_LOST, `the ${name} cuts the bucket to ${manifest.logStartOffset}..${manifest.endOffset}`)
     for (const object of manifest.objects) {
       const content = objects.get(key.replace(/manifest$/, object.name)) ?? Buffer.alloc(0)
@@ -222,6 +263,7 @@ class CopyRun {
         if ((this.#uploaded.get(offset) ?? value) !== value)
           this.#fail(NOTHING_LOST, `${value} replaces offset ${offset}`)
         this.#uploaded.set(offset, value)
+        this.#released.add(value)
       }
     }
   }

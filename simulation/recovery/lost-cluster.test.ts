@@ -28,6 +28,8 @@ const CASES: Record<Exclude<BucketDrill, 'crashes'>, string> = {
   forkedCopyWithOldManifest: 'does so with a manifest of 0.3.0',
   forkedCopyWithOldEmptyManifest: 'does so if all objects of that manifest have expired',
   forkedCopyOfExpiredRecords: "does so although the manifest's log start is above them",
+  forkedCopyOfDeletedRecords: 'does so if that log start is above the remote end, after DeleteRecords',
+  forkedCopyOfUntieredTopic: 'does so after the original has turned tiering off',
   forkedCopyOfEarlierEpoch: 'does so through a claim',
   forkedCopyOfExpiredEpoch: 'does so through a claim, although the bucket no longer has those offsets',
   recoveredCopyOfExpiredRecords:

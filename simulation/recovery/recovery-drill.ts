@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { produceApi } from '../../broker/protocol/messages/00-produce.ts'
 import { offsetCommitApi } from '../../broker/protocol/messages/08-offset-commit.ts'
 import { offsetFetchApi } from '../../broker/protocol/messages/09-offset-fetch.ts'
+import { deleteRecordsApi } from '../../broker/protocol/messages/21-delete-records.ts'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import { silentLogger } from '../../common/logger.ts'
 import { SeededRandom, type Random } from '../../common/random.ts'
@@ -30,6 +31,7 @@ import { Workload } from '../workload.ts'
 const PRODUCE = { ...produceApi, apiVersion: 11 }
 const OFFSET_COMMIT = { ...offsetCommitApi, apiVersion: 8 }
 const OFFSET_FETCH = { ...offsetFetchApi, apiVersion: 7 }
+const DELETE_RECORDS = { ...deleteRecordsApi, apiVersion: 2 }
 const GROUP = 'readers'
 const PATIENCE_MS = 180_000
 export const STATE = clusterStateRef(LOCAL_NAMESPACE)
@@ -226,6 +228,19 @@ export class RecoveryDrill {
     const records = encodeBatch({ records: [{ key: value, value, timestamp: Math.floor(client.process.wallMs()) }] })
     const body = { acks, timeoutMs: 4000, topicData: [{ name, partitionData: [{ index, records }] }] }
     return client.call(leader, PRODUCE, body, ({ responses }) => responses[0]?.partitionResponses[0]?.errorCode === 0)
+  }
+
+  /** Asks once to delete the records of partition 0 below `offset`, and returns whether that was acknowledged. */
+  async deleteRecords(name: string, offset: number): Promise<boolean | undefined> {
+    const leader = (await this.client.topic(name))?.leaders.get(0)
+    if (leader === undefined) return undefined
+    const body = { timeoutMs: 4000, topics: [{ name, partitions: [{ partitionIndex: 0, offset }] }] }
+    return await this.client.call(
+      leader,
+      DELETE_RECORDS,
+      body,
+      ({ topics }) => topics[0]?.partitions[0]?.errorCode === 0,
+    )
   }
 
   /** The first successful read of each partition and group offset must already be complete. */

@@ -5,6 +5,8 @@
 import assert from 'node:assert/strict'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
 import { snapshotFileName } from '../../broker/storage/producer/producer-snapshot.ts'
+import { decodeDocument, encodeDocument } from '../../broker/storage/remote/document.ts'
+import type { Manifest } from '../../broker/storage/remote/manifest.ts'
 import { randomInt } from '../../common/random.ts'
 import type { DiskOperation } from '../../common/testing/memory-disk.ts'
 import type { BrokerNode } from '../broker-node.ts'
@@ -19,6 +21,10 @@ const DRILLS = {
   newReplica,
   returningReplica,
   gap,
+  missedDeletion,
+  missedDeletionWithOldManifest,
+  uncleanAfterDeletion,
+  divergedAfterDeletion,
   overtakenUpload,
   fullDisk,
   missingSnapshot,
@@ -177,6 +183,69 @@ async function gap(cluster: DrillCluster): Promise<void> {
   cluster.wipe(1)
 }
 
+/** Ends an outage of the bucket with a log start above the remote end, and returns that. 0.4.0 wrote no CRC for it. */
+async function deleteAboveRemoteEnd(cluster: DrillCluster, hasCrc = true): Promise<number> {
+  const { highWatermark } = await cluster.leader()
+  await cluster.deleteRecords(highWatermark)
+  cluster.bucket.isDown = false
+  const { objects } = cluster.bucket.contents
+  await cluster.until('the manifest has the log start', () =>
+    [...objects].some(([key, content]) => {
+      if (!key.endsWith('/manifest')) return false
+      const { lastDeleted, ...manifest } = decodeDocument(content, key) as Manifest
+      if (manifest.logStartOffset !== highWatermark) return false
+      if (!hasCrc) objects.set(key, encodeDocument(manifest))
+      return true
+    }),
+  )
+  return highWatermark
+}
+
+/** The last replica is down while records that it has, and the bucket lacks, are deleted. Returns the log start. */
+async function missDeletion(cluster: DrillCluster, replicas: number[], hasCrc: boolean): Promise<number> {
+  await cluster.createTopic(replicas, replicas.length > 2 ? UNCLEAN : {})
+  await cluster.write()
+  await cluster.untilUploaded()
+  cluster.bucket.isDown = true
+  await cluster.write()
+  // It checkpoints its high watermark.
+  await cluster.sleep(7000)
+  await cluster.fail(replicas.length - 1)
+  return await deleteAboveRemoteEnd(cluster, hasCrc)
+}
+
+async function untilLeaderStartsAt(cluster: DrillCluster, brokerId: number, offset: number): Promise<void> {
+  await cluster.until('the deleted records stay deleted', async () => {
+    const { entry, log } = await cluster.leader()
+    return entry.leader === brokerId && log.logStartOffset === offset
+  })
+}
+
+/** B13: an eligible leader learns of a deletion from the bucket alone. */
+async function missedDeletion(cluster: DrillCluster): Promise<void> {
+  const offset = await missDeletion(cluster, [0, 1], true)
+  cluster.node(0).crash(true)
+  cluster.node(1).start()
+  await untilLeaderStartsAt(cluster, 1, offset)
+}
+
+/** B13: without a CRC, it learns of it from the replica that deleted. */
+async function missedDeletionWithOldManifest(cluster: DrillCluster): Promise<void> {
+  const offset = await missDeletion(cluster, [0, 1], false)
+  cluster.node(0).crash(true)
+  cluster.node(1).start()
+  await cluster.until('a failover', async () => (await cluster.leader()).entry.leader === 1)
+  cluster.startAll()
+  await untilLeaderStartsAt(cluster, 1, offset)
+}
+
+/** B13: an unclean leader needs no CRC. */
+async function uncleanAfterDeletion(cluster: DrillCluster): Promise<void> {
+  const offset = await missDeletion(cluster, [0, 1, 2], false)
+  await electStaleReplica(cluster, offset)
+  await untilLeaderStartsAt(cluster, 2, offset)
+}
+
 /** B3: records are deleted during their upload, and the log forgets their epochs and aborts. */
 async function overtakenUpload(cluster: DrillCluster): Promise<void> {
   await cluster.createTopic([0])
@@ -291,6 +360,24 @@ async function lostMarkers(cluster: DrillCluster): Promise<void> {
 
 /** B4, B5: the new leader is longer than the bucket, with records that were never committed. */
 async function divergedLeader(cluster: DrillCluster): Promise<void> {
+  await diverge(cluster)
+  await cluster.write()
+  await cluster.untilOffloaded()
+  await electStaleReplica(cluster)
+}
+
+/** B13: the same where the committed records were deleted before their upload. */
+async function divergedAfterDeletion(cluster: DrillCluster): Promise<void> {
+  await diverge(cluster)
+  cluster.bucket.isDown = true
+  await cluster.write()
+  const offset = await deleteAboveRemoteEnd(cluster)
+  await electStaleReplica(cluster, offset)
+  await untilLeaderStartsAt(cluster, 2, offset)
+}
+
+/** Leaves broker 2 down, with eight records that the others lack. */
+async function diverge(cluster: DrillCluster): Promise<void> {
   await cluster.createTopic([2, 0, 1], UNCLEAN)
   await cluster.write()
   const { network } = cluster.world
@@ -302,9 +389,6 @@ async function divergedLeader(cluster: DrillCluster): Promise<void> {
   await cluster.fail(2)
   cluster.mayLose(leader, highWatermark)
   network.mendAll()
-  await cluster.write()
-  await cluster.untilOffloaded()
-  await electStaleReplica(cluster)
 }
 
 /** B2: a leader that does not know of an unclean election goes on uploading what the new leader has replaced. */

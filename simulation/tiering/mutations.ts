@@ -218,6 +218,34 @@ const ROWS = [
     replace: '',
     tiering: 'idlePartition',
   },
+  {
+    name: 'B13: the last deleted batch goes with its segment',
+    file: 'broker/storage/log/log-retention.ts',
+    find: 'endOffset > log.remote.endOffset',
+    replace: 'false',
+    tiering: 'missedDeletion',
+  },
+  {
+    name: 'B13: only the manifest can confirm a log start',
+    file: 'broker/tiering/log-start.ts',
+    find: '>= offset',
+    replace: '>= Infinity',
+    tiering: 'missedDeletionWithOldManifest',
+  },
+  {
+    name: 'B13: an unclean leader brings deleted records back',
+    file: 'broker/tiering/log-start.ts',
+    find: 'entry.unclean === entry.leaderEpoch',
+    replace: 'false',
+    tiering: 'uncleanAfterDeletion',
+  },
+  {
+    name: 'B13: the epoch of the last deleted batch is not compared',
+    file: 'broker/storage/remote/manifest.ts',
+    find: 'isComparable &&',
+    replace: 'false &&',
+    tiering: 'divergedAfterDeletion',
+  },
 ] as const
 
 export const TIERING_MUTATIONS = ROWS.map((row) => ({ ...row, brokers: 3, seeds: 5 }))

@@ -2,6 +2,7 @@ import type { LogCheckpointer } from './log-checkpointer.ts'
 import type { LogConfig } from './log-config.ts'
 import type { LogDependencies, LogHost, LogParts } from './log-parts.ts'
 import type { LogReadPath } from './log-read-path.ts'
+import type { DeletedBatch } from './log-types.ts'
 import type { LogWriter } from '../write/log-writer.ts'
 import type { RemoteTier } from './remote-tier.ts'
 import type { RollPolicy } from './roll-policy.ts'
@@ -26,6 +27,8 @@ export interface LogCore {
   /** Whether the folder has the `TIERED_MARK`. */
   isMarkedTiered: boolean
   logStartOffset: number
+  /** Of a tiered log, once its segment is removed. */
+  lastDeleted: DeletedBatch | undefined
   nextOffset: number
   highWatermark: number
   cleanerCheckpoint: number | undefined

@@ -1,6 +1,7 @@
 /** Which segments of a log retention deletes, and how. */
 import { asError } from '../../../common/as-error.ts'
 import { isNoSpace } from '../../../common/disk.ts'
+import { findLastDeleted } from './last-deleted.ts'
 import { roll } from './log-append.ts'
 import type { LogCore } from './log-core.ts'
 import type { FilePool } from '../segment/file-pool.ts'
@@ -143,6 +144,9 @@ export function ageMs(segment: Pick<LogSegment, 'maxTimestamp' | 'lastModifiedMs
 
 async function removeFirstSegments(log: LogCore, count: number): Promise<void> {
   const { segments } = log.parts
+  const endOffset = segments.all()[count]?.baseOffset ?? 0
+  if (log.remote !== undefined && endOffset > log.remote.endOffset)
+    log.lastDeleted = await findLastDeleted(log, endOffset)
   const removed = segments.removeFirst(count)
   log.logStartOffset = Math.max(log.logStartOffset, segments.first.baseOffset)
   log.sizeBytes = segments.sizeBytes

@@ -12,7 +12,7 @@ import { LogSegment } from '../segment/log-segment.ts'
 import type { LogSegments } from '../segment/log-segments.ts'
 import type { RemoteHistory } from './remote-tier.ts'
 import { replayProducers } from '../producer/replay-producers.ts'
-import { scanSegment } from '../segment/segment-scan.ts'
+import { scanSegment, type ScanOptions } from '../segment/segment-scan.ts'
 
 /** The end of the last batch that ends at or below `offset`, which is not below the first segment. */
 export async function batchBoundaryBefore(
@@ -22,23 +22,34 @@ export async function batchBoundaryBefore(
 ): Promise<number> {
   const segment = segments.floor(offset) ?? segments.first
   if (segment.baseOffset === offset) return offset
+  let boundary: number | undefined
+  const scannedFrom = await scanToOffset(segment, offset, indexIntervalBytes, (buffer, position) => {
+    const nextOffset = recordBatch.nextOffset(buffer, position)
+    if (nextOffset > offset) return false
+    boundary = nextOffset
+    return true
+  })
+  return boundary ?? scannedFrom
+}
+
+/** Visits the batches from the last index entry before the one that holds `offset - 1`. Returns the offset after that entry. */
+export async function scanToOffset(
+  segment: LogSegment,
+  offset: number,
+  indexIntervalBytes: number,
+  visit: ScanOptions['visit'],
+): Promise<number> {
   const { offsetIndex } = await segment.loadIndexes(indexIntervalBytes)
   const entry = offsetIndex.entryBefore(offset - 1)
-  let boundary = entry === undefined ? segment.baseOffset : entry.offset + 1
   await segment.withFile((file) =>
     scanSegment(file, {
       fromPosition: entry?.position ?? 0,
       endPosition: segment.writtenBytes,
       verifyCrc: false,
-      visit: (buffer, position) => {
-        const nextOffset = recordBatch.nextOffset(buffer, position)
-        if (nextOffset > offset) return false
-        boundary = nextOffset
-        return true
-      },
+      visit,
     }),
   )
-  return boundary
+  return entry === undefined ? segment.baseOffset : entry.offset + 1
 }
 
 /**

@@ -87,3 +87,10 @@ export interface EpochEndOffset {
   /** Where that epoch ends (exclusive); -1 when the log knows none. */
   readonly endOffset: number
 }
+
+/** The batch that holds the offset before `logStartOffset`. */
+export interface DeletedBatch {
+  readonly logStartOffset: number
+  readonly epoch: number
+  readonly crc: number
+}

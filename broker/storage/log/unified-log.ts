@@ -29,6 +29,7 @@ import { asError } from '../../../common/as-error.ts'
 import { isNoSpace } from '../../../common/disk.ts'
 import type { AbortedTxn } from '../segment/transaction-index.ts'
 import { cachedAborts, readAborts, readCommitted, type CommittedReadCallback } from './committed-read.ts'
+import { findLastDeleted } from './last-deleted.ts'
 import { appendAsFollower, appendAsLeader, roll } from './log-append.ts'
 import type { EpochEntry } from './leader-epoch-cache.ts'
 import { LogCheckpointer } from './log-checkpointer.ts'
@@ -43,6 +44,7 @@ import type { LogSegment } from '../segment/log-segment.ts'
 import type {
   AppendOptions,
   AppendOutcome,
+  DeletedBatch,
   EpochEndOffset,
   ReadOptions,
   ReadResult,
@@ -128,6 +130,7 @@ export class UnifiedLog {
       remote: undefined,
       isMarkedTiered: state.isMarkedTiered,
       logStartOffset: state.logStartOffset,
+      lastDeleted: undefined,
       nextOffset: state.logEndOffset,
       highWatermark: Math.min(Math.max(state.highWatermark, state.logStartOffset), state.logEndOffset),
       cleanerCheckpoint: state.cleanerCheckpoint,
@@ -412,6 +415,11 @@ export class UnifiedLog {
     await this.#core.dependencies.host.persistLogStartOffsets()
     await this.deleteOldSegments()
     return this.#core.logStartOffset
+  }
+
+  /** The batch before `logStartOffset`, which is the log start or an earlier one, if it is still known. */
+  async lastDeleted(logStartOffset: number): Promise<DeletedBatch | undefined> {
+    return await this.#exclusive(() => findLastDeleted(this.#core, logStartOffset))
   }
 
   /**

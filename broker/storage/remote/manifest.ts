@@ -1,5 +1,6 @@
 /** What the bucket holds of one partition (docs/design/tiered-storage.md, "Layout"). */
 import type { EpochEntry } from '../log/leader-epoch-cache.ts'
+import type { DeletedBatch } from '../log/log-types.ts'
 import type { UnifiedLog } from '../log/unified-log.ts'
 import type { AbortedTxn } from '../segment/transaction-index.ts'
 import type { Fingerprint } from './fingerprint.ts'
@@ -42,7 +43,9 @@ export interface Manifest {
   /** The leader epoch of the record before `endOffset`. */
   readonly lastEpoch: number
   /** Counts only if it ends at the remote end: 0.3.0 does not write it, and passes an outdated one on. */
-  readonly lastBatch?: { readonly endOffset: number; readonly fingerprint: Fingerprint }
+  readonly lastBatch?: { readonly endOffset: number; readonly fingerprint: Fingerprint } | undefined
+  /** For a log start above the remote end (B13). Counts only if it names the log start: 0.4.0 passes an outdated one on. */
+  readonly lastDeleted?: DeletedBatch | undefined
   /** The newest, ascending. They outlive their objects (B8), and lack what 0.4.0 and earlier uploaded. */
   readonly epochs?: readonly UploadedEpoch[]
   /** The objects are about to go, so no replica may drop a segment (B10). */
@@ -95,9 +98,17 @@ export function revisionOf(name: string): number | undefined {
   return digits === undefined ? undefined : Number(digits)
 }
 
+/** How far the manifest's writer had come, and where the next upload begins. */
+export function reachOf({ logStartOffset, endOffset }: Manifest): number {
+  return Math.max(logStartOffset, endOffset)
+}
+
 /** Whether a log has come as far as the manifest, in the same epochs. A copy of the cluster may still have other records (B8). */
-export function matches(log: UnifiedLog, { logStartOffset, endOffset, lastEpoch, dataEpoch }: Manifest): boolean {
-  if (log.nextOffset < Math.max(logStartOffset, endOffset)) return false
+export function matches(log: UnifiedLog, manifest: Manifest): boolean {
+  const { logStartOffset, endOffset, lastEpoch, dataEpoch, lastDeleted } = manifest
+  if (log.nextOffset < reachOf(manifest)) return false
+  const isComparable = lastDeleted?.logStartOffset === logStartOffset && logStartOffset > log.localLogStartOffset
+  if (isComparable && log.epochForOffset(logStartOffset - 1) !== lastDeleted.epoch) return false
   // Nobody deletes the records of a later leader.
   if (logStartOffset > log.logStartOffset && (log.epochForOffset(logStartOffset - 1) ?? -1) > dataEpoch) return false
   // What is below the local start was deleted, or compared before it left the volume.

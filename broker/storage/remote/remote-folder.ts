@@ -74,6 +74,7 @@ export class RemoteFolder {
   /** Of the batch that holds `offset`; undefined if the bucket has none. */
   async fingerprintAt(manifest: Manifest, offset: number): Promise<Fingerprint | undefined> {
     if (manifest.lastBatch?.endOffset === offset + 1) return manifest.lastBatch.fingerprint
+    if (manifest.lastDeleted?.logStartOffset === offset + 1) return manifest.lastDeleted.crc
     const { value: object } = await this.objects(manifest, offset).next()
     if (object === undefined || object.baseOffset > offset) return undefined
     const { ranges } = await this.trailer(object)

@@ -5,7 +5,7 @@ import type { ReadOptions, ReadResult, TimestampAndOffset } from '../log/log-typ
 import type { RemoteHistory, RemoteTier } from '../log/remote-tier.ts'
 import type { UnifiedLog } from '../log/unified-log.ts'
 import { differ, localFingerprintAt } from './fingerprint.ts'
-import { matches, type Manifest, type Trailer } from './manifest.ts'
+import { matches, reachOf, type Manifest, type Trailer } from './manifest.ts'
 import type { RemoteFolder, StoredManifest } from './remote-folder.ts'
 import { RemoteReader, type RemoteReaderDependencies } from './remote-reader.ts'
 import { ObjectStoreError } from './object-store.ts'
@@ -98,8 +98,8 @@ export class RemoteLog implements RemoteTier {
     return this.#isVerified(manifest)
   }
 
-  /** The manifest ends with a batch that this log had at `cutCount`. */
-  noteUploaded(manifest: Manifest, cutCount: number): void {
+  /** The manifest needs no comparison with this log as it was at `cutCount`. */
+  noteMatch(manifest: Manifest, cutCount: number): void {
     this.#compared = { key: this.#keyOf(manifest, cutCount), isSame: true }
   }
 
@@ -148,24 +148,25 @@ export class RemoteLog implements RemoteTier {
     return last && (await this.folder.trailer(last))
   }
 
-  /** Whether the volume has the batch before the remote end, and the bucket has another or knows none. */
+  /** Whether the volume has the last batch that the manifest reaches, and the bucket has another or knows none. */
   async #differsAtEnd(manifest: Manifest): Promise<boolean> {
-    const offset = manifest.endOffset - 1
+    const offset = reachOf(manifest) - 1
     if (offset < this.#log.localLogStartOffset) return false
     const local = await localFingerprintAt(this.#log, offset)
     const uploaded = await this.folder.fingerprintAt(manifest, offset)
-    return uploaded === undefined || differ(local, uploaded)
+    // Above the remote end, the bucket has no copy to make up for a batch that compaction has changed (B13).
+    return uploaded === undefined || (offset < manifest.endOffset ? differ(local, uploaded) : local !== uploaded)
   }
 
   #isVerified(manifest: Manifest): boolean {
     if (!matches(this.#log, manifest)) return false
-    if (manifest.endOffset <= this.#log.localLogStartOffset) return true
+    if (reachOf(manifest) <= this.#log.localLogStartOffset) return true
     return this.#compared?.key === this.#keyOf(manifest) && this.#compared.isSame
   }
 
   /** A comparison holds until the log is truncated, or the manifest has another end. */
-  #keyOf({ endOffset, lastBatch }: Manifest, cutCount = this.#log.cutCount): string {
-    return `${cutCount} ${endOffset} ${lastBatch?.fingerprint}`
+  #keyOf(manifest: Manifest, cutCount = this.#log.cutCount): string {
+    return `${cutCount} ${reachOf(manifest)} ${manifest.lastBatch?.fingerprint} ${manifest.lastDeleted?.crc}`
   }
 
   get #reads(): RemoteReader {
