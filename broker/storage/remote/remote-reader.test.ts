@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict'
-import type { UnifiedLog } from '../log/unified-log.ts'
 import { batchOf, ManualTime } from '../testing/log-fixture.ts'
 import { encodeDocument } from './document.ts'
 import { DownloadCache } from './download-cache.ts'
@@ -33,7 +32,7 @@ describe('RemoteReader', () => {
     const cache = new DownloadCache(1 << 24, clock)
     let manifest = upload('before', 2)
     const reader = new RemoteReader(
-      { logStartOffset: 0, localLogStartOffset: 4 } as UnifiedLog,
+      { logStartOffset: 0, localLogStartOffset: 4, read: () => assert.fail('no record is local') },
       new RemoteFolder({ read } as ObjectStore, '', cache),
       {
         cache,

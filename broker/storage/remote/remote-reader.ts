@@ -65,8 +65,10 @@ const RETRY_MS = 1000
 const FAILURE_MS = 60_000
 const MAX_FAILURES = 64
 
+type LocalPart = Pick<UnifiedLog, 'logStartOffset' | 'localLogStartOffset' | 'read'>
+
 export class RemoteReader {
-  readonly #log: UnifiedLog
+  readonly #log: LocalPart
   readonly #folder: RemoteFolder
   readonly #dependencies: RemoteReaderDependencies
   /** The cache may still have the ranges of an earlier replica of the partition. */
@@ -79,7 +81,7 @@ export class RemoteReader {
   readonly #failures = new Map<number, { readonly error: Error; readonly atMs: number }>()
 
   constructor(
-    log: UnifiedLog,
+    log: LocalPart,
     folder: RemoteFolder,
     dependencies: RemoteReaderDependencies,
     rangeBytes: number = RANGE_BYTES,
