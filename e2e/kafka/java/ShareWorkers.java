@@ -5,10 +5,11 @@ import java.util.Properties;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.common.errors.TimeoutException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 
 /**
- * Members of a share group, a thread each. e2e/queues/ledger.ts describes the records and the output. Any exception ends the process.
+ * Members of a share group, a thread each. e2e/queues/ledger.ts describes the records and the output. Any exception but a commit's timeout ends the process.
  * usage: ShareWorkers BOOTSTRAP GROUP TOPIC WORKERS
  */
 public class ShareWorkers {
@@ -42,11 +43,16 @@ public class ShareWorkers {
                 if (outcome == AcknowledgeType.ACCEPT) accepted.add(record);
             }
             accepted.forEach(record -> report("accepting", record));
-            consumer.commitSync(Duration.ofSeconds(20)).forEach((partition, error) -> {
-                for (var record : accepted) {
-                    if (error.isEmpty() && record.partition() == partition.partition()) report("accepted", record);
-                }
-            });
+            try {
+                consumer.commitSync(Duration.ofSeconds(20)).forEach((partition, error) -> {
+                    for (var record : accepted) {
+                        if (error.isEmpty() && record.partition() == partition.partition()) report("accepted", record);
+                    }
+                });
+            } catch (TimeoutException error) {
+                // An outage can outlast the commit. Its outcome is then unknown, as when it returns an error.
+                System.err.println(error);
+            }
         }
     }
 
