@@ -1,4 +1,4 @@
-/** This checkout continues from a bucket, a Mirror and a share group that 0.3.0 wrote, and 0.3.0 continues after it. */
+/** This checkout continues from a bucket, a Mirror and a share group that a release since 0.3.0 wrote, which then continues after it. */
 import assert from 'node:assert/strict'
 import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,13 +10,16 @@ import { clientTraits } from '../interop/world.ts'
 import { KafkaTools } from '../kafka/tools.ts'
 import { OttlaBroker } from '../lib/ottla-broker.ts'
 import { makeRunFolder, rootFolder } from '../lib/paths.ts'
-import { releasedCheckout, THIRD_RELEASE } from '../lib/released.ts'
+import { releasedCheckout, RELEASES, THIRD_RELEASE } from '../lib/released.ts'
 import { Acknowledge, ShareGroup } from '../lib/share-group.ts'
 import { append } from '../queues/topics.ts'
 import { BROKER_CONFIG as TIERING_CONFIG, EARLIEST_LOCAL, TIERED, TieredTopic, until } from '../tiering/tiered-topic.ts'
 import { BROKER_CONFIG, eventuallyEqual } from './fixture.ts'
 
-describe(`a standalone upgrade of a bucket, a Mirror and a share group from ${THIRD_RELEASE.version}`, () => {
+for (const { version, commit } of RELEASES.slice(RELEASES.indexOf(THIRD_RELEASE)))
+  describe(`a standalone upgrade of a bucket, a Mirror and a share group from ${version}`, () => defineTests(commit))
+
+function defineTests(commit: string): void {
   const cleanup = new AsyncDisposableStack()
   const config = { ...BROKER_CONFIG, ...TIERING_CONFIG }
   let directory: string
@@ -88,7 +91,7 @@ describe(`a standalone upgrade of a bucket, a Mirror and a share group from ${TH
   }
 
   before('write with the released version', async () => {
-    released = await releasedCheckout(THIRD_RELEASE.commit)
+    released = await releasedCheckout(commit)
     tools = await KafkaTools.open()
     directory = cleanup.adopt(makeRunFolder('upgrade-third'), (path) => rmSync(path, { recursive: true }))
     source = await start('source', released, {})
@@ -143,4 +146,4 @@ describe(`a standalone upgrade of a bucket, a Mirror and a share group from ${TH
       assert.deepEqual([records.at(-1)?.offset, records.at(-1)?.value], [mirroredCount, btoa('own')])
     })
   })
-})
+}
