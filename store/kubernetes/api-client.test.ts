@@ -203,22 +203,34 @@ describe('the client of the Kubernetes API', () => {
     )
   })
 
-  it('ends a list that hung through an outage, but not one that is slow', async () => {
-    let status = 503
-    await start(({ url }, _body, response) => url?.endsWith('/a') === true && answerJson(response, status, {}))
-    let isEnded = false
-    const list = assert.rejects(client.list(pods), /silent through an outage/).then(() => (isEnded = true))
+  it('ends a list that hung through an outage', async () => {
+    await start(({ url }, _body, response) => url?.endsWith('/a') === true && answerJson(response, 200, {}))
+    const list = assert.rejects(client.list(pods), /silent through an outage/)
     await until(() => requests.length === 1)
-    await fails('Unavailable', client.get(pods, ref))
-    status = 200
-    await client.get(pods, ref)
     server.refuse()
-    // The first try may meet a pooled connection that is being closed.
-    while (!isUnreached(await client.get(pods, ref).catch((error: unknown) => error)));
-    assert.equal(isEnded, false)
+    await assert.rejects(client.get(pods, ref), isUnreached)
     await server.start()
     await client.get(pods, ref)
     await list
+  })
+
+  it('ends silent streams only once while some requests fail, and no slow list', async () => {
+    let status = 200
+    await start(({ url }, _body, response) => url?.endsWith('/a') === true && answerJson(response, status, {}))
+    const ended: string[] = []
+    client.list(pods).catch(() => ended.push('list'))
+    for (const name of ['first', 'second']) {
+      client
+        .stream({ method: 'GET', path: `/${name}` }, new AbortController().signal, () => undefined)
+        .catch(() => ended.push(name))
+      await until(() => requests.some(({ line }) => line.endsWith(name)))
+      status = 503
+      await fails('Unavailable', client.get(pods, ref))
+      status = 200
+      await client.get(pods, ref)
+    }
+    await client.get(pods, ref)
+    assert.deepEqual(ended, ['first'])
   })
 
   it('ends what is under way when it is closed', async () => {

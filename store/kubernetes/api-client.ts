@@ -140,6 +140,8 @@ const MAX_ANSWER_CHARACTERS = 256 * 1024 * 1024
 const MAX_REFUSAL_CHARACTERS = 100_000
 /** From a proxy whose server is away, or from a server whose etcd is. */
 const OUTAGE_STATUSES = [502, 503, 504]
+/** While one of several API servers is dead, some new connections fail. That must not end the good ones again and again. */
+const RECONNECT_EVERY_MS = 30_000
 const CANCELLED = new Error('it was cancelled')
 const OUTLIVED = new Error('its connection was silent through an outage')
 const CLOSED = 'the client is closed'
@@ -175,6 +177,8 @@ class HttpApiClient implements ApiClient {
   #heardMs = -Infinity
   /** When a request last went unanswered; undefined once the server has answered since. */
   #failedMs: number | undefined
+  /** When connections were last ended after a failure. */
+  #reconnectedMs = -Infinity
   #isClosed = false
 
   constructor(options: ApiClientOptions) {
@@ -410,6 +414,8 @@ class HttpApiClient implements ApiClient {
     const failedMs = this.#failedMs
     if (failedMs === undefined) return
     this.#failedMs = undefined
+    if (failedMs - this.#reconnectedMs < RECONNECT_EVERY_MS) return
+    this.#reconnectedMs = performance.now()
     this.#storeTransport.dropConnections()
     for (const { controller, isRead, isStream, heardMs } of this.#pending) {
       if (heardMs < failedMs && (isStream || (isRead && this.#isLost))) controller.abort(OUTLIVED)
