@@ -195,7 +195,8 @@ class ObjectWatch<T extends ApiObject> implements Watch {
     }
     const status = failure instanceof ApiError ? failure.status : undefined
     if (status === CACHE_LAGS && this.#dueList !== undefined) this.#dueList = 'consistent'
-    if (status === FORGOTTEN) this.#dueList ??= 'cached'
+    // The cache of a quiet collection can stay at a version that etcd has compacted.
+    if (status === FORGOTTEN) this.#dueList = this.#dueList === undefined ? 'cached' : 'consistent'
     this.#failures++
     // Watches end at any time; what matters is whether they go on.
     if (this.#failures === 3 && !this.#isInterrupted) {

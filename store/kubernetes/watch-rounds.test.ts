@@ -234,6 +234,21 @@ describe('the rounds of a watch', () => {
     assert.deepEqual(server.counts, { watches: 2, versionsListed: 999, objectsRead: 1 })
   })
 
+  it("lists consistently if etcd has compacted the cache's version", async () => {
+    await start(200)
+    const list = server.list.bind(server)
+    server.list = async (kind, selection, options) => {
+      if (Number(options?.atVersion) < server.revision) throw new ApiError('Unavailable', 'too old', 410)
+      const answer = await list(kind, selection, options)
+      return options?.notOlderThan === undefined ? answer : { ...answer, resourceVersion: String(server.forgotten) }
+    }
+    server.stop()
+    server.put('t1')
+    server.restart()
+    await pass(10_000)
+    assert.deepEqual(events, ['put t1'])
+  })
+
   it('follows a restore that turns the revision back', async () => {
     await start(1000, false)
     const { revision, versions } = server
