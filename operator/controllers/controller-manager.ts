@@ -320,7 +320,10 @@ class ControllerManager implements StandbyControllers {
       for (const key of this.#touchedTopics) this.#lookAtTopic(key)
       this.#touchedTopics.clear()
     })
-    if (slice !== undefined && !this.#settlementController.isSettled(slice, this.#facts)) this.#entryQueue.add(ENTRIES)
+    // The watched Brokers may be behind those of the last pass, and catching up with them starts no other.
+    const settlement = this.#settlementController
+    if (slice !== undefined && !(settlement.knows(this.#facts) && settlement.isSettled(slice, this.#facts)))
+      this.#entryQueue.add(ENTRIES)
     this.#lookAtMirrors()
   }
 

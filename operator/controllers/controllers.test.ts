@@ -14,7 +14,9 @@ import { until } from '../../store/testing/store-contract.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { TOPIC_FINALIZER } from '../../crds/types/topic.ts'
 import { REASSIGN_ANNOTATION } from '../../crds/rules/topic-commands.ts'
-import type { StandbyControllers } from './controller-manager.ts'
+import { ManualTime } from '../../common/testing/manual-time.ts'
+import { BrokerConfig } from '../../config/resolve.ts'
+import { startControllers, type StandbyControllers } from './controller-manager.ts'
 import { readyReason, ref, untilAsync, World, wrapped } from './testing/world.ts'
 
 describe('controllers', () => {
@@ -335,6 +337,35 @@ describe('controllers', () => {
     const end = { topicId, leaderEpoch, lastEpoch: -1, endOffset: 0, highWatermark: 0 }
     await setStatus(1, 'logEnds', { brokerEpoch, partitions: { 't-0': end } })
     await untilAsync(async () => (await world.entry('t-0')).leader === 1)
+  })
+
+  it('elect at once for a slice that arrives while the watch of the Brokers is behind', async () => {
+    const first = world.startControllers()
+    await world.startBroker(0)
+    await world.startBroker(1)
+    await world.createTopic('t', { replicas: 2, assignments: [[0, 1]] })
+    await world.ready('t')
+    await first.close()
+    const store: ResourceStore = {
+      ...wrapped(world.store, (_write, run) => run()),
+      watch: (kind, listener) =>
+        world.store.watch(kind, (event) => {
+          if (kind !== 'Broker' || event.type === 'sync') listener(event)
+        }),
+    }
+    const time = new ManualTime()
+    const shared = { clock: time, timers: time, logger: silentLogger, random: new SeededRandom(1) }
+    const second = startControllers({ ...shared, store, config: new BrokerConfig() })
+    await time.advance(0)
+    const offline = [{ op: 'add', path: '/status/offline', value: ['late-0'] }] as const
+    await world.store.patch('Broker', ref(brokerObjectName(0)), offline, { subresource: 'status' })
+    // The periodic pass reads that.
+    await time.advance(31_000)
+    const spec = { allocationEpoch: 0, entries: { 'late-0': await world.entry('t-0') } }
+    await world.store.create({ kind: 'PartitionSlice', metadata: ref('broker-0-1'), spec })
+    await time.advance(1000)
+    await second.close()
+    assert.equal((await world.entry('late-0')).leader, 1)
   })
 
   it('carry a change of min.insync.replicas into the entries', async () => {
