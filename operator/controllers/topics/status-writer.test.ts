@@ -81,6 +81,14 @@ describe('the writer of Topic status', () => {
     assert.deepEqual(written, ['t'])
   })
 
+  it('reaches other Topics while urgent writes keep failing', async () => {
+    outcome = 'retry'
+    for (let i = 0; i < 30; i++) change(`refused${i}`, 'LeaderMissing')
+    change('t')
+    await pass(5000)
+    assert.ok(written.includes('t'))
+  })
+
   it('repeats a failed write after a pause', async () => {
     outcome = 'retry'
     change('t')

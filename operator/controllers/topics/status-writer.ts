@@ -1,3 +1,4 @@
+import { backoffMs } from '../../../common/backoff.ts'
 import type { Clock } from '../../../common/clock.ts'
 import type { Logger } from '../../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../../common/timers.ts'
@@ -31,6 +32,7 @@ const POLL_MS = 50
 /** Entries that never settle must not freeze the status. */
 const MAX_YIELD_MS = 10_000
 const RETRY_MS = 500
+const MAX_RETRY_MS = 10_000
 /** What users wait for and alert on. */
 const URGENT_CONDITIONS = ['Ready', 'Writable']
 
@@ -44,6 +46,8 @@ export class StatusWriter {
   readonly #unchecked = new Set<string>()
   readonly #urgent = new Set<string>()
   readonly #routine = new Set<string>()
+  /** Topics whose last write failed. They wait, so that they cannot use up the rate. */
+  readonly #retries = new Map<string, { readonly count: number; readonly timer: TimerHandle }>()
   #yieldingSinceMs: number | undefined
   /** Set until the step that it starts has ended. */
   #timer: TimerHandle | undefined
@@ -71,6 +75,7 @@ export class StatusWriter {
     this.#isClosed = true
     this.#timer?.cancel()
     await this.#running
+    for (const { timer } of this.#retries.values()) timer.cancel()
   }
 
   #schedule(delayMs: number): void {
@@ -100,10 +105,18 @@ export class StatusWriter {
       this.#tokens.take(1)
       return await write(change)
     })
-    const unwritten = keys.filter((key) => outcomes.get(key) !== 'done')
-    for (const key of unwritten) this.#unchecked.add(key)
-    end?.(keys.length, unwritten.filter((key) => outcomes.get(key) === 'retry').length)
-    return unwritten.length === keys.length ? RETRY_MS : 0
+    for (const [key, outcome] of outcomes) this.#settle(key, outcome)
+    end?.(keys.length, keys.filter((key) => outcomes.get(key) === 'retry').length)
+    return 0
+  }
+
+  #settle(key: string, outcome: Outcome): void {
+    const { count = 0, timer } = this.#retries.get(key) ?? {}
+    timer?.cancel()
+    this.#retries.delete(key)
+    if (outcome === 'done') return
+    const delayMs = backoffMs(count, RETRY_MS, MAX_RETRY_MS)
+    this.#retries.set(key, { count: count + 1, timer: this.#options.timers.schedule(delayMs, () => this.add(key)) })
   }
 
   #check(): void {
@@ -111,7 +124,8 @@ export class StatusWriter {
       const change = this.#options.changeOf(key)
       const due = change && (isUrgent(change) ? this.#urgent : this.#routine)
       for (const keys of [this.#urgent, this.#routine]) if (keys !== due) keys.delete(key)
-      due?.add(key)
+      if (due === undefined) this.#settle(key, 'done')
+      else due.add(key)
     }
   }
 }
