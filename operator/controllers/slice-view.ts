@@ -1,3 +1,4 @@
+import { memoized } from '../../common/memoized.ts'
 import { parsePartitionKey, type PartitionEntry, type PartitionSlice } from '../../crds/types/partition-slice.ts'
 import { jsonEqual } from '../../store/local/json-value.ts'
 import type { KeyedEntry } from '../planner/placement.ts'
@@ -114,17 +115,12 @@ export class SliceView {
   }
 }
 
-const brokersBySlice = new WeakMap<PartitionSlice, ReadonlySet<number>>()
-
-/** The brokers that have a replica in a slice. Computed once for each version of it. */
-export function brokersOf(slice: PartitionSlice): ReadonlySet<number> {
-  const known = brokersBySlice.get(slice)
-  if (known !== undefined) return known
+/** The brokers that have a replica in a slice. */
+export const brokersOf = memoized((slice: PartitionSlice): ReadonlySet<number> => {
   const brokers = new Set<number>()
   for (const { replicas } of Object.values(slice.spec.entries)) for (const brokerId of replicas) brokers.add(brokerId)
-  brokersBySlice.set(slice, brokers)
   return brokers
-}
+})
 
 /** The entries of a slice by topic name. */
 function locate(slice: PartitionSlice | undefined): Map<string, LocatedEntry[]> {
