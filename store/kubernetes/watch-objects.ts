@@ -71,8 +71,8 @@ const ROUND_MS = 30_000
 const COMPARE_EVERY_MS = 120_000
 /** What a list shows, a watch has to tell within this time. A watch that outlasts its round by as much is dead. */
 const LAG_MS = 5_000
-/** A restored etcd may have reached its old revision in this time. */
-const LONG_OUTAGE_MS = 60_000
+/** No restore of etcd is quicker, and a busy one may then pass its old revision before a watch reconnects. */
+const SHORTEST_RESTORE_MS = 5_000
 /** A watch that lasted this long was a good one. */
 const STEADY_MS = 5_000
 const FIRST_BACK_OFF_MS = 200
@@ -363,7 +363,7 @@ class ObjectWatch<T extends ApiObject> implements Watch {
     const { resourceVersion } = await this.#client.list(this.#kind, only({ namespace, name: 'none' }))
     round.revision = Number(resourceVersion)
     if (this.#brokenMs !== undefined && round === this.#round) {
-      if (round.openedMs - this.#brokenMs > LONG_OUTAGE_MS) this.#schedule.hasten(round.openedMs)
+      if (round.openedMs - this.#brokenMs > SHORTEST_RESTORE_MS) this.#schedule.hasten(round.openedMs)
       this.#brokenMs = undefined
     }
     return round.revision < told

@@ -265,11 +265,11 @@ describe('the rounds of a watch', () => {
     assert.deepEqual(events, ['put t1', 'put t2'])
   })
 
-  it('compares soon after a long outage, in which a restored server may have passed the old revision', async () => {
+  it('compares soon after an outage, in which a restored server may have passed the old revision', async () => {
     await start(1000, false)
     await passComparison()
     server.stop()
-    await pass(70_000)
+    await pass(10_000)
     server.put('t1', { isLost: true })
     server.isDown = false
     await pass(3 * MINUTE_MS)
