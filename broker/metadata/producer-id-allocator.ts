@@ -18,6 +18,11 @@ const RESTORE_GAP = 100_000_000_000
 const MAX_KNOWN_ID = 2 ** 52
 const MAX_ATTEMPTS = 20
 
+/** Whether the counter has skipped since the id was given, as it does in a recovery and after a restore (V11, R34). */
+export function predatesRestore(producerId: number, nextProducerId: number): boolean {
+  return nextProducerId - producerId > RESTORE_GAP / 2
+}
+
 export class ProducerIdAllocator {
   readonly #store: ResourceStore
   readonly #cluster: ObjectRef

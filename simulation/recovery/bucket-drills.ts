@@ -359,6 +359,18 @@ const DRILLS = {
     await drill.client.sleep(1000)
     await (await loseEverything(drill)).verify()
   },
+
+  async transactionalIdOfCopy(old) {
+    await old.initProducer('app')
+    await fill(old)
+    const copy = old.copy()
+    const lostId = await old.initProducer('app')
+    await old.loseKubernetes(0)
+    const drill = await old.startCopy(copy, false)
+    const producerId = await drill.initProducer('app')
+    assert.notEqual(producerId, lostId)
+    assert.equal(await drill.initProducer('app'), producerId)
+  },
 } satisfies Record<string, (drill: RecoveryDrill) => Promise<void>>
 
 export type BucketDrill = keyof typeof DRILLS

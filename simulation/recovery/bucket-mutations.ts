@@ -135,6 +135,13 @@ export const BUCKET_MUTATIONS = [
     'false',
   ),
   mutation(
+    'T16: a recovered copy repeats the epochs of a producer id',
+    'transactionalIdOfCopy',
+    'broker/coordinator/transaction/transitions.ts',
+    'context.predatesRestore(current.producerId)',
+    'false',
+  ),
+  mutation(
     'B8: an offset and an epoch identify a history',
     'forkedCopy',
     'broker/storage/remote/fingerprint.ts',

@@ -21,6 +21,7 @@ const CASES: Record<Exclude<BucketDrill, 'crashes'>, string> = {
   lostEntries: 'keeps a tiered topic whose entries were lost',
   staleBroker: 'takes no metadata from a broker that is cut off',
   deposedCoordinator: 'takes no offsets from a deposed coordinator',
+  transactionalIdOfCopy: 'gives a transactional id a new producer id after a recovery from an older copy',
   olderCopy: 'fences a copy from before a restart, which keeps its records',
   olderSnapshot: 'fences a snapshot of a cluster that ran on',
   recoveredCopy: 'continues at the remote end after a recovery from an older copy',

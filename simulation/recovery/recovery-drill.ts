@@ -26,6 +26,7 @@ import { SimProcess } from '../sim-process.ts'
 import { StoreServer } from '../store-server.ts'
 import { SimBucket } from '../tiering/bucket.ts'
 import { Trace } from '../trace.ts'
+import { initProducerId } from '../transactions/apis.ts'
 import { Workload } from '../workload.ts'
 
 const PRODUCE = { ...produceApi, apiVersion: 11 }
@@ -218,6 +219,18 @@ export class RecoveryDrill {
         OFFSET_COMMIT,
         body,
         (answer) => answer.topics[0]?.partitions[0]?.errorCode === 0,
+      )
+    })
+  }
+
+  /** The producer id that a new instance gets. */
+  initProducer(transactionalId: string): Promise<number> {
+    const body = { transactionalId, transactionTimeoutMs: 60_000, producerId: -1, producerEpoch: -1 }
+    return this.until('a producer id', async () => {
+      const coordinator = await this.client.coordinator(transactionalId, 'transaction')
+      if (coordinator === undefined) return undefined
+      return await this.client.call(coordinator, initProducerId, body, ({ errorCode, producerId }) =>
+        errorCode === 0 ? producerId : undefined,
       )
     })
   }

@@ -8,7 +8,7 @@ import type { Timers } from '../../../common/timers.ts'
 import type { BrokerConfig } from '../../../config/resolve.ts'
 import { TRANSACTION_STATE_TOPIC } from '../../../crds/types/topic.ts'
 import type { MetadataCache } from '../../metadata/metadata-cache.ts'
-import type { ProducerIdAllocator } from '../../metadata/producer-id-allocator.ts'
+import { predatesRestore, type ProducerIdAllocator } from '../../metadata/producer-id-allocator.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { ClientSignal } from '../../replication/fetch/client-signal.ts'
 import type { ReplicaManager } from '../../replication/replica-manager.ts'
@@ -58,14 +58,17 @@ export class TransactionCoordinator {
 
   constructor(options: TransactionCoordinatorOptions) {
     this.#options = options
-    const newProducerId = (): number => options.producerIds.nextNow()
+    const ids = {
+      newProducerId: () => options.producerIds.nextNow(),
+      predatesRestore: (id: number) => predatesRestore(id, options.metadata.cluster?.spec.nextProducerId ?? 0),
+    }
     this.#runtime = new CoordinatorRuntime({
       ...options,
       topicName: TRANSACTION_STATE_TOPIC,
       serde: transactionRecordSerde,
       mayBeReplaced: (partition) => partition.mayBeReplaced,
       createShard: (timer, { leaderEpoch }) =>
-        new TransactionShard({ ...options, timer, coordinatorEpoch: leaderEpoch, newProducerId, stats: this.stats }),
+        new TransactionShard({ ...options, ...ids, timer, coordinatorEpoch: leaderEpoch, stats: this.stats }),
     })
   }
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { silentLogger } from '../../../common/logger.ts'
 import { ManualTime } from '../../../common/testing/manual-time.ts'
 import { BrokerConfig } from '../../../config/resolve.ts'
+import { predatesRestore } from '../../metadata/producer-id-allocator.ts'
 import { ErrorCode, errorInfo } from '../../protocol/error-codes.ts'
 import { encodeBatch } from '../../protocol/records/encode-batch.ts'
 import { RecordCursor } from '../../protocol/records/record.ts'
@@ -60,6 +61,7 @@ describe('TransactionShard', () => {
       timer,
       markers: { deliver: (delivery) => deliveries.push(delivery) },
       newProducerId: () => nextId++,
+      predatesRestore: (producerId) => predatesRestore(producerId, nextId),
       config: () => config,
       stats: { commits: 0, aborts: 0, timeouts: 0 },
       clock: time,
@@ -128,6 +130,16 @@ describe('TransactionShard', () => {
     assert.deepEqual([ask(init(at(0))), ask(init(at(0))), ask(init())], ['0:1', '0:1', '0:2'])
     assert.equal(ask(init(at(1))), 'PRODUCER_FENCED')
     assert.equal(ask(end(at(2), false)), '0:3')
+  })
+
+  it('replaces a producer id from before a recovery once, after it has ended its transaction', () => {
+    nextId = 1e11
+    assert.equal(ask(init()), 'CONCURRENT_TRANSACTIONS')
+    deliver()
+    assert.deepEqual(
+      [ask(init()), ask(init()), ask(init(at(0)))],
+      ['100000000000:0', '100000000000:1', 'PRODUCER_FENCED'],
+    )
   })
 
   it('replaces the producer id when a commit exhausts its epochs', () => {

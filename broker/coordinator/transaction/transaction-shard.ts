@@ -37,11 +37,10 @@ export interface TransactionStats {
   timeouts: number
 }
 
-export interface TransactionShardOptions {
+export interface TransactionShardOptions extends Omit<TransitionContext, 'nowMs'> {
   readonly coordinatorEpoch: number
   readonly timer: CoordinatorTimer<TransactionRecord>
   readonly markers: Pick<MarkerSender, 'deliver'>
-  readonly newProducerId: () => number
   readonly config: () => BrokerConfig
   readonly stats: TransactionStats
   readonly clock: Clock
@@ -161,7 +160,8 @@ export class TransactionShard implements CoordinatorShard<TransactionRecord> {
   }
 
   #context(): TransitionContext {
-    return { nowMs: this.#options.clock.wallMs(), newProducerId: this.#options.newProducerId }
+    const { clock, newProducerId, predatesRestore } = this.#options
+    return { nowMs: clock.wallMs(), newProducerId, predatesRestore }
   }
 
   #write<Reply>(

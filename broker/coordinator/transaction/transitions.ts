@@ -22,6 +22,8 @@ export interface TransitionContext {
   readonly nowMs: number
   /** May throw a retriable KafkaError. */
   readonly newProducerId: () => number
+  /** Partitions may know later epochs of such an id than the coordinator does (T16). */
+  readonly predatesRestore: (producerId: number) => boolean
 }
 
 export interface Transition {
@@ -64,7 +66,7 @@ export function initProducer(
     if (isRetry) return moveTo(empty(current, request, context))
   }
   const owner =
-    current === undefined || current.producerEpoch >= MAX_CLIENT_EPOCH
+    current === undefined || current.producerEpoch >= MAX_CLIENT_EPOCH || context.predatesRestore(current.producerId)
       ? { producerId: context.newProducerId(), producerEpoch: 0 }
       : { producerId: current.producerId, producerEpoch: current.producerEpoch + 1 }
   return moveTo(empty(owner, request, context))
