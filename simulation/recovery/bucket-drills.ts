@@ -1,6 +1,6 @@
 /** Disasters that leave only the bucket (docs/design/recovery.md, V16 to V21). */
 import assert from 'node:assert/strict'
-import { getObject, metadataKey } from '../../broker/recovery/bucket/backup-objects.ts'
+import { getObject, metadataKey, ownerKey } from '../../broker/recovery/bucket/backup-objects.ts'
 // Loaded ahead, since a first import takes real time.
 import '../../broker/recovery/bucket/read-backup.ts'
 import { ObjectStoreError } from '../../broker/storage/remote/object-store.ts'
@@ -370,6 +370,27 @@ const DRILLS = {
     const producerId = await drill.initProducer('app')
     assert.notEqual(producerId, lostId)
     assert.equal(await drill.initProducer('app'), producerId)
+  },
+
+  async ownerAfterCopy(old) {
+    await old.createTopic('plain', { partitions: 1 })
+    await fill(old)
+    const copy = old.copy()
+    await old.loseKubernetes(0)
+    const other = await old.startCopy(copy, false)
+    await other.verify()
+    await other.deleteTopic('plain')
+    await other.createTopic('plain', { partitions: 1 })
+    await other.client.sleep(2 * SETTLE_MS)
+    await other.loseKubernetes(0)
+    bucketOf(old).contents.objects.delete(ownerKey(CLUSTER_ID))
+    const drill = await old.startCopy(copy)
+    await drill.store.patch('Topic', { namespace: LOCAL_NAMESPACE, name: 'plain' }, [
+      { op: 'add', path: '/spec/config', value: TIERED.config },
+    ])
+    await drill.write('orders')
+    await drill.client.sleep(2 * SETTLE_MS)
+    await (await loseEverything(drill)).verify()
   },
 } satisfies Record<string, (drill: RecoveryDrill) => Promise<void>>
 

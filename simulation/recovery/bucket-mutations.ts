@@ -1,4 +1,4 @@
-/** Violations of the rules for a restore from the bucket (docs/design/recovery.md, V10 and V16 to V22). */
+/** Violations of the rules for a restore from the bucket (docs/design/recovery.md, V10 and V16 to V23). */
 import type { BucketDrill } from './bucket-drills.ts'
 
 const BUCKET = 'broker/recovery/bucket'
@@ -140,6 +140,20 @@ export const BUCKET_MUTATIONS = [
     'broker/coordinator/transaction/transitions.ts',
     'context.predatesRestore(current.producerId)',
     'false',
+  ),
+  mutation(
+    'V23: the offsets of another timeline count as newer',
+    'ownerAfterCopy',
+    `${BUCKET}/offsets-backup.ts`,
+    '(saved.timeline ?? next.timeline) !== next.timeline',
+    'false',
+  ),
+  mutation(
+    'V23: the topics of another timeline count as newer',
+    'ownerAfterCopy',
+    `${BUCKET}/metadata-backup.ts`,
+    '.flatMap(keptOf)',
+    '',
   ),
   mutation(
     'B8: an offset and an epoch identify a history',

@@ -4,16 +4,22 @@ import { timelineOf } from '../../../crds/rules/recovery.ts'
 import { clusterStateRef, type ClusterState } from '../../../crds/types/cluster-state.ts'
 import { topicNameOf } from '../../../crds/types/topic.ts'
 import type { MetadataSnapshot, SavedTopic } from '../../../crds/types/volume-contents.ts'
+import type { TopicImage } from '../../metadata/metadata-cache.ts'
 import { serializeSnapshot } from '../snapshot-file.ts'
 import { takeSnapshot } from '../take-snapshot.ts'
 import type { BackupContext } from './backup-context.ts'
 import { getObject, listMarkers, metadataKey, trySwap } from './backup-objects.ts'
 
+interface SavedMetadata extends MetadataSnapshot {
+  /** Absent if 0.4.0 or earlier wrote the object. */
+  readonly timeline?: string
+}
+
 /** Returns false if this broker's view is not current, or another broker wrote first. Errors: ObjectStoreError, StoreError. */
 export async function saveMetadata(context: BackupContext): Promise<boolean> {
   const { bucket, clusterId, metadata, configs, clock, timers } = context
   const key = metadataKey(clusterId)
-  const { value: saved, version } = await getObject<MetadataSnapshot>(bucket, key, true)
+  const { value: saved, version } = await getObject<SavedMetadata>(bucket, key, true)
   const marked = await listMarkers(bucket, clusterId)
   await context.checkWritable()
   const state = await currentState(context)
@@ -21,11 +27,22 @@ export async function saveMetadata(context: BackupContext): Promise<boolean> {
   // Only a marker takes a tiered topic out. Other topics have nothing to lose, and their deletions may have gone unseen.
   const stays = ({ name, partitions }: SavedTopic): boolean =>
     metadata.topic(name) !== undefined || Object.values(partitions).some(({ tiered }) => tiered)
-  const previous = saved && { ...saved, topics: saved.topics.filter(stays) }
+  const timeline = timelineOf(state)
+  const keptOf = (topic: SavedTopic): SavedTopic[] =>
+    (saved?.timeline ?? timeline) === timeline ? [topic] : unknownPartOf(topic, metadata.topic(topic.name))
+  const previous = saved && { ...saved, topics: saved.topics.filter(stays).flatMap(keptOf) }
   const sources = { metadata, state, config: configs.current, previous, deletedTopicIds: marked, hasBucket: true }
   const pause = pauseEachTurn(clock, timers)
-  const snapshot = await takeSnapshot({ ...sources, nowMs: clock.wallMs() }, pause)
+  const snapshot: SavedMetadata = { ...(await takeSnapshot({ ...sources, nowMs: clock.wallMs() }, pause)), timeline }
   return await trySwap(bucket, key, await serializeSnapshot(snapshot, pause), version)
+}
+
+/** Of a topic that another timeline saved. Its epochs may be higher than this cluster's, and still not be newer. */
+function unknownPartOf(saved: SavedTopic, current: TopicImage | undefined): SavedTopic[] {
+  if (current === undefined) return [saved]
+  if (current.topicId !== saved.topicId) return []
+  const unknown = Object.entries(saved.partitions).filter(([index]) => !current.partitions.has(Number(index)))
+  return [{ ...saved, partitions: Object.fromEntries(unknown) }]
 }
 
 /**

@@ -3,6 +3,7 @@ import { sleep } from '../../../common/timers.ts'
 import { forEachConcurrently } from '../../../common/for-each-concurrently.ts'
 import { jsonBytes, largestOver } from '../../../common/largest-over.ts'
 import type { Logger } from '../../../common/logger.ts'
+import { timelineOf } from '../../../crds/rules/recovery.ts'
 import { ownershipOf } from '../../../crds/types/cluster-state.ts'
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
 import type { GroupShard } from '../../coordinator/group/group-shard.ts'
@@ -19,7 +20,9 @@ import { getObject, offsetsKey, trySwap } from './backup-objects.ts'
 
 interface SavedOffsets {
   readonly ownerId: string
-  /** Of the partition of `__consumer_offsets`. They order the copies of one owner. */
+  /** Absent if 0.4.0 or earlier wrote the object. */
+  readonly timeline?: string
+  /** Of the partition of `__consumer_offsets`. They order the copies of one owner and timeline. */
   readonly leaderEpoch: number
   readonly endOffset: number
   readonly partitions: readonly SavedPartitionOffsets[]
@@ -54,6 +57,7 @@ export async function saveOffsets(
   try {
     next = await groups.readShard(replica.partition, (shard) => ({
       ownerId: ownershipOf(state).id,
+      timeline: timelineOf(state),
       leaderEpoch: replica.leaderEpoch,
       endOffset: replica.log.nextOffset,
       partitions: offsetsOf(context, shard),
@@ -65,7 +69,9 @@ export async function saveOffsets(
   const key = offsetsKey(clusterId, replica.topicId, replica.partition)
   const { value: saved, version } = await getObject<SavedOffsets>(bucket, key, true)
   const isNewer =
-    saved?.ownerId !== next.ownerId || (next.leaderEpoch - saved.leaderEpoch || next.endOffset - saved.endOffset) > 0
+    saved?.ownerId !== next.ownerId ||
+    (saved.timeline ?? next.timeline) !== next.timeline ||
+    (next.leaderEpoch - saved.leaderEpoch || next.endOffset - saved.endOffset) > 0
   if (!isNewer) return true
   await context.checkWritable()
   return await trySwap(
