@@ -12,7 +12,7 @@ import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import type { MetadataSnapshot } from '../../crds/types/volume-contents.ts'
 import { CLUSTER_ID } from '../broker-node.ts'
 import type { SimBucket } from '../tiering/bucket.ts'
-import { COPY_DRILLS } from './copy-drills.ts'
+import { COPY_DRILLS, ORDERS } from './copy-drills.ts'
 import { LAG_DRILLS } from './lag-drills.ts'
 import { RecoveryDrill, STATE } from './recovery-drill.ts'
 
@@ -391,6 +391,23 @@ const DRILLS = {
     await drill.write('orders')
     await drill.client.sleep(2 * SETTLE_MS)
     await (await loseEverything(drill)).verify()
+  },
+
+  async turnedOnAgain(old) {
+    const configure = async (value: Record<string, string>): Promise<void> => {
+      await old.store.patch('Topic', ORDERS, [{ op: 'add', path: '/spec/config', value }])
+      await old.client.sleep(SETTLE_MS)
+    }
+    await fill(old)
+    await old.store.patch('ClusterState', STATE, [
+      { op: 'add', path: '/spec/config/ottla.remote.backup.interval.ms', value: '300000' },
+    ])
+    await configure({ 'remote.log.delete.on.disable': 'true' })
+    await configure(TIERED.config)
+    const drill = await loseEverything(old)
+    await drill.client.sleep(2 * SETTLE_MS)
+    assert.deepEqual((await drill.topic('orders'))?.spec.config, TIERED.config)
+    await drill.verify()
   },
 } satisfies Record<string, (drill: RecoveryDrill) => Promise<void>>
 

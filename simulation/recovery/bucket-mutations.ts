@@ -156,6 +156,13 @@ export const BUCKET_MUTATIONS = [
     '',
   ),
   mutation(
+    'V16: tiering that is turned on again waits for the periodic save',
+    'turnedOnAgain',
+    `${BUCKET}/cluster-backup.ts`,
+    'enablesTiering(metadata.topicResource(name)?.spec.config)',
+    'true',
+  ),
+  mutation(
     'B8: an offset and an epoch identify a history',
     'forkedCopy',
     'broker/storage/remote/fingerprint.ts',

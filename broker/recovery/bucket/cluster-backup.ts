@@ -6,6 +6,7 @@
 import { forEachConcurrently } from '../../../common/for-each-concurrently.ts'
 import { PeriodicTask } from '../../../common/periodic-task.ts'
 import { within } from '../../../common/within.ts'
+import { enablesTiering } from '../../../config/tiering-configs.ts'
 import { isReadOnly } from '../../../crds/types/mirror.ts'
 import { GROUP_METADATA_TOPIC } from '../../../crds/types/topic.ts'
 import type { GroupCoordinator } from '../../coordinator/group/group-coordinator.ts'
@@ -124,16 +125,19 @@ export class ClusterBackup {
     this.#deletions = deletions
     if (!isWriter) return
     // A restore finds only the objects of partitions that the saved metadata lists, and must know which refuse producers.
+    // It deletes those of a topic whose tiering is off there.
     const partitionsToRestore = metadata
       .topics()
       .filter(
         ({ name, partitions }) =>
           name === GROUP_METADATA_TOPIC || partitions.get(0)?.tiered || partitions.get(0)?.mirror,
       )
-      .map(
-        ({ topicId, partitions }) =>
-          `${topicId} ${partitions.size} ${[...partitions.values()].filter(isReadOnly).length}`,
-      )
+      .map(({ name, topicId, partitions }) => [
+        topicId,
+        partitions.size,
+        [...partitions.values()].filter(isReadOnly).length,
+        enablesTiering(metadata.topicResource(name)?.spec.config),
+      ])
       .join()
     if (partitionsToRestore !== this.#partitionsToRestore) this.#metadataTask.dueAtMs = 0
     this.#partitionsToRestore = partitionsToRestore
