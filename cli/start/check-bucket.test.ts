@@ -39,9 +39,12 @@ describe('the check of the bucket at a start', () => {
   })
 
   it('refuses an older copy of the data directory, but not after a recovery or in an outage', async () => {
-    const start = (uid: string): Promise<void> => {
-      const state = { metadata: { uid }, spec: { clusterId: 'id', ownership: { id: 'uid' } } } as ClusterState
-      return refuseOlderCopy(bucket, state, ['/broker'], { disk, timers, logger })
+    const start = (uid: string, folders = ['/broker']): Promise<void> => {
+      const state = {
+        metadata: { uid },
+        spec: { clusterId: 'id', brokers: 1, ownership: { id: 'uid' } },
+      } as ClusterState
+      return refuseOlderCopy(bucket, state, folders, { disk, timers, logger })
     }
     const leaseTo = (term: string): unknown =>
       bucket.objects.set('id/owner', encodeObject('', { id: 'uid', timelines: ['uid'], lease: { term, renewals: 1 } }))
@@ -50,6 +53,7 @@ describe('the check of the bucket at a start', () => {
     await assert.doesNotReject(start('uid'))
     leaseTo('second')
     await assert.rejects(start('uid'), /^UsageError: another copy of this data directory/)
+    await assert.rejects(start('uid', ['/broker', '/added']), /^UsageError: another copy/)
     await assert.doesNotReject(start('recovered'))
     bucket.before = () => Promise.reject(new ObjectStoreError('Unavailable', 'down'))
     await assert.doesNotReject(start('uid'))
