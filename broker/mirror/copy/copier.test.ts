@@ -232,6 +232,15 @@ describe('the copy of a partition', () => {
     assert.deepEqual([log.logStartOffset, report()?.lostOffsets], [5e9 + 2, undefined])
   })
 
+  it('continues a log that a restore has left empty inside a batch (M8)', async () => {
+    const { source, log, run, layout, report } = await start([at(0, 4), at(4, 1)])
+    source.logStartOffset = 2
+    await log.truncateFullyAndStartAt(2)
+    await run()
+    assert.equal(report()?.problem, undefined)
+    assert.deepEqual([log.logStartOffset, await layout()], [2, ['0-3:4@0', '4-4:1@0']])
+  })
+
   it('counts what the source deleted first, and ends the transactions whose markers were in it (M8)', async () => {
     const { source, log, run, report } = await start([inTransaction(0, 1)])
     await run()

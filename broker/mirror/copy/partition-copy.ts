@@ -19,7 +19,7 @@ import type { MirrorContext } from '../mirror-context.ts'
 import { CopyProgress } from './copy-progress.ts'
 import { isAnotherBatch, readLastHeader } from './last-batch.ts'
 import { uncountedLoss } from './lost-offsets.ts'
-import { abortAndFill, openTransactions } from './own-batches.ts'
+import { abortAndFill, isFiller, openTransactions } from './own-batches.ts'
 import { checkBatches, type Continuation, continuation, malformed } from './source-batches.ts'
 
 /** What the source's leader says of its log. */
@@ -125,7 +125,7 @@ export class PartitionCopy {
       this.#unconfirmed = undefined
     }
     const skip = fetchOffset > log.nextOffset ? this.#skip(fetchOffset, source, batches) : undefined
-    const next = continuation(batches, skip?.endOffset ?? log.nextOffset, leaderEpoch)
+    const next = continuation(batches, skip?.endOffset ?? this.#appendOffset(batches), leaderEpoch)
     if (next === undefined) throw this.#stop('Diverged')
     this.#updateCompleteMs()
     if (next.hasMissingOffsets && this.#mayHaveMissedTombstones) throw this.#stop('Stale')
@@ -215,6 +215,14 @@ export class PartitionCopy {
     if (endOffset <= log.nextOffset) return undefined
     if (openTransactions(log).length > endOffset - log.nextOffset) throw this.#stop('Stale')
     return { batches: abortAndFill(log, endOffset, leaderEpoch, this.#context.clock.wallMs()), endOffset }
+  }
+
+  /** A log that was started anew at the source's log start, as by a restore, may begin inside a batch. It takes that one whole. */
+  #appendOffset(batches: Buffer): number {
+    const { nextOffset, sizeBytes } = this.partition.log
+    const isFirst = sizeBytes === 0 && this.#isEmpty && nextOffset <= this.#sourceStartOffset && batches.length > 0
+    if (!isFirst || isFiller(batches, 0) || recordBatch.nextOffset(batches, 0) <= nextOffset) return nextOffset
+    return Math.min(nextOffset, recordBatch.baseOffset(batches, 0))
   }
 
   #append(parts: readonly Buffer[]): number {
