@@ -417,6 +417,8 @@ export class Broker {
     this.metadata.subscribe(() => this.#mirrorOnceFinalized(status))
     this.#reportOffline(status)
     if (this.#tiering !== undefined) status.reportField(tieringField(this.#tiering))
+    // The first request may be that of a group that resumes here (M19).
+    await this.#mirroringStart
     return status
   }
 

@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { PeriodicTask } from '../../common/periodic-task.ts'
+import { within } from '../../common/within.ts'
 import type { Mirror } from '../../crds/types/mirror.ts'
 import type { Watch, WatchEvent } from '../../store/resource-store.ts'
 import type { ReportedField } from '../lifecycle/status-reporter.ts'
@@ -13,6 +14,7 @@ import { seal } from './copy/seal.ts'
 import type { MirrorContext } from './mirror-context.ts'
 import { mirrorReports } from './mirror-reports.ts'
 import type { GroupKind } from './offsets/offset-copier.ts'
+import { REFRESH_PATIENCE_MS } from './offsets/offset-refresher.ts'
 import { RunningMirror } from './running-mirror.ts'
 
 const TICK_MS = 200
@@ -24,6 +26,7 @@ export class Mirroring {
   /** The copies for which {@link seal} may have a step to take. */
   readonly #sealing = new Set<Partition>()
   readonly #budget = new FetchBudget()
+  readonly #listed = Promise.withResolvers<undefined>()
   readonly #watch: Watch
   readonly #unsubscribe: () => void
   readonly #ticks: PeriodicTask
@@ -55,6 +58,10 @@ export class Mirroring {
 
   /** Before a group resumes in these topics (M19). Errors: KafkaError, of its coordinator. */
   async refreshOffsets(kind: GroupKind, groupId: string, topicNames: readonly string[]): Promise<void> {
+    const { metadata, timers } = this.#context
+    if (!topicNames.some((name) => metadata.partition(name, 0)?.mirror !== undefined)) return
+    // A broker that has just started does not know its Mirrors yet.
+    await within(timers, REFRESH_PATIENCE_MS, this.#listed.promise)
     await Promise.all(this.#running.values().map(({ offsets }) => offsets.refresh(kind, groupId, topicNames)))
   }
 
@@ -73,6 +80,7 @@ export class Mirroring {
       const names = new Set(event.items.map(({ metadata }) => metadata.name))
       for (const name of this.#running.keys()) if (!names.has(name)) this.#deleted(name)
       for (const mirror of event.items) this.#run(mirror)
+      this.#listed.resolve(undefined)
     }
   }
 

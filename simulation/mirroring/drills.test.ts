@@ -10,6 +10,7 @@ const USUAL_DRILLS: readonly MirroringDrill[] = [
   'missedMarker',
   'deletedTransaction',
   'groupOffsets',
+  'lateGroupAfterRestart',
   'lostMetadata',
 ]
 

@@ -400,6 +400,28 @@ const DRILLS = {
     }
   },
 
+  /** M19: the group's coordinator has just started, and has yet to list the Mirrors. */
+  async lateGroupAfterRestart(drill) {
+    const { brokers } = drill.cluster
+    const partition = drill.createTopic()
+    drill.write(partition, 'a', 'b')
+    partition.commit(FOLLOWING_GROUP, 1)
+    await drill.catchUp(partition)
+    await drill.promote({ mode: 'Planned' })
+    for (const node of brokers) {
+      node.crash(false)
+      node.storeLink.silentKind = 'Mirror'
+      node.start()
+    }
+    partition.commit(FOLLOWING_GROUP, 2)
+    await drill.client.sleep(TWO_ROUNDS_MS)
+    await drill.untilGroupOffset(FOLLOWING_GROUP, 1)
+    const offset = drill.clients.groupOffset(drill.client, FOLLOWING_GROUP, 'consumer')
+    await drill.client.sleep(500)
+    for (const node of brokers) node.storeLink.silentKind = undefined
+    assert.equal(await offset, 2)
+  },
+
   /** M11: the last commit is part of a transaction that ends only after the partition is promoted. */
   async finalOffsets(drill) {
     const partition = drill.createTopic()

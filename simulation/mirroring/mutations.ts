@@ -276,6 +276,13 @@ const ROWS = [
     mirroring: 'lateGroup',
   },
   {
+    name: 'M19: a starting broker answers before it knows its Mirrors',
+    file: 'broker/mirror/mirroring.ts',
+    find: 'await within(timers, REFRESH_PATIENCE_MS, this.#listed.promise)',
+    replace: '',
+    mirroring: 'lateGroupAfterRestart',
+  },
+  {
     name: 'M20: a replica leads with copied records past the sealed end',
     file: 'broker/replication/sealed-end.ts',
     find: 'log.lastEpoch < mirror.sealEpoch',
