@@ -409,6 +409,18 @@ const DRILLS = {
     assert.deepEqual((await drill.topic('orders'))?.spec.config, TIERED.config)
     await drill.verify()
   },
+
+  async copyRecoveredTwice(old) {
+    await fill(old)
+    const copy = old.copy()
+    await old.loseKubernetes(0)
+    const first = await old.startCopy(copy, false)
+    const lostId = await first.initProducer('app')
+    await first.loseKubernetes(SETTLE_MS)
+    const second = await old.startCopy(copy, false)
+    // Three brokers take their blocks in any order.
+    assert.ok(Math.abs((await second.initProducer('app')) - lostId) > 1e6)
+  },
 } satisfies Record<string, (drill: RecoveryDrill) => Promise<void>>
 
 export type BucketDrill = keyof typeof DRILLS

@@ -163,6 +163,13 @@ export const BUCKET_MUTATIONS = [
     'true',
   ),
   mutation(
+    'V11: two recoveries from one copy give the same producer ids',
+    'copyRecoveredTwice',
+    'operator/controllers/recovery/recovery-controller.ts',
+    'Math.floor(nowMs) * EXTRA_IDS_PER_MS',
+    '0',
+  ),
+  mutation(
     'B8: an offset and an epoch identify a history',
     'forkedCopy',
     'broker/storage/remote/fingerprint.ts',

@@ -50,6 +50,9 @@ export interface RecoveryControllerOptions {
 const LATE_BROKER_WAIT_MS = 30_000
 /** Far more ids than a cluster hands out, since a volume without a snapshot does not know the counter. */
 const PRODUCER_ID_GAP = 100_000_000_000
+/** The gap grows with the time, so that two recoveries from one copy of the volumes hand out different ids (V11). */
+const EXTRA_IDS_PER_MS = 1000
+const MAX_EXTRA_IDS = 10 * PRODUCER_ID_GAP
 const MAX_NAMED_BROKERS = 5
 const MAX_WAITING_FOR_LENGTH = 4096
 
@@ -107,7 +110,7 @@ export class RecoveryController {
     if (state === undefined || recoveryIdOf(state) !== id || state.spec.brokers > survey.brokerCount) return 'again'
 
     await resetBrokers(store, clock, survey, brokers)
-    const spec = recoveredState(state.spec, id, survey)
+    const spec = recoveredState(state.spec, id, survey, this.#options.clock.wallMs())
     const config = this.#configUnder(spec)
     const topics = await topicsToRecover(survey, slices, [...recordedDeletions(state).keys()], pause)
     const view = new SliceView()
@@ -183,16 +186,22 @@ export class RecoveryController {
   }
 }
 
-function recoveredState({ recovery, ...stored }: ClusterStateSpec, id: string, survey: VolumeSurvey): ClusterStateSpec {
+function recoveredState(
+  { recovery, ...stored }: ClusterStateSpec,
+  id: string,
+  survey: VolumeSurvey,
+  nowMs: number,
+): ClusterStateSpec {
   const { clusterId, brokerCount, snapshots, backup } = survey
   const ownership = backup ? { id, replaces: backup.ownerId } : snapshots.find((each) => each.ownership)?.ownership
+  const gap = PRODUCER_ID_GAP + ((Math.floor(nowMs) * EXTRA_IDS_PER_MS) % MAX_EXTRA_IDS)
   const features = highestLevels([stored.features, ...snapshots.map((each) => each.features)])
   return {
     ...stored,
     clusterId,
     brokers: brokerCount,
     config: snapshots[0]?.config ?? stored.config,
-    nextProducerId: Math.max(stored.nextProducerId, ...snapshots.map((each) => each.nextProducerId)) + PRODUCER_ID_GAP,
+    nextProducerId: Math.max(stored.nextProducerId, ...snapshots.map((each) => each.nextProducerId)) + gap,
     ...(snapshots[0]?.security && { security: recoveredSecurity(stored.security, snapshots[0].security) }),
     ...(Object.keys(features).length > 0 && { features }),
     ...(ownership && { ownership }),
