@@ -524,9 +524,12 @@ export class Broker {
     return this.#tiering
   }
 
-  /** Any log whose oldest records are only in tiered storage. */
+  /** Any log whose oldest records are only in tiered storage, or whose leader must claim the manifest there (B5). */
   get logNeedingBucket(): UnifiedLog | undefined {
-    return [...this.logs.logs()].find((each) => each.logStartOffset < each.localLogStartOffset)
+    return [...this.logs.logs()].find(
+      (each) =>
+        each.logStartOffset < each.localLogStartOffset || this.metadata.entry(each.topicPartition)?.mustClaim === true,
+    )
   }
 
   /** Likewise. */

@@ -138,6 +138,24 @@ describe('tiered storage', function () {
     assert.equal((await fetch(0, 0)).errorCode, ErrorCode.KAFKA_STORAGE_ERROR)
   })
 
+  it('reports the missing bucket when a leader with a whole log has to claim it', async () => {
+    await start()
+    await cluster.close()
+    cluster = await TestCluster.start({ disk, config: CONFIG })
+    const reported = (): string | undefined => cluster.broker.logNeedingBucket?.topicPartition
+    assert.equal(reported(), undefined)
+    await cluster.stopControllers()
+    const slice = (await cluster.store.list('PartitionSlice')).find(({ spec }) => 't-0' in spec.entries)
+    assert.ok(slice)
+    await cluster.store.patch('PartitionSlice', slice.metadata, [
+      { op: 'add', path: '/spec/entries/t-0/mustClaim', value: true },
+      { op: 'add', path: '/spec/entries/t-0/leaderEpoch', value: 1000 },
+      { op: 'add', path: '/spec/entries/t-0/partitionEpoch', value: 1000 },
+    ])
+    await until(() => cluster.broker.replicas.partition('t', 0)?.awaitsClaim === true)
+    assert.equal(reported(), 't-0')
+  })
+
   it('reads ahead, and downloads each byte once', async () => {
     await start({ 'segment.bytes': String(20 * 1024 * 1024) })
     const written = await produce(24, 1_000_000)
