@@ -434,7 +434,7 @@ class Run {
     if (hasFailed()) return
     this.#workload.isPaused = true
     let isRead = false
-    this.#readAll().then(
+    this.#readAll(probe).then(
       () => (isRead = true),
       (error: unknown) => this.fail(error instanceof Error ? error : new Error(String(error))),
     )
@@ -458,14 +458,15 @@ class Run {
     }
   }
 
-  async #readAll(): Promise<void> {
+  async #readAll(probe: Probe): Promise<void> {
     const client = this.#client()
     for (const plan of this.#topics) {
-      for (let partition = 0; partition < plan.partitions; partition++) await this.#readWhole(client, plan, partition)
+      for (let partition = 0; partition < plan.partitions; partition++)
+        await this.#readWhole(client, probe, plan, partition)
     }
   }
 
-  async #readWhole(client: SimClient, plan: TopicPlan, partition: number): Promise<void> {
+  async #readWhole(client: SimClient, probe: Probe, plan: TopicPlan, partition: number): Promise<void> {
     const records = new Map<number, string>()
     let known: KnownRecords | undefined
     let topicId: string | undefined
@@ -488,6 +489,11 @@ class Run {
       for (const [recordOffset, value] of read.records) records.set(recordOffset, value)
       offset = read.nextOffset
       if (offset < read.highWatermark) continue
+      // A leader may still be killed while it seals a mirror, and the high watermark of the broker that answers then lags.
+      if (offset < (probe.leader(plan.name, partition)?.log.nextOffset ?? Infinity)) {
+        await client.sleep(200)
+        continue
+      }
       // Retention may have moved the log start just now.
       this.#tieringRun?.invariants.look()
       this.#ledger.readWhole(at, known, records, records.size, plan.isCompacted)
