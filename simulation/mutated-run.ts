@@ -46,7 +46,7 @@ for (let seed = 1; seed <= mutation.seeds && found === undefined; seed++) {
               brokers: mutation.brokers,
               cut: mutation.cut,
               outage: mutation.outage,
-              isMixed: mutation.isMixed ?? false,
+              isMixed: false,
               shares: mutation.shares ?? false,
               transactions: mutation.transaction ?? false,
               tiering: mutation.tiering ?? false,

@@ -54,8 +54,6 @@ export interface Mutation extends SourceEdit {
   readonly tiering?: true | TieringDrill
   /** The mirroring drill that has to find it, in place of random faults. */
   readonly mirroring?: MirroringDrill
-  /** Whether the runs have every feature. */
-  readonly isMixed?: boolean
 }
 
 export const MUTATIONS: readonly Mutation[] = [
@@ -72,9 +70,9 @@ export const MUTATIONS: readonly Mutation[] = [
     file: 'broker/lifecycle/older-volume.ts',
     find: 'await logs.noteLostTails(keys)',
     replace: '',
-    isMixed: true,
+    restore: 'olderVolume',
     brokers: 3,
-    seeds: 20,
+    seeds: 1,
   },
   {
     name: 'a lane of the follower takes over a partition that is not flushed',

@@ -14,6 +14,7 @@ import { CLUSTER_ID } from '../broker-node.ts'
 import type { SimBucket } from '../tiering/bucket.ts'
 import { COPY_DRILLS, ORDERS } from './copy-drills.ts'
 import { LAG_DRILLS } from './lag-drills.ts'
+import { olderVolume } from './older-volume-drill.ts'
 import { RecoveryDrill, STATE } from './recovery-drill.ts'
 
 export const CONFIG = {
@@ -67,6 +68,7 @@ async function loseEverything(drill: RecoveryDrill): Promise<RecoveryDrill> {
 const DRILLS = {
   ...COPY_DRILLS,
   ...LAG_DRILLS,
+  olderVolume,
 
   async lossOfEverything(old) {
     await fill(old)

@@ -25,6 +25,7 @@ const CASES: Record<Exclude<BucketDrill, 'crashes'>, string> = {
   ownerAfterCopy: 'saves the offsets and topics of a cluster that has the bucket back from a recovered copy',
   turnedOnAgain: 'keeps the objects of a topic whose tiering was turned on again since the last periodic save',
   copyRecoveredTwice: 'repeats no producer id when one copy is recovered twice',
+  olderVolume: 'elects no broker that starts from an older copy of its volume',
   olderCopy: 'fences a copy from before a restart, which keeps its records',
   olderSnapshot: 'fences a snapshot of a cluster that ran on',
   recoveredCopy: 'continues at the remote end after a recovery from an older copy',
