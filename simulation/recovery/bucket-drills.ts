@@ -392,6 +392,8 @@ const DRILLS = {
     ])
     await drill.write('orders')
     await drill.client.sleep(2 * SETTLE_MS)
+    const saved = (await savedMetadata(drill)).topics.find(({ name }) => name === 'orders')
+    assert.equal(saved?.partitions[0]?.partitionEpoch, (await drill.entries())['orders-0']?.partitionEpoch)
     await (await loseEverything(drill)).verify()
   },
 
