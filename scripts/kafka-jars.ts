@@ -1,13 +1,14 @@
 /**
- * Brings jars of Kafka, in which its own message and record definitions are, to the git-ignored folder `.cache`.
+ * Brings jars of Kafka, in which its own message and record definitions are, to the end-to-end cache.
  *
  * Maven does it where it is installed, with whatever repository and proxy it is set up for. Without Maven, set
  * `OTTLA_MAVEN_REPO` to the base URL of a Maven repository. Each jar is checked against its hash below either way.
  */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
-import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { cacheFolder } from './launchers/cache.ts'
 
 export const KAFKA_VERSION = '4.3.1'
 /** SHA-256 by artifact. */
@@ -20,17 +21,15 @@ const HASHES = {
 export type KafkaArtifact = keyof typeof HASHES
 
 const MAVEN_COPY = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy'
-const cacheFolder = join(import.meta.dirname, '..', '.cache')
 
 /** The content of a jar. Throws an Error that says what to do if it can't be had. */
 export async function kafkaJar(artifact: KafkaArtifact): Promise<Buffer> {
   const name = jarName(artifact)
-  const path = join(cacheFolder, name)
+  const path = join(cacheFolder(), name)
   if (existsSync(path)) {
     const cached = readFileSync(path)
     if (isIntact(artifact, cached)) return cached
   }
-  mkdirSync(cacheFolder, { recursive: true })
   const jar = copyWithMaven(artifact) ?? (await download(artifact))
   if (!isIntact(artifact, jar))
     throw new Error(`the ${name} that was fetched has another hash than the one expected, ${HASHES[artifact]}`)
@@ -46,7 +45,7 @@ function jarName(artifact: KafkaArtifact): string {
 
 /** The jar as Maven has it, or undefined if Maven isn't installed. */
 function copyWithMaven(artifact: KafkaArtifact): Buffer | undefined {
-  const folder = join(cacheFolder, 'maven')
+  const folder = join(cacheFolder(), 'maven')
   const coordinates = `-Dartifact=org.apache.kafka:${artifact}:${KAFKA_VERSION}`
   const run = spawnSync('mvn', ['-q', '-B', MAVEN_COPY, coordinates, `-DoutputDirectory=${folder}`], {
     encoding: 'utf8',
