@@ -40,10 +40,7 @@ describe('the check of the bucket at a start', () => {
 
   it('refuses an older copy of the data directory, but not after a recovery or in an outage', async () => {
     const start = (uid: string, folders = ['/broker']): Promise<void> => {
-      const state = {
-        metadata: { uid },
-        spec: { clusterId: 'id', brokers: 1, ownership: { id: 'uid' } },
-      } as ClusterState
+      const state = { metadata: { uid }, spec: { clusterId: 'id', ownership: { id: 'uid' } } } as ClusterState
       return refuseOlderCopy(bucket, state, folders, { disk, timers, logger })
     }
     const leaseTo = (term: string): unknown =>

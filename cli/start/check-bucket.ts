@@ -54,10 +54,9 @@ export async function refuseOlderCopy(
   folders: readonly string[],
   { disk, timers, logger }: { readonly disk: Disk; readonly timers: Timers; readonly logger: Logger },
 ): Promise<void> {
-  // A broker that this start adds has no lease file, and would take the lease for the copy.
-  const used = folders.slice(0, state.spec.brokers)
-  const known = await Promise.all(used.map((folder) => readLeaseFile(disk, folder, timelineOf(state))))
-  if (known.includes(undefined)) return
+  const files = await Promise.all(folders.map((folder) => readLeaseFile(disk, folder, timelineOf(state))))
+  const known = files.filter((each) => each !== undefined)
+  if (known.length === 0) return
   const stored = await within(timers, MAX_WAIT_MS, getObject<Owner>(bucket, ownerKey(state.spec.clusterId))).catch(
     (error: unknown) => {
       if (!(error instanceof ObjectStoreError)) throw error

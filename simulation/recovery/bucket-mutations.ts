@@ -275,6 +275,13 @@ export const BUCKET_MUTATIONS = [
     'true',
   ),
   mutation(
+    'B9: a new volume takes the lease for an older copy',
+    'olderCopyWithNewVolume',
+    `${BUCKET}/bucket-lease.ts`,
+    'await isForeignTerm(this.#options, lease.term)',
+    'false',
+  ),
+  mutation(
     'B9: an older snapshot of the same term takes over',
     'olderSnapshot',
     `${BUCKET}/lease-file.ts`,

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { ownerKey } from '../../broker/recovery/bucket/backup-objects.ts'
 import { decodeDocument, encodeDocument } from '../../broker/storage/remote/document.ts'
 import type { Manifest } from '../../broker/storage/remote/manifest.ts'
+import { MemoryDisk } from '../../common/testing/memory-disk.ts'
 import { isTieringFinalized } from '../../crds/rules/features.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { CLUSTER_ID } from '../broker-node.ts'
@@ -153,6 +154,12 @@ export const COPY_DRILLS = {
   async olderCopy(old) {
     const { copy } = await copyAndLose(old)
     const drill = await old.startCopy(copy)
+    await expectFenced(drill)
+  },
+
+  async olderCopyWithNewVolume(old) {
+    const { copy } = await copyAndLose(old)
+    const drill = await old.startCopy({ ...copy, volumes: copy.volumes.with(2, new MemoryDisk()) })
     await expectFenced(drill)
   },
 

@@ -27,6 +27,7 @@ const CASES: Record<Exclude<BucketDrill, 'crashes'>, string> = {
   copyRecoveredTwice: 'repeats no producer id when one copy is recovered twice',
   olderVolume: 'elects no broker that starts from an older copy of its volume',
   olderCopy: 'fences a copy from before a restart, which keeps its records',
+  olderCopyWithNewVolume: 'does so if one of its volumes is new',
   olderSnapshot: 'fences a snapshot of a cluster that ran on',
   recoveredCopy: 'continues at the remote end after a recovery from an older copy',
   forkedCopy: 'keeps the records of a copy that has reused offsets and an epoch of the bucket',

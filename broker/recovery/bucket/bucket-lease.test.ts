@@ -11,15 +11,25 @@ describe('the lease on a bucket', () => {
   let time: ManualTime
   let bucket: MemoryObjectStore
   let disk: MemoryDisk
+  let annotations: Record<string, string>
 
   beforeEach(() => {
     ;[time, bucket, disk] = [new ManualTime(), new MemoryObjectStore(), new MemoryDisk({ folders: ['/data'] })]
+    annotations = {}
   })
 
   /** The only broker of its cluster. */
   function start(incarnation: string, uid = 'uid', ownership: Ownership = { id: 'uid' }): BucketLease {
     const state = { metadata: { uid }, spec: { clusterId: 'c', nextProducerId: 0, ownership } } as ClusterState
-    const store = { get: () => Promise.resolve({ status: { incarnation } }) } as unknown as ResourceStore
+    const broker = { metadata: { annotations }, status: { incarnation } }
+    const patch = (_kind: string, _ref: unknown, operations: { value: string }[]): void => {
+      annotations['ottla.dev/bucket-lease-terms'] = operations.at(-1)?.value ?? ''
+    }
+    const store = {
+      get: () => Promise.resolve(broker),
+      list: () => Promise.resolve([broker]),
+      patch,
+    } as unknown as ResourceStore
     const options = { brokerId: 0, folder: '/data', timers: time, intervalMs: () => 1000 }
     return new BucketLease({ ...options, incarnation, state, bucket, store, disk })
   }
@@ -66,6 +76,16 @@ describe('the lease on a bucket', () => {
     await start('second').check()
     bucket = right
     assert.equal(await isTakenWithin(start('third'), 5000), true)
+  })
+
+  it('is taken from a new volume only if the store knows its term', async () => {
+    await start('first').check()
+    const older = { ...annotations }
+    disk = new MemoryDisk({ folders: ['/data'] })
+    assert.equal(await isTakenWithin(start('second'), 5000), true)
+    disk = new MemoryDisk({ folders: ['/data'] })
+    annotations = older
+    assert.equal(await isTakenWithin(start('copy'), 10_000), false)
   })
 
   it('is taken on a full disk, and again after a restart', async () => {

@@ -18,6 +18,7 @@ import {
   type KnownTerm,
 } from './lease-file.ts'
 import { fenced, isOwner, succeed, type Owner, type OwnerLease } from './owner.ts'
+import { isForeignTerm, recordTerms } from './recorded-terms.ts'
 
 export interface BucketLeaseOptions {
   readonly brokerId: number
@@ -121,13 +122,18 @@ export class BucketLease {
         throw fenced(state, 'another running cluster has this id, and one of the two is a copy')
       }
       const mayTake = silentReads >= SILENT_READS && !this.#hasSeenRival
-      if (lease === undefined || (mayTake && (isRegistered || !isOutdated(this.#known, lease)))) {
+      if (lease === undefined || (mayTake && (isRegistered || !(await this.#isOlderCopy(lease))))) {
         if (await this.#take(next, version, lease)) return
       }
       const delayMs = (lease?.intervalMs ?? this.#options.intervalMs()) / READS_PER_INTERVAL
       await new Promise<void>((resolve) => (this.#timer = timers.schedule(delayMs, resolve)))
     }
     throw fenced(state, 'these volumes are an older copy, or another cluster with this id has run since')
+  }
+
+  /** A volume without the file, such as a new one, goes by the store. */
+  async #isOlderCopy(lease: OwnerLease): Promise<boolean> {
+    return this.#known === undefined ? await isForeignTerm(this.#options, lease.term) : isOutdated(this.#known, lease)
   }
 
   /** A copy of the metadata has the registration too. */
@@ -148,9 +154,10 @@ export class BucketLease {
     return earlier !== undefined && earlier !== found.spec.renewTime
   }
 
-  /** The volume learns the new term first, since the write may take effect without a reply. */
+  /** The store and the volume learn the new term first, since the write may take effect without a reply. */
   async #take(owner: Owner, version: string | undefined, expired: OwnerLease | undefined): Promise<boolean> {
     const { incarnation } = this.#options
+    await recordTerms(this.#options, expired === undefined ? [incarnation] : [incarnation, expired.term])
     if (expired !== undefined) await this.#remember(expired)
     await this.#remember({ term: incarnation, renewals: expired?.renewals ?? 0 })
     const isTaken = await this.#write({ ...owner, ...(expired && { lease: expired }) }, version, incarnation)
