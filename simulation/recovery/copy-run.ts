@@ -139,7 +139,10 @@ class CopyRun {
     faults.start()
     await this.#produce(side, durationMs)
     faults.heal()
-    await side.drill.until('a start', () => brokers.every(({ broker }) => broker !== undefined))
+    await side.drill.until(
+      'a start',
+      () => world.store.current !== undefined && brokers.every(({ broker }) => broker !== undefined),
+    )
     if (side.name === this.#expiringName && !side.mayExpire && this.#chance(0.6)) {
       side.mayExpire = true
       this.#say(`the ${side.name} expires`)
