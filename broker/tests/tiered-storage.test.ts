@@ -156,6 +156,18 @@ describe('tiered storage', function () {
     assert.equal(reported(), 't-0')
   })
 
+  it('drops nothing on a manifest that it read before tiering was turned off and on', async () => {
+    await start()
+    await produce(4)
+    await whenOffloaded()
+    const { config } = log
+    cluster.broker.replicas.updateConfigs()
+    assert.ok((log.remote?.safeEndOffset ?? -1) > 0)
+    log.updateConfig({ ...config, tiering: 'deleting' })
+    log.updateConfig(config)
+    assert.equal(log.remote?.safeEndOffset, -1)
+  })
+
   it('reads ahead, and downloads each byte once', async () => {
     await start({ 'segment.bytes': String(20 * 1024 * 1024) })
     const written = await produce(24, 1_000_000)

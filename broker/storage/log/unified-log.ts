@@ -88,6 +88,8 @@ export class UnifiedLog {
   /** Set by the owner: all assigned replicas are in the ISR. Only then does compaction remove markers (T12). */
   isFullyReplicated = false
   readonly #core: LogCore
+  /** As last passed to `updateConfig`. Topics with the same settings share it. */
+  #givenConfig: LogConfig | undefined
   #isCheckpointDue = false
   /** The last of the maintenance tasks that were queued. */
   #maintenance: Promise<unknown> = Promise.resolve()
@@ -506,9 +508,11 @@ export class UnifiedLog {
     this.#core.cleanerCheckpoint = Math.min(offset, this.#core.writer.logEndOffset)
   }
 
+  /** After a change, `config` is an object that the log never had, also if former settings return. Tiering relies on that (B10). */
   updateConfig(config: LogConfig): void {
     this.#core.rolls.updateConfig(config)
-    this.#core.config = config
+    if (config !== (this.#givenConfig ?? this.config)) this.#core.config = { ...config }
+    this.#givenConfig = config
     this.#core.writer.setFlushMessages(config.flushMessages)
   }
 
