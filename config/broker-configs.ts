@@ -10,6 +10,7 @@ import {
   type ConfigTypes,
   type ParsedConfig,
 } from './config-def.ts'
+import { BALANCING_BROKER_CONFIGS } from './balancing-configs.ts'
 import { SHARE_BROKER_CONFIGS } from './share-configs.ts'
 import { isTopicConfigName, TOPIC_CONFIGS, topicConfigDef } from './topic-configs.ts'
 import { UNSUPPORTED_NAMES, unsupportedConfig } from './unsupported-configs.ts'
@@ -286,6 +287,7 @@ export const BROKER_CONFIGS = {
     documentation: 'The shortest session timeout that a member of a classic group may ask for.',
   },
   ...SHARE_BROKER_CONFIGS,
+  ...BALANCING_BROKER_CONFIGS,
   'leader.imbalance.check.interval.seconds': {
     type: 'long',
     defaultValue: '15',

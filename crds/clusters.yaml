@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 5175a90e82587fe0
+    ottla.dev/definition: 51df817163ada665
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -477,6 +477,41 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 86400
+                balancing:
+                  description: Evens out replicas, disk use and traffic between brokers.
+                  type: object
+                  properties:
+                    mode:
+                      description: '`Report`, the default, only sets the Balanced condition. `Enabled` also moves replicas.'
+                      type: string
+                      enum:
+                        - Report
+                        - Enabled
+                        - Disabled
+                    minBytesPerSecond:
+                      description: 'A broker with less traffic never counts as overloaded. Default: 10000000.'
+                      type: integer
+                      format: int64
+                      minimum: 0
+                      maximum: 9007199254740991
+                healing:
+                  description: Rebuilds the replicas of a broker that stays down. Off unless set.
+                  type: object
+                  required:
+                    - delaySeconds
+                  properties:
+                    delaySeconds:
+                      description: How long a broker must be down first.
+                      type: integer
+                      format: int64
+                      minimum: 10
+                      maximum: 604800
+                paused:
+                  description: Holds changes to pods, and the operator's moves of replicas. Failover continues.
+                  type: boolean
+                stopped:
+                  description: Shuts all brokers down cleanly. Volumes and metadata stay.
+                  type: boolean
                 resources:
                   description: Compute resources of the broker container.
                   type: object

@@ -14,6 +14,7 @@ import type {
 } from '../types/cluster.ts'
 import { ROUTED_TYPES } from '../types/cluster.ts'
 import { MAX_TOPIC_NAME_LENGTH } from '../types/topic.ts'
+import { balancing, healing } from './balance.ts'
 import { clusterSchemaRegistry } from './cluster-schema-registry.ts'
 import { clusterSecurity, listenerAuthentication, listenerTls } from './cluster-security.ts'
 import { clusterTieredStorage } from './cluster-tiering.ts'
@@ -221,6 +222,10 @@ const spec = object<ClusterSpec>('The desired state of the cluster.', {
       ),
     }),
   ),
+  balancing: optional(balancing),
+  healing: optional(healing),
+  paused: optional(truth("Holds changes to pods, and the operator's moves of replicas. Failover continues.")),
+  stopped: optional(truth('Shuts all brokers down cleanly. Volumes and metadata stay.')),
   resources: optional(
     object<ContainerResources>('Compute resources of the broker container.', {
       requests: optional(resources('Resource requests, as in a Pod.')),

@@ -1,9 +1,11 @@
 import { brokerObjectName, type Broker } from '../types/broker.ts'
 import type { Cluster } from '../types/cluster.ts'
+import { BALANCED_CONDITION, clusterBalanceRef, type ClusterBalance } from '../types/cluster-balance.ts'
 import { clientQuotaObjectName, type ClientQuota } from '../types/client-quota.ts'
 import { groupConfigObjectName, type GroupConfig } from '../types/group-config.ts'
 import type { Kind } from '../types/kinds.ts'
 import { MAX_TOPIC_NAME_LENGTH, topicNameOf, topicNameProblem, type Topic } from '../types/topic.ts'
+import { clusterBalanceSchema, loadReportSchema } from './balance.ts'
 import { brokerSchema } from './broker.ts'
 import { clusterSchema } from './cluster.ts'
 import { fixedBucket } from './cluster-tiering.ts'
@@ -87,6 +89,12 @@ const groupName: Rule<GroupConfig> = {
   cel: "self.metadata.name.matches('^group-[0-9a-f]{32}$')",
   message: "metadata.name must follow from the groupId: set configs of groups with Kafka's tools",
   holds: ({ metadata, spec }) => metadata.name === groupConfigObjectName(spec.groupId),
+}
+
+const balanceName: Rule<ClusterBalance> = {
+  cel: "self.metadata.name == 'ottla'",
+  message: 'metadata.name must be ottla',
+  holds: ({ metadata }) => metadata.name === clusterBalanceRef(metadata.namespace).name,
 }
 
 export const RESOURCES: Readonly<Record<Kind | 'Cluster', ResourceDefinition>> = {
@@ -228,6 +236,29 @@ export const RESOURCES: Readonly<Record<Kind | 'Cluster', ResourceDefinition>> =
       shortNames: [],
       description: "One page of what a broker's volume holds. Exists only during a recovery.",
       columns: [number('Broker', '.spec.brokerId'), number('Page', '.spec.page')],
+    },
+  },
+  LoadReport: {
+    ...loadReportSchema,
+    custom: {
+      plural: 'loadreports',
+      shortNames: [],
+      description: "The sizes and traffic of one broker's replicas.",
+      columns: [text('Measured', '.spec.measuredAt')],
+    },
+  },
+  ClusterBalance: {
+    ...clusterBalanceSchema,
+    rules: [balanceName],
+    custom: {
+      plural: 'clusterbalances',
+      shortNames: [],
+      description: 'How evenly the brokers of a cluster are loaded, and requests to rebalance them.',
+      columns: [
+        condition(BALANCED_CONDITION),
+        conditionField('Reason', BALANCED_CONDITION, 'reason'),
+        text('Rebalance', '.status.rebalance.state'),
+      ],
     },
   },
   Lease: leaseSchema,

@@ -44,6 +44,7 @@ const entry = object<PartitionEntry>(
     ),
     tiered: optional(truth('Whether the partition may have records in tiered storage.')),
     mustClaim: optional(truth('Whether the leader has to compare its log with tiered storage before it serves.')),
+    rebalancing: optional(truth('Whether a rebalance began the move in progress.')),
     mirror: optional(partitionMirror),
     partitionEpoch: integer('Increases with each update of the entry.', { min: 0, max: MAX_EPOCH }),
   },

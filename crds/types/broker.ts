@@ -114,6 +114,12 @@ export type DrainedReason =
   /** Some of its replicas stay: there are not enough other brokers that take replicas. */
   | 'NotEnoughBrokers'
 
+/**
+ * With healing, the condition of a broker that is down. True once the operator has seen it down for the whole delay, while most
+ * brokers were up. Its reason and message say how far healing is, or why it waits.
+ */
+export const LOST_CONDITION = 'Lost'
+
 export type Broker = Resource<'Broker', BrokerSpec, BrokerStatus>
 
 /** Whether the operator has fenced the broker, or has not acknowledged its present incarnation. */

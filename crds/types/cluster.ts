@@ -18,6 +18,12 @@ export interface ClusterSpec {
   readonly config?: Readonly<Record<string, string>>
   readonly rack?: { readonly topologyKey: string }
   readonly placementRepair?: PlacementRepair
+  readonly balancing?: Balancing
+  readonly healing?: Healing
+  /** Holds changes to pods, and the operator's moves. Failover continues. */
+  readonly paused?: boolean
+  /** Shuts all brokers down, and keeps everything else. */
+  readonly stopped?: boolean
   /** Of the broker's container, as Kubernetes has them. */
   readonly resources?: ContainerResources
   readonly template?: PodTemplate
@@ -45,6 +51,20 @@ export interface PlacementRepair {
 }
 
 export const DEFAULT_REPAIR_DELAY_SECONDS = 300
+
+export const BALANCING_MODES = ['Report', 'Enabled', 'Disabled'] as const
+
+export interface Balancing {
+  /** Default: `Report`. */
+  readonly mode?: (typeof BALANCING_MODES)[number]
+  /** A broker with less traffic never counts as overloaded. */
+  readonly minBytesPerSecond?: number
+}
+
+export interface Healing {
+  /** How long a broker must be down before it counts as lost. */
+  readonly delaySeconds: number
+}
 
 /** A port without a list of peers admits every source. */
 export interface ClusterNetworkPolicy {

@@ -13,6 +13,8 @@ export interface PartitionEntry {
   readonly brokerEpochs: readonly number[]
   readonly addingReplicas?: readonly number[]
   readonly removingReplicas?: readonly number[]
+  /** A rebalance began the move under way, so its throttle applies. Means nothing without `addingReplicas`. */
+  readonly rebalancing?: boolean
   /** -1: nobody. */
   readonly leader: number
   readonly leaderEpoch: number

@@ -20,12 +20,19 @@ export const OPERATOR_RULES: readonly PolicyRule[] = [
   { apiGroups: [API_GROUP], resources: ['clusters/finalizers', 'connectclusters/finalizers'], verbs: ['update'] },
   {
     apiGroups: [API_GROUP],
-    resources: ['clusters/status', 'topics/status', 'brokers/status', 'users/status', 'mirrors/status'],
+    resources: [
+      'clusters/status',
+      'topics/status',
+      'brokers/status',
+      'users/status',
+      'mirrors/status',
+      'clusterbalances/status',
+    ],
     verbs: ['patch'],
   },
   {
     apiGroups: [API_GROUP],
-    resources: ['topics', 'brokers', 'partitionslices', 'clusterstates'],
+    resources: ['topics', 'brokers', 'partitionslices', 'clusterstates', 'loadreports', 'clusterbalances'],
     verbs: [...OWN, 'watch'],
   },
   { apiGroups: [API_GROUP], resources: ['volumereports'], verbs: ['get', 'list', 'delete'] },

@@ -51,7 +51,7 @@ function withReplicas(
   epochOf: (brokerId: number) => number,
   underWay: Partial<PartitionEntry> = {},
 ): PartitionEntry {
-  const { addingReplicas, removingReplicas, ...rest } = entry
+  const { addingReplicas, removingReplicas, rebalancing, ...rest } = entry
   const brokerEpochs = replicas.map((brokerId) => {
     const index = entry.replicas.indexOf(brokerId)
     return index < 0 ? epochOf(brokerId) : (entry.brokerEpochs[index] ?? FENCED_EPOCH)

@@ -24,6 +24,7 @@ export const BROKER_RULES: readonly PolicyRule[] = [
   { apiGroups: [API_GROUP], resources: ['partitionslices', 'clusterstates'], verbs: [...READ, 'patch'] },
   { apiGroups: [API_GROUP], resources: ['mirrors'], verbs: READ },
   { apiGroups: [API_GROUP], resources: ['volumereports'], verbs: ['create'] },
+  { apiGroups: [API_GROUP], resources: ['loadreports', 'clusterbalances'], verbs: ['get', 'create', 'patch'] },
   { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: [...READ, 'create', 'patch'] },
   // Whether its end is that of the cluster, or of the namespace.
   { apiGroups: [API_GROUP], resources: ['clusters'], verbs: ['get'] },

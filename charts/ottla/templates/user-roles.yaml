@@ -10,7 +10,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
   - apiGroups: [ottla.dev]
-    resources: [clusters, topics, brokers, partitionslices, clusterstates, volumereports, clientquotas, groupconfigs, users, connectclusters, connectors, mirrors]
+    resources: [clusters, topics, brokers, partitionslices, clusterstates, volumereports, loadreports, clusterbalances, clientquotas, groupconfigs, users, connectclusters, connectors, mirrors]
     verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
