@@ -61,6 +61,38 @@ describe('local store', () => {
     await store.close()
   })
 
+  it('keeps load reports and the balance out of its journal and snapshots', async () => {
+    const disk = new MemoryDisk({ folders: ['/data'] })
+    const store = await open(disk, 1)
+    const unlisted = { sizeBytes: 0, bytesInPerSecond: 0, bytesOutPerSecond: 0 }
+    const spec = {
+      brokerId: 0,
+      incarnation: 'a',
+      measuredAt: '',
+      capacityBytes: 1,
+      otherBytes: 0,
+      replicas: {},
+      unlisted,
+    }
+    disk.setFault(() => 'EIO')
+    for (const name of ['broker-0', 'broker-1']) await store.create({ kind: 'LoadReport', metadata: ref(name), spec })
+    await store.delete('LoadReport', ref('broker-1'))
+    await store.create({ kind: 'ClusterBalance', metadata: ref('ottla'), spec: {} })
+    const status = { conditions: [] }
+    await store.patch('ClusterBalance', ref('ottla'), [{ op: 'add', path: '/status', value: status }], {
+      subresource: 'status',
+    })
+    assert.deepEqual((await store.get('ClusterBalance', ref('ottla')))?.status, status)
+    disk.setFault(() => undefined)
+    for (const name of ['a', 'b', 'c']) await topic(store, name)
+    await store.close()
+    assert.equal(disk.peek(`${FOLDER}/journal-0`), undefined, 'a snapshot has replaced it')
+    const reopened = await open(disk)
+    assert.equal((await reopened.list('Topic')).length, 3)
+    assert.deepEqual([await reopened.list('LoadReport'), await reopened.list('ClusterBalance')], [[], []])
+    await reopened.close()
+  })
+
   it('shows nothing before it is durable', async () => {
     const disk = new MemoryDisk({ folders: ['/data'] })
     const store = await open(disk)

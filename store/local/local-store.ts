@@ -33,6 +33,8 @@ import { deepFreeze, frozenCopy, isJsonObject, jsonEqual, type JsonObject } from
  * first after an open is journalled, and one in {@link MAX_UNJOURNALLED} after it; an open skips as many numbers, so that no
  * resourceVersion is given twice.
  *
+ * Objects of {@link VOLATILE_KINDS} never reach the disk, and are gone after a restart.
+ *
  * When the journal fails, what is in flight has an unknown outcome, and every later change is refused: only a restart,
  * which reads the files again, can tell what they hold.
  */
@@ -59,6 +61,8 @@ const MAX_OBJECT_BYTES = 1024 * 1024
 const MAX_BATCH_CHARACTERS = 4 * 1024 * 1024
 const DEFAULT_ROTATE_BYTES = 16 * 1024 * 1024
 const MAX_UNJOURNALLED = 1000
+/** Measurements and requests: an idle cluster must not write for them, and releases before 0.6 do not know these kinds. */
+const VOLATILE_KINDS: ReadonlySet<Kind> = new Set<Kind>(['LoadReport', 'ClusterBalance'])
 
 /** Opens the store in `folder`. Throws `JournalCorruptError` when its files are damaged. */
 export async function openLocalStore(options: LocalStoreOptions): Promise<LocalStore> {
@@ -76,7 +80,7 @@ export async function openLocalStore(options: LocalStoreOptions): Promise<LocalS
     else state.remove(record.remove.kind, keyOf(record.remove))
   }
   if (state.list('Lease').length > 0) counter += MAX_UNJOURNALLED
-  await journal.start({ counter, objects: state.all() })
+  await journal.start({ counter, objects: state.durable() })
   logger.info({ folder, objects: state.size, changes: recovered.records.length }, 'metadata store opened')
   return new JournalledStore(options, journal, state, counter)
 }
@@ -126,8 +130,8 @@ class State {
     return [...(this.#kinds.get(kind)?.values() ?? [])]
   }
 
-  all(): StoredObject[] {
-    return [...this.#kinds.keys()].flatMap((kind) => this.list(kind))
+  durable(): StoredObject[] {
+    return [...this.#kinds.keys()].flatMap((kind) => (VOLATILE_KINDS.has(kind) ? [] : this.list(kind)))
   }
 
   get size(): number {
@@ -253,7 +257,9 @@ class JournalledStore implements LocalStore {
     }
     return await new Promise((resolve, reject) => {
       const counter = this.#counter
-      const isInMemory = decision.isRenewal === true && counter - this.#recordedCounter < MAX_UNJOURNALLED
+      const isInMemory =
+        VOLATILE_KINDS.has(object.kind) ||
+        (decision.isRenewal === true && counter - this.#recordedCounter < MAX_UNJOURNALLED)
       const record = isInMemory ? undefined : recordOf(decision, counter)
       if (!isInMemory) this.#recordedCounter = counter
       if (isRemoval) this.#working.remove(object.kind, keyOf(object.metadata))
@@ -325,7 +331,7 @@ class JournalledStore implements LocalStore {
   }
 
   #snapshotState(): SnapshotState {
-    return { counter: this.#committedCounter, objects: this.#committed.all() }
+    return { counter: this.#committedCounter, objects: this.#committed.durable() }
   }
 
   #created(resource: NewResource<Kind>): Decision {
