@@ -44,6 +44,7 @@ import { controlledShutdown } from './lifecycle/controlled-shutdown.ts'
 import { FetchSessionCache } from './handlers/support/fetch-session.ts'
 import { withConsoleQueries, type AnswerConsoleQuery } from './handlers/support/console-query.ts'
 import { createHandlers } from './handlers/handlers.ts'
+import type { LoadReporter } from './lifecycle/load-reporter.ts'
 import { offlineReport } from './lifecycle/offline-reporter.ts'
 import { StatusReporter, tieringField } from './lifecycle/status-reporter.ts'
 import { PartitionEnds } from './replication/partition-ends.ts'
@@ -162,6 +163,7 @@ export class Broker {
   #tiering: Tiering | undefined
   #mirroring: Mirroring | undefined
   #mirroringStart: Promise<void> | undefined
+  #loadReporter: Promise<LoadReporter | undefined> | undefined
   #lease: LeaseKeeper | undefined
   #status: StatusReporter | undefined
   readonly #ensureInternalTopic: (name: string) => Promise<void>
@@ -413,8 +415,12 @@ export class Broker {
     this.#status = status
     this.reclaimer.start(status)
     this.backup?.start()
-    this.#mirrorOnceFinalized(status)
-    this.metadata.subscribe(() => this.#mirrorOnceFinalized(status))
+    const startOptionalParts = (): void => {
+      this.#mirrorOnceFinalized(status)
+      if (this.metadata.brokers().length > 1) this.#loadReporter ??= this.#startLoadReporter(incarnation)
+    }
+    startOptionalParts()
+    this.metadata.subscribe(startOptionalParts)
     this.#reportOffline(status)
     if (this.#tiering !== undefined) status.reportField(tieringField(this.#tiering))
     // The first request may be that of a group that resumes here (M19).
@@ -444,6 +450,7 @@ export class Broker {
   async close(): Promise<void> {
     await (this.#mirroringStart ??= Promise.resolve())
     this.#mirroring?.close()
+    ;(await (this.#loadReporter ??= Promise.resolve(undefined)))?.close()
     await this.#status?.close()
     await this.reclaimer.close()
     ;(await this.#loadingShares)?.close()
@@ -567,6 +574,13 @@ export class Broker {
       logger: this.clientLogger,
     })
     status.reportField(this.#mirroring.statusField)
+  }
+
+  async #startLoadReporter(incarnation: string): Promise<LoadReporter> {
+    const { LoadReporter } = await import('./lifecycle/load-reporter.ts')
+    const { replicas, logs, configs } = this
+    const { brokerId } = this.#options
+    return new LoadReporter({ ...this.#dependencies, brokerId, incarnation, replicas, logs, configs })
   }
 
   async #startTiering(incarnation: string): Promise<void> {

@@ -1,4 +1,6 @@
 /** One broker of a simulation: its disk, and the process that runs it, if any; a process that ends is started again. */
+// Loaded ahead, since a first import takes real time.
+import '../broker/lifecycle/load-reporter.ts'
 import { InlineKernel } from '../broker/storage/testing/inline-kernel.ts'
 import type { Logger } from '../common/logger.ts'
 import { randomInt, type Random } from '../common/random.ts'

@@ -108,6 +108,7 @@ function addBatch(log: LogCore, records: Buffer, position: number, nowMs: number
   segment.noteBatch(records, position, segment.sizeBytes, log.config.indexIntervalBytes)
   segment.sizeBytes += sizeBytes
   log.sizeBytes += sizeBytes
+  log.appendedBytes += sizeBytes
   if (log.writer.durableOffset === log.nextOffset) log.unflushedSinceMs = log.dependencies.clock.monotonicMs()
   log.nextOffset = lastOffset + 1
   log.writer.add(records, position, segment)

@@ -33,6 +33,7 @@ export interface LogCore {
   highWatermark: number
   cleanerCheckpoint: number | undefined
   sizeBytes: number
+  appendedBytes: number
   cutCount: number
   unflushedSinceMs: number
 }

@@ -137,6 +137,7 @@ export class UnifiedLog {
       highWatermark: Math.min(Math.max(state.highWatermark, state.logStartOffset), state.logEndOffset),
       cleanerCheckpoint: state.cleanerCheckpoint,
       sizeBytes: segments.sizeBytes,
+      appendedBytes: 0,
       cutCount: 0,
       unflushedSinceMs: 0,
     }
@@ -231,6 +232,11 @@ export class UnifiedLog {
   /** Bytes of all segments. */
   get sizeBytes(): number {
     return this.#core.sizeBytes
+  }
+
+  /** Since the log was opened, in any role. Never falls. */
+  get appendedBytes(): number {
+    return this.#core.appendedBytes
   }
 
   get segmentCount(): number {
