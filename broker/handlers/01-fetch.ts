@@ -122,7 +122,8 @@ function followerParams(
     maxBytes,
     isReadCommitted: request.isolationLevel === 1,
     follower: { brokerId, brokerEpoch, order, lingerMs: selectsReplicas(config) ? SHORT_LINGER_MS : LINGER_MS },
-    isHeldBack: (partition) => leaderThrottle.isThrottled(partition, brokerId) && leaderThrottle.waitMs() > 0,
+    isHeldBack: (partition) => leaderThrottle.waitMs(partition, brokerId) > 0,
+    maxBytesOf: (partition) => leaderThrottle.maxBytes(partition, brokerId),
   }
 }
 
@@ -176,7 +177,8 @@ function findReplica(broker: BrokerContext, wanted: FetchPartition, access: Acce
 function chargeFollower({ replicas, leaderThrottle }: BrokerContext, brokerId: number, pass: ReadPass): void {
   pass.forEach(({ topicName = '', partition }, { sizeBytes }) => {
     const replica = sizeBytes > 0 ? replicas.partition(topicName, partition) : undefined
-    if (replica !== undefined && leaderThrottle.isThrottled(replica, brokerId)) leaderThrottle.charge(sizeBytes)
+    if (replica !== undefined)
+      leaderThrottle.charge(replica, brokerId, { sizeBytes, length: sizeBytes, end: replica.log.appendedBytes })
   })
 }
 

@@ -61,7 +61,7 @@ async function startLeader({
     fetchSessions: new FetchSessionCache(sessions, time, new SeededRandom(1), sessionPartitions),
     config: { get: (name: string) => config[name] ?? 500 },
     quotas: { maxFetchBytes: () => Infinity, isActive: false },
-    leaderThrottle: { isThrottled: () => false, waitMs: () => 0 },
+    leaderThrottle: { waitMs: () => 0, maxBytes: () => Infinity, charge: () => undefined },
   } as unknown as BrokerContext)
   return {
     time,

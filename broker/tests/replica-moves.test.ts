@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import type { ReplicaLoad } from '../../crds/types/load-report.ts'
 import { partitionKey, type PartitionEntry } from '../../crds/types/partition-slice.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
@@ -167,6 +168,31 @@ describe('moves of replicas', function () {
     assert.equal(await reassign([1 - leader]), ErrorCode.NONE)
     await until('the replica to go', () => replicas.partition('t', 0) === undefined)
     assert.equal(count(), before)
+  })
+
+  it('keep to their rate, end under faster producers, and show in the load reports', async () => {
+    const config = { 'ottla.move.bytes.per.second': '400000', 'ottla.load.report.interval.ms': '1000' }
+    cluster = await TestCluster.start({ brokers: 2, config })
+    await cluster.createTopic('t', { replicas: 1 })
+    const value = 'x'.repeat(10_000)
+    for (let i = 0; i < 30; i++) await produce(value)
+    const target = 1 - entry().leader
+    const startMs = performance.now()
+    assert.equal(await reassign([target]), ErrorCode.NONE)
+    await until('half of the copy', () => (nextOffset(target) ?? 0) >= 15)
+    assert.ok(performance.now() - startMs > 200)
+    while (entry().leader !== target) {
+      await produce(value)
+      await new Promise((resolve) => setTimeout(resolve, 2))
+    }
+    await produce(value)
+    let load: ReplicaLoad | undefined
+    cluster.store.watch('LoadReport', (event) => {
+      if (event.type === 'put' && event.object.spec.brokerId === target) load = event.object.spec.replicas['t-0']
+    })
+    await until('a report', () => load?.sizeBytes === cluster.brokers[target]?.logs.getLog('t', 0)?.sizeBytes)
+    assert.ok(load !== undefined && load.bytesInPerSecond > 0)
+    assert.equal(load.bytesOutPerSecond, 0)
   })
 
   it('can be cancelled', async () => {

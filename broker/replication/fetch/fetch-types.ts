@@ -17,6 +17,8 @@ export interface FetchParams {
   readonly follower?: FetchingFollower | undefined
   /** Whether the follower gets nothing of the partition for now: it is throttled (KIP-73). */
   readonly isHeldBack?: ((partition: Partition) => boolean) | undefined
+  /** A lower limit than the follower's own, for a partition that is throttled. */
+  readonly maxBytesOf?: (partition: Partition) => number
   /** Whether a client may read from a replica that follows (KIP-392). */
   readonly isFollowerAllowed?: boolean
   /** Whether records may come as file regions. Not for a follower, which reads records that may yet be truncated. */

@@ -87,7 +87,11 @@ export class ReadPass {
       return
     }
     const result = resultWithoutRecords(partition, request, params, this.#hasWaited)
-    const maxBytes = Math.min(request.maxBytes, this.#grant.bytes - this.sizeBytes)
+    const maxBytes = Math.min(
+      request.maxBytes,
+      this.#grant.bytes - this.sizeBytes,
+      params.maxBytesOf?.(partition) ?? Infinity,
+    )
     const minOneMessage = this.newBytes === 0
     if (result !== undefined || (maxBytes <= 0 && !minOneMessage)) {
       this.#take(request, result ?? resultOf(partition))

@@ -267,21 +267,22 @@ export class ReplicaFetcher {
 
   /** What the next request asks for anew; what is throttled is left out, and asked for later. */
   #nextRequest(maxPartitionBytes: number): SessionRequest | undefined {
-    const { throttle, brokerId, timers } = this.#options
-    const waitMs = throttle.waitMs()
-    // Any of them may have become throttled.
-    for (const state of waitMs > 0 ? this.#followed : this.#heldBack) this.#changed(state)
+    const { throttle, brokerId, timers, isCatchingUp } = this.#options
+    let leastWaitMs = Infinity
+    // Any that catches up may have become throttled.
+    for (const state of isCatchingUp && throttle.isExhausted ? this.#followed : this.#heldBack) this.#changed(state)
     this.#heldBack = []
     const request = this.#session.next((state) => {
-      const isHeldBack = waitMs > 0 && state.isReady && throttle.isThrottled(state.partition, brokerId)
-      if (isHeldBack) this.#heldBack.push(state)
-      return state.isReady && !isHeldBack ? fetchOf(state, maxPartitionBytes) : undefined
+      if (!state.isReady) return undefined
+      const waitMs = throttle.waitMs(state.partition, brokerId)
+      if (waitMs === 0) return fetchOf(state, maxPartitionBytes)
+      this.#heldBack.push(state)
+      leastWaitMs = Math.min(leastWaitMs, waitMs)
+      return undefined
     })
     if (this.#heldBack.length > 0) {
-      this.#throttleTimer ??= timers.schedule(waitMs, () => {
-        this.#throttleTimer = undefined
-        this.#advance()
-      })
+      this.#throttleTimer?.cancel()
+      this.#throttleTimer = timers.schedule(leastWaitMs, () => this.#advance())
     }
     return request
   }
@@ -367,15 +368,16 @@ export class ReplicaFetcher {
       this.#flushed(state, data.highWatermark)
       return
     }
-    const { throttle, brokerId } = this.#options
-    if (throttle.isThrottled(partition, brokerId)) throttle.charge(records.length)
-    if (!this.#options.hasSpaceFor(partition)) {
+    const { throttle, brokerId, hasSpaceFor } = this.#options
+    const outcome = hasSpaceFor(partition) ? log.appendAsFollower(records, state.leaderEpoch) : undefined
+    const length = log.nextOffset - asked.fetchOffset
+    throttle.charge(partition, brokerId, { sizeBytes: records.length, length, end: data.highWatermark })
+    if (outcome === undefined) {
       // Fetching goes on, slowly: it brings the leader's log start offset, and following that frees space.
       this.#followOffsets(state, data.highWatermark)
       this.#delay(state, 'the free disk space is below ottla.disk.free.bytes.min')
       return
     }
-    const outcome = log.appendAsFollower(records, state.leaderEpoch)
     if (!outcome.ok) {
       // Of what it has the leader has nothing any more, nor an epoch that tells where the two parted.
       if (log.logStartOffset < log.nextOffset && log.nextOffset <= data.logStartOffset) {

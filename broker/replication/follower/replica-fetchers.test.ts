@@ -103,8 +103,7 @@ async function start() {
       timeoutMs: 30_000,
     }),
     throttle: {
-      waitMs: () => throttledForMs,
-      isThrottled: ({ entry: { isr } }: Partition) => !isr.includes(FOLLOWER),
+      waitMs: ({ entry: { isr } }: Partition) => (isr.includes(FOLLOWER) ? 0 : throttledForMs),
       charge: () => undefined,
     } as unknown as ReplicationThrottle,
     hasSpaceFor: () => true,
