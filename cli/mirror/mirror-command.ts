@@ -1,13 +1,15 @@
 /** `ottla mirror status`, `promote` and `wait`, on Kubernetes and standalone. */
 import { parseArgs } from 'node:util'
 import { systemClock } from '../../common/clock.ts'
-import type { Timers } from '../../common/timers.ts'
 import { DEFAULT_OFFSET_GAP, MAX_OFFSET_GAP } from '../../crds/types/mirror.ts'
+import { commandLine } from '../shared/command-line.ts'
 import { UsageError } from '../shared/errors.ts'
+import { timers } from '../shared/polling.ts'
+import { linesText } from '../shared/text-table.ts'
 import { DEFAULT_HTTP, WebClient, webUrl } from '../shared/web-client.ts'
 import { findMirror, type MirrorTarget } from './mirror-target.ts'
 import { cancelPromotion, promote, type PromoteRequest } from './promote.ts'
-import { linesText, orphansText, statusText } from './status-text.ts'
+import { orphansText, statusText } from './status-text.ts'
 import { waitForGroups } from './wait-for-groups.ts'
 
 const DEFAULT_TIMEOUT_SECONDS = 600
@@ -61,12 +63,7 @@ interface TargetOptions {
   readonly config?: string
 }
 
-const timers: Timers = {
-  schedule(delayMs, fire) {
-    const timeout = setTimeout(fire, delayMs)
-    return { cancel: () => clearTimeout(timeout) }
-  },
-}
+const { usageError, parsed, wholeNumber, checkNamespace } = commandLine('mirror')
 
 /** Resolves with the exit code. Errors: UsageError, CommandFailure. */
 export async function mirrorCommand(args: readonly string[]): Promise<number> {
@@ -137,29 +134,8 @@ async function withTarget<T>(options: TargetOptions, work: (target: MirrorTarget
     return work(standaloneTarget(new WebClient(webUrl(address)), config))
   }
   if (http !== undefined || config !== undefined) throw usageError('--namespace excludes --http and --config')
-  if (!/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(namespace))
-    throw usageError(`'${namespace}' is not a namespace's name`)
+  checkNamespace(namespace)
   const { withKubernetes } = await import('../shared/kubernetes-session.ts')
   const { kubernetesTarget } = await import('./kubernetes-target.ts')
   return withKubernetes('mirror', (api) => work(kubernetesTarget(api, namespace)))
-}
-
-function wholeNumber(option: string, text: string | undefined, max: number): number | undefined {
-  if (text === undefined) return undefined
-  if (!/^\d+$/.test(text) || Number(text) > max)
-    throw usageError(`${option} takes a whole number up to ${max}, not '${text}'`)
-  return Number(text)
-}
-
-function parsed<T>(parse: () => T): T {
-  try {
-    return parse()
-  } catch (error) {
-    if (!(error instanceof TypeError)) throw error
-    throw usageError(error.message.split(/\. |\n/)[0] ?? error.message)
-  }
-}
-
-function usageError(message: string): UsageError {
-  return new UsageError(`${message} (see ottla mirror --help)`)
 }

@@ -3,9 +3,10 @@ import type { MirroredTopicView, MirrorView } from '../../broker/web/api/mirrors
 import { sleep } from '../../common/timers.ts'
 import type { Promotion } from '../../crds/types/mirror.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
+import { POLL_INTERVAL_MS, StepPrinter } from '../shared/polling.ts'
 import { findMirror } from './mirror-target.ts'
 import { lossLines, problemText, skippedGroupsText } from './status-text.ts'
-import { POLL_INTERVAL_MS, readWhileWaiting, StepPrinter, type CommandContext } from './waiting.ts'
+import { readWhileWaiting, type CommandContext } from './waiting.ts'
 
 export interface PromoteRequest {
   readonly mirror: string

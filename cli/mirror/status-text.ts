@@ -1,7 +1,7 @@
 /** What `ottla mirror status` prints. */
 import type { MirroredTopicView, MirrorView, OrphanedCopy } from '../../broker/web/api/mirrors.ts'
 import type { OffsetCopyStatus } from '../../crds/types/mirror.ts'
-import { textTable } from '../shared/text-table.ts'
+import { linesText, textTable } from '../shared/text-table.ts'
 
 export function statusText(mirror: MirrorView, nowMs: number): string {
   const { name, bootstrapServers, topics, offsets, problem } = mirror
@@ -50,11 +50,6 @@ export function skippedGroupsText({ skippedGroups, skippedGroupNames }: OffsetCo
   const more = skippedGroups - skippedGroupNames.length
   const names = [...skippedGroupNames, ...(more > 0 ? [`${more} more`] : [])].join(', ')
   return `Groups left alone, because they have members or commits here: ${names}`
-}
-
-/** Group ids come from the source, and may hold a terminal's control characters. */
-export function linesText(lines: readonly string[]): string {
-  return lines.map((line) => `${line.replace(/\p{Cc}/gu, '?')}\n`).join('')
 }
 
 function offsetLines(offsets: OffsetCopyStatus | undefined, nowMs: number): string[] {

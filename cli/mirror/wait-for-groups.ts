@@ -2,9 +2,10 @@
 import type { MirrorView } from '../../broker/web/api/mirrors.ts'
 import { sleep } from '../../common/timers.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
+import { POLL_INTERVAL_MS, StepPrinter } from '../shared/polling.ts'
 import { findMirror } from './mirror-target.ts'
 import { problemText } from './status-text.ts'
-import { POLL_INTERVAL_MS, readWhileWaiting, StepPrinter, type CommandContext } from './waiting.ts'
+import { readWhileWaiting, type CommandContext } from './waiting.ts'
 
 export interface WaitRequest {
   readonly mirror: string
