@@ -7,6 +7,7 @@ import { MemoryObjectStore } from '../../broker/storage/remote/testing/memory-ob
 import { encodeObject } from '../../broker/recovery/bucket/backup-objects.ts'
 import { writeLeaseFile } from '../../broker/recovery/bucket/lease-file.ts'
 import type { ClusterState } from '../../crds/types/cluster-state.ts'
+import type { ResourceStore } from '../../store/resource-store.ts'
 import { checkBucket, refuseOlderCopy } from './check-bucket.ts'
 
 describe('the check of the bucket at a start', () => {
@@ -38,10 +39,12 @@ describe('the check of the bucket at a start', () => {
     await assert.doesNotReject(check())
   })
 
-  it('refuses an older copy of the data directory, but not after a recovery or in an outage', async () => {
+  it('refuses an older copy of the data directory, but not after a recovery, with a wiped broker or in an outage', async () => {
+    const annotations = { 'ottla.dev/bucket-lease-terms': 'uid,first' }
+    const store = { list: () => Promise.resolve([{ metadata: { annotations } }]) } as unknown as ResourceStore
     const start = (uid: string, folders = ['/broker']): Promise<void> => {
       const state = { metadata: { uid }, spec: { clusterId: 'id', ownership: { id: 'uid' } } } as ClusterState
-      return refuseOlderCopy(bucket, state, folders, { disk, timers, logger })
+      return refuseOlderCopy(bucket, store, state, folders, { disk, timers, logger })
     }
     const leaseTo = (term: string): unknown =>
       bucket.objects.set('id/owner', encodeObject('', { id: 'uid', timelines: ['uid'], lease: { term, renewals: 1 } }))
@@ -51,6 +54,9 @@ describe('the check of the bucket at a start', () => {
     leaseTo('second')
     await assert.rejects(start('uid'), /^UsageError: another copy of this data directory/)
     await assert.rejects(start('uid', ['/broker', '/added']), /^UsageError: another copy/)
+    annotations['ottla.dev/bucket-lease-terms'] = 'uid,second,first'
+    await assert.doesNotReject(start('uid', ['/broker', '/wiped']))
+    await assert.rejects(start('uid'), /^UsageError: another copy/)
     await assert.doesNotReject(start('recovered'))
     bucket.before = () => Promise.reject(new ObjectStoreError('Unavailable', 'down'))
     await assert.doesNotReject(start('uid'))

@@ -10,9 +10,11 @@ import type { Timers } from '../../common/timers.ts'
 import { within } from '../../common/within.ts'
 import { timelineOf } from '../../crds/rules/recovery.ts'
 import type { ClusterState } from '../../crds/types/cluster-state.ts'
+import type { ResourceStore } from '../../store/resource-store.ts'
 import { getObject, ownerKey } from '../../broker/recovery/bucket/backup-objects.ts'
 import { isOutdated, readLeaseFile } from '../../broker/recovery/bucket/lease-file.ts'
 import { isOwner, type Owner } from '../../broker/recovery/bucket/owner.ts'
+import { recordedTerms } from '../../broker/recovery/bucket/recorded-terms.ts'
 import { META_PROPERTIES } from '../../broker/storage/log-dir.ts'
 import { TIERED_MARK } from '../../broker/storage/log/remote-tier.ts'
 import { ObjectStoreError, type ObjectStore } from '../../broker/storage/remote/object-store.ts'
@@ -50,6 +52,7 @@ export async function checkBucket(
 /** Refuses a copy that would reuse offsets which the bucket has (docs/design/tiered-storage.md, B9). Errors: UsageError. */
 export async function refuseOlderCopy(
   bucket: ObjectStore,
+  store: Pick<ResourceStore, 'list'>,
   state: ClusterState,
   folders: readonly string[],
   { disk, timers, logger }: { readonly disk: Disk; readonly timers: Timers; readonly logger: Logger },
@@ -65,6 +68,9 @@ export async function refuseOlderCopy(
   )
   const lease = stored?.value !== undefined && isOwner(stored.value, state) ? stored.value.lease : undefined
   if (lease === undefined || !known.every((each) => isOutdated(each, lease))) return
+  // The only directory that knew the term may have been wiped. Its broker then goes by the store.
+  const isUnknownTerm = known.every(({ terms }) => terms.every(({ term }) => term !== lease.term))
+  if (isUnknownTerm && known.length < files.length && (await recordedTerms(store, state)).includes(lease.term)) return
   throw new UsageError(
     'another copy of this data directory has used tiered storage more recently. To continue from this copy, stop the other for good and delete metadata/ here. To only read it, pass --allow-empty-tiered-storage',
   )

@@ -103,7 +103,7 @@ export async function runStandalone(
     const { checkBucket, refuseOlderCopy } = await import('./check-bucket.ts')
     await checkBucket(objectStore, cluster.clusterId, folders, dependencies)
     const state = await store.get('ClusterState', CLUSTER)
-    if (state !== undefined) await refuseOlderCopy(objectStore, state, folders, dependencies)
+    if (state !== undefined) await refuseOlderCopy(objectStore, store, state, folders, dependencies)
   }
   await objectStore?.close()
   if (restoreFrom !== undefined && restoreFrom !== cluster.clusterId) {
