@@ -62,7 +62,6 @@ export function fetchHandler(broker: BrokerContext): ApiHandler {
       : consumerParams(broker, request, context, plan, access)
     broker.replicas.fetch(plan.source, params, (pass) => {
       const { quotas } = broker
-      if (params.follower !== undefined) chargeFollower(broker, params.follower.brokerId, pass)
       if (plan.sessionId === NO_SESSION_ID) plan.source.close()
       const throttleTimeMs = quotas.isActive && !isFollower ? quotas.chargeFetch(context, responseBytes(pass)) : 0
       if (throttleTimeMs > 0) {
@@ -73,6 +72,7 @@ export function fetchHandler(broker: BrokerContext): ApiHandler {
         context.respond({ throttleTimeMs, sessionId: isIncremental ? plan.sessionId : NO_SESSION_ID })
         return
       }
+      countSent(broker, params, pass)
       context.releaseWhenSent(pass.held)
       context.respond(responseOf(broker, context, plan, pass, access, params.isReadCommitted))
     })
@@ -173,12 +173,18 @@ function findReplica(broker: BrokerContext, wanted: FetchPartition, access: Acce
   return broker.replicas.find(topicName, wanted.partition)
 }
 
-/** Counts what a follower is sent that catches up and is throttled. */
-function chargeFollower({ replicas, leaderThrottle }: BrokerContext, brokerId: number, pass: ReadPass): void {
+/** Counts the pass that is sent, and none that was dropped for `minBytes` or a quota. */
+function countSent({ replicas, leaderThrottle }: BrokerContext, { follower }: FetchParams, pass: ReadPass): void {
   pass.forEach(({ topicName = '', partition }, { sizeBytes }) => {
     const replica = sizeBytes > 0 ? replicas.partition(topicName, partition) : undefined
-    if (replica !== undefined)
-      leaderThrottle.charge(replica, brokerId, { sizeBytes, length: sizeBytes, end: replica.log.appendedBytes })
+    if (replica === undefined) return
+    if (follower === undefined) replica.stats.bytesOut += sizeBytes
+    else
+      leaderThrottle.charge(replica, follower.brokerId, {
+        sizeBytes,
+        length: sizeBytes,
+        end: replica.log.appendedBytes,
+      })
   })
 }
 

@@ -162,6 +162,11 @@ describe('the data path of a broker', () => {
     const startMs = performance.now()
     assert.deepEqual(valuesOf(await fetch(0, { maxWaitMs: 100, minBytes: 100_000 })), ['a'])
     assert.ok(performance.now() - startMs >= 95)
+    assert.equal(
+      cluster.broker.replicas.partition('t', 0)?.stats.bytesOut,
+      batch(['a']).length,
+      'read twice, sent once',
+    )
   })
 
   it('gives up a waiting fetch whose client left', async () => {

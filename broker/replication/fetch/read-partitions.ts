@@ -99,7 +99,6 @@ export class ReadPass {
     }
     const onRead = (read: ReadResult, abortedTransactions?: FetchPartitionResult['abortedTransactions']): void => {
       if (read.ok) {
-        if (params.follower === undefined) partition.stats.bytesOut += read.sizeBytes
         if (read.remoteAborts !== undefined && read.sizeBytes > 0 && request.gapEndOffset < 0) this.isUrgent = true
         this.#hasRemoteRead ||= request.fetchOffset < partition.log.localLogStartOffset
         for (const block of read.blocks) this.held.push(block)
