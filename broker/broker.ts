@@ -71,6 +71,7 @@ import {
   KNOWN_FEATURES,
   SECURITY_VERSION,
   SHARE_VERSION,
+  TIERED_STORAGE_VERSION,
   TRANSACTION_VERSION,
 } from '../crds/rules/features.ts'
 import type { ClusterBackup } from './recovery/bucket/cluster-backup.ts'
@@ -533,6 +534,7 @@ export class Broker {
 
   /** Any log whose oldest records are only in tiered storage, or whose leader must claim the manifest there (B5). */
   get logNeedingBucket(): UnifiedLog | undefined {
+    if (!(TIERED_STORAGE_VERSION in this.features.levels)) return undefined
     return [...this.logs.logs()].find(
       (each) =>
         each.logStartOffset < each.localLogStartOffset || this.metadata.entry(each.topicPartition)?.mustClaim === true,
