@@ -128,9 +128,13 @@ export class DrillCluster {
     assert.equal(errorCode, ErrorCode.NONE)
   }
 
-  async reassign(...nodes: BrokerNode[]): Promise<void> {
-    const partitions = [{ partitionIndex: 0, replicas: nodes.map(({ brokerId }) => brokerId) }]
-    await this.client.call(this.coordinator.brokerId, REASSIGN, { topics: [{ name: QUEUE, partitions }] }, () => true)
+  reassign(...nodes: BrokerNode[]): Promise<void> {
+    return this.move(QUEUE, 0, nodes)
+  }
+
+  async move(name: string, partitionIndex: number, nodes: readonly BrokerNode[]): Promise<void> {
+    const partitions = [{ partitionIndex, replicas: nodes.map(({ brokerId }) => brokerId) }]
+    await this.client.call(this.coordinator.brokerId, REASSIGN, { topics: [{ name, partitions }] }, () => true)
   }
 
   acknowledge(

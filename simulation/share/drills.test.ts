@@ -12,6 +12,7 @@ const ACROSS_BROKERS: readonly ShareDrill[] = [
   'lostDeadLetter',
   'deposedDelivery',
   'removedFollower',
+  'movedReplicas',
   'orphanedDeadLetter',
   'heldFeatures',
   'uncleanElection',

@@ -3,11 +3,15 @@
  * finishes what is left, and the invariants of an ordinary run judge the result.
  */
 import assert from 'node:assert/strict'
+import { groupPartition } from '../../broker/coordinator/group/group-coordinator.ts'
 import { ErrorCode } from '../../broker/protocol/error-codes.ts'
 import { AcknowledgeType } from '../../broker/share/acknowledgements.ts'
 import { HOLD_FEATURES_ANNOTATION } from '../../crds/rules/features.ts'
 import { clusterStateRef } from '../../crds/types/cluster-state.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
+import { GROUP_METADATA_TOPIC } from '../../crds/types/topic.ts'
+import type { BrokerNode } from '../broker-node.ts'
+import { COORDINATOR_PARTITIONS } from '../transactions/context.ts'
 import { DEAD_LETTERS, type ShareContext } from './context.ts'
 import { readDeadLetters } from './dead-letters.ts'
 import { DrillCluster, type DrillOptions } from './drill-cluster.ts'
@@ -202,6 +206,49 @@ const DRILLS = {
     assert.deepEqual(await cluster.fetch(member), [2])
     await succeeds(cluster.acknowledge(member, Accept, [2]))
     await cluster.failOver()
+  },
+
+  /** Q17: locks outlast every move that keeps the leader. A move of the leader redelivers only what is still locked. */
+  async movedReplicas(cluster) {
+    const { leader, follower, coordinator, client, context, group } = cluster
+    const member = await holder(cluster, 6)
+    const other = await cluster.join()
+    const untilOn = (...nodes: BrokerNode[]): Promise<unknown> =>
+      client.untilSeen(
+        () => context.probe.leader('queue', 0)?.entry.replicas.join() === nodes.map(({ brokerId }) => brokerId).join(),
+      )
+    const stillLocked = async (offset: number): Promise<void> => {
+      assert.deepEqual(await cluster.fetch(other), [])
+      await succeeds(cluster.acknowledge(member, Accept, [offset]))
+    }
+    const targets = [
+      [leader, coordinator, follower],
+      [leader, follower],
+      [leader, coordinator],
+    ]
+    for (const [offset, target] of targets.entries()) {
+      await cluster.reassign(...target)
+      await untilOn(...target)
+      await stillLocked(offset)
+    }
+    // A copy that cannot begin is cancelled.
+    follower.process.freeze()
+    await cluster.reassign(leader, follower)
+    await untilOn(leader, follower, coordinator)
+    await cluster.reassign(leader, coordinator)
+    await untilOn(leader, coordinator)
+    follower.process.thaw()
+    await stillLocked(3)
+    await cluster.move(GROUP_METADATA_TOPIC, groupPartition(group.plan.groupId, COORDINATOR_PARTITIONS), [
+      follower,
+      leader,
+    ])
+    await client.untilSeen(() => group.coordinatorId === follower.brokerId)
+    await stillLocked(4)
+    await cluster.reassign(follower, coordinator)
+    await untilOn(follower, coordinator)
+    assert.deepEqual(await cluster.fetch(other), [5])
+    await succeeds(cluster.acknowledge(other, Accept, [5]))
   },
 
   /** Q18: a dead letter is pending at a failover, and no member fetches from the next leader. */
