@@ -33,14 +33,26 @@ export const THIRD_RELEASE: Release = {
   reportedVersion: '0.3.0',
   transactionVersion: 2,
 }
-export const LATEST_RELEASE: Release = {
+const FOURTH_RELEASE: Release = {
   version: '0.4.0',
   commit: '6b4b889d12fc7fad09cbef9d3bfef77a9d2850e9',
   reportedVersion: '0.4.0',
   transactionVersion: 2,
 }
+export const LATEST_RELEASE: Release = {
+  version: '0.5.0',
+  commit: 'cbafb0c298ac7c3d1b623739f628ef9701b55a31',
+  reportedVersion: '0.5.0',
+  transactionVersion: 2,
+}
 /** Oldest first. */
-export const RELEASES: readonly Release[] = [FIRST_RELEASE, SECOND_RELEASE, THIRD_RELEASE, LATEST_RELEASE]
+export const RELEASES: readonly Release[] = [
+  FIRST_RELEASE,
+  SECOND_RELEASE,
+  THIRD_RELEASE,
+  FOURTH_RELEASE,
+  LATEST_RELEASE,
+]
 
 /** Builds between 0.1.0 and 0.2.0 that users may run: one with transactions, and one with security and a journal too. */
 export const TRANSACTIONS_BUILD = '95fd64fecf17598f0e4a9436922294556b050fed'
