@@ -38,7 +38,7 @@ export const WATCH_MUTATIONS = [
   },
   {
     name: 'R7: a broker is reported as drained from the cache',
-    file: `${CONTROLLERS}/brokers/drain-controller.ts`,
+    file: `${CONTROLLERS}/moves/move-pass.ts`,
     find: 'isConsistent: true',
     replace: 'isConsistent: false',
     watch: 'unseenDrain',

@@ -113,6 +113,8 @@ export type DrainedReason =
   | 'Draining'
   /** Some of its replicas stay: there are not enough other brokers that take replicas. */
   | 'NotEnoughBrokers'
+  /** The Cluster is paused or stopped. */
+  | 'Paused'
 
 /**
  * With healing, the condition of a broker that is down. True once the operator has seen it down for the whole delay, while most

@@ -110,7 +110,7 @@ export class BrokerFacts implements ReplicaFacts, RecoveryFacts {
     return end?.topicId === topicId && end.leaderEpoch === leaderEpoch ? end : undefined
   }
 
-  placement(): PlacementBroker[] {
+  placement(nearlyFull: readonly number[] = []): PlacementBroker[] {
     return [...this.#brokers.values()].map((broker) => ({
       brokerId: broker.spec.brokerId,
       rack: rackOf(broker),
@@ -118,6 +118,7 @@ export class BrokerFacts implements ReplicaFacts, RecoveryFacts {
       isUsable:
         broker.status?.acknowledged !== undefined && broker.spec.cordoned !== true && broker.spec.drain !== true,
       isLive: this.epoch(broker.spec.brokerId) !== FENCED_EPOCH && !isIsolated(broker),
+      isNearlyFull: nearlyFull.includes(broker.spec.brokerId),
     }))
   }
 

@@ -4,6 +4,7 @@ import type { PeriodicTask } from '../../common/periodic-task.ts'
 import type { Random } from '../../common/random.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { Broker, BrokerStatus } from '../../crds/types/broker.ts'
+import type { ClusterBalance } from '../../crds/types/cluster-balance.ts'
 import { configLayersOf, type ClusterState } from '../../crds/types/cluster-state.ts'
 import { LiveConfig } from '../../config/live-config.ts'
 import type { BrokerConfig } from '../../config/resolve.ts'
@@ -14,15 +15,14 @@ import { topicNameOf, type Topic } from '../../crds/types/topic.ts'
 import { BrokerController } from './brokers/broker-controller.ts'
 import { BrokerFacts } from './broker-facts.ts'
 import { deletionPruner } from './topics/deletion-records.ts'
-import { drainController } from './brokers/drain-controller.ts'
 import { isMirroringFinalized, isTieringFinalized } from '../../crds/rules/features.ts'
 import { featuresToFinalize } from '../planner/features.ts'
 import { finalizeFeatures } from './brokers/feature-controller.ts'
-import { fillController } from './brokers/fill-controller.ts'
 import { internalTopicControllers } from './topics/internal-topic-controller.ts'
 import { leaderBalanceController } from './brokers/leader-balance-controller.ts'
 import { LivenessController, type NodeCheck } from './brokers/liveness-controller.ts'
-import { repairController, type RepairDelayMs } from './brokers/repair-controller.ts'
+import { MoveController } from './moves/move-controller.ts'
+import type { MovePolicy } from './moves/move-policy.ts'
 import { reconcileMirrors } from './mirrors/mirror-controller.ts'
 import type { Notices } from './notices.ts'
 import { periodicController } from './periodic-controller.ts'
@@ -53,8 +53,9 @@ export interface ControllerOptions {
   /** Told of Topics that can't be as they are wanted. */
   readonly notices?: Notices | undefined
   readonly findTeardown?: TeardownCheck | undefined
+  readonly movePolicy?: () => MovePolicy
+  readonly onBalanceChange?: (balance: ClusterBalance | undefined) => void
   /** Absent where brokers have no nodes. */
-  readonly repairDelayMs?: RepairDelayMs
   readonly isNodeReady?: NodeCheck
   /** For sharing with others. The controllers feed it from their watch. */
   readonly slices?: SliceCache
@@ -138,16 +139,16 @@ class ControllerManager implements StandbyControllers {
   #mirrorTimer: TimerHandle | undefined
   #facts = new BrokerFacts([])
   #state: ClusterState | undefined
+  #balance: ClusterBalance | undefined
   #isLeading = false
 
   constructor(options: ControllerOptions) {
-    const { store, timers, random, logger, observer, repairDelayMs } = options
+    const { store, timers, random, logger, observer } = options
     this.#timers = timers
     this.#config = new LiveConfig(options.config, logger)
     this.#slices = options.slices ?? new SliceCache(store)
     this.#slices.subscribe((_name, slice, topicNames) => this.#onSlice(slice, topicNames))
     const shared = { ...options, slices: this.#slices, config: this.#config, namespace: options.store.namespace }
-    this.#topicController = new TopicController({ ...shared, topics: this.#topics, state: () => this.#state })
     this.#brokerController = new BrokerController(shared)
     this.#settlementController = new SettlementController(shared)
     this.#livenessController = new LivenessController({
@@ -163,14 +164,19 @@ class ControllerManager implements StandbyControllers {
       brokers: () => this.#facts,
       isActing: () => this.#isActing(),
     }
+    const moves = new MoveController({ ...shared, ...views, balance: () => this.#balance })
+    this.#topicController = new TopicController({
+      ...shared,
+      topics: this.#topics,
+      state: () => this.#state,
+      nearlyFull: () => moves.nearlyFull,
+    })
     const warn = (err: Error): void => logger.warn({ err }, 'could not check the slices against the store; retrying')
     this.#recheck = periodicController(timers, RECHECK_INTERVAL_MS, () => this.#recheckSlices(), warn)
     this.#periodicTasks = [
       this.#recheck,
       leaderBalanceController(shared),
-      drainController({ ...shared, brokers }),
-      fillController({ ...shared, brokers }),
-      ...(repairDelayMs ? [repairController({ ...shared, ...views, repairDelayMs })] : []),
+      moves.task,
       ...internalTopicControllers({ ...shared, ...views }),
       deletionPruner({ ...shared, watched: () => ({ state: this.#state, brokers: brokers() }) }),
     ]
@@ -236,6 +242,10 @@ class ControllerManager implements StandbyControllers {
         this.#onSynced('PartitionSlice')
       }),
       store.watch('Mirror', (event) => this.#onMirrors(event)),
+      store.watch('ClusterBalance', (event) => {
+        this.#balance = soleObjectOf(event)
+        options.onBalanceChange?.(this.#balance)
+      }),
     )
     this.#livenessController.start()
   }
@@ -274,7 +284,7 @@ class ControllerManager implements StandbyControllers {
   }
 
   #onCluster(event: WatchEvent<'ClusterState'>): void {
-    const cluster = event.type === 'sync' ? event.items[0] : event.type === 'put' ? event.object : undefined
+    const cluster = soleObjectOf(event)
     const before = this.#state
     this.#state = cluster
     if (event.type !== 'delete') this.#config.update(configLayersOf(cluster))
@@ -430,6 +440,10 @@ class ControllerManager implements StandbyControllers {
 /** Changes when a recovery begins or ends. */
 function recoveryStageOf(state: ClusterState | undefined): string | undefined {
   return state?.spec.recovery === undefined ? state?.spec.lastRecoveryId : RECOVERY
+}
+
+function soleObjectOf<K extends Kind>(event: WatchEvent<K>): Kinds[K] | undefined {
+  return event.type === 'sync' ? event.items[0] : event.type === 'put' ? event.object : undefined
 }
 
 /** Takes an event into a map by name; returns the names of those that changed. */

@@ -4,7 +4,9 @@
 import { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { addBuildInfo } from '../../common/build-info.ts'
 import type { Clock } from '../../common/clock.ts'
+import { BALANCED_CONDITION, type ClusterBalanceStatus } from '../../crds/types/cluster-balance.ts'
 import type { Connector } from '../../crds/types/connect.ts'
+import { isActive } from '../controllers/moves/balancer.ts'
 import type { WorkObserver } from '../controllers/work-queue.ts'
 import { registerConnectorMetrics } from './connect/metrics.ts'
 import type { Incident } from './incidents.ts'
@@ -24,9 +26,40 @@ export interface Counted {
   readonly incidents?: readonly Incident[]
   /** Of a Cluster that this operator has reconciled. */
   readonly collocatedPartitions?: number | undefined
+  readonly balance?: ClusterBalanceStatus | undefined
+  readonly isStopped?: boolean
 }
 
 const DURATION_BUCKETS_SECONDS = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30]
+
+const CLUSTER_GAUGES: readonly [name: string, help: string, valueOf: (cluster: Counted) => number | undefined][] = [
+  [
+    'ottla_operator_collocated_partitions',
+    'Partitions with two replicas on one node although another node is free.',
+    ({ collocatedPartitions }) => collocatedPartitions,
+  ],
+  [
+    'ottla_operator_cluster_stopped',
+    '1 for a Cluster with spec.stopped.',
+    ({ isStopped }) => Number(isStopped === true),
+  ],
+  [
+    'ottla_operator_balanced',
+    '1 if the condition Balanced is true, 0 if it is false.',
+    ({ balance }) => {
+      const status = balance?.conditions?.find(({ type }) => type === BALANCED_CONDITION)?.status ?? 'Unknown'
+      return status === 'Unknown' ? undefined : Number(status === 'True')
+    },
+  ],
+  [
+    'ottla_operator_rebalance_remaining_bytes',
+    'Bytes of the moves that the running rebalance has not finished.',
+    ({ balance }) => {
+      const progress = balance?.rebalance
+      return balance && (progress !== undefined && isActive(progress) ? progress.bytes - progress.doneBytes : 0)
+    },
+  ],
+]
 
 export class OperatorMetrics implements WorkObserver {
   readonly registry = new Registry()
@@ -94,13 +127,25 @@ export class OperatorMetrics implements WorkObserver {
         }
       },
     )
+    for (const [name, help, valueOf] of CLUSTER_GAUGES) {
+      gauge(name, help, ['namespace'], (it) => {
+        for (const cluster of counts().clusters) {
+          const value = valueOf(cluster)
+          if (value !== undefined) it.set({ namespace: cluster.namespace }, value)
+        }
+      })
+    }
     gauge(
-      'ottla_operator_collocated_partitions',
-      'Partitions with two replicas on one node although another node is free.',
-      ['namespace'],
+      'ottla_operator_load_skew',
+      'The load of the most loaded broker over the mean.',
+      ['namespace', 'measure'],
       (it) => {
-        for (const { namespace, collocatedPartitions } of counts().clusters)
-          if (collocatedPartitions !== undefined) it.set({ namespace }, collocatedPartitions)
+        for (const { namespace, balance } of counts().clusters) {
+          if (balance?.load === undefined) continue
+          const { disk, bytesIn, bytesOut } = balance.load.skew
+          for (const [measure, value] of Object.entries({ disk, bytes_in: bytesIn, bytes_out: bytesOut }))
+            it.set({ namespace, measure }, value)
+        }
       },
     )
     gauge('ottla_operator_queue_length', 'Pending reconciles.', ['controller'], (it) => {

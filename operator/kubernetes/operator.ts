@@ -112,7 +112,13 @@ export class Operator {
     return [...this.#clusters.values()].map((cluster) => {
       const runtime = this.#runtimes.get(cluster.metadata.namespace)
       const own = runtime?.cluster.metadata.uid === cluster.metadata.uid ? runtime : undefined
-      return { ...counted(cluster), incidents: own?.incidents ?? [], collocatedPartitions: own?.collocatedPartitions }
+      return {
+        ...counted(cluster),
+        incidents: own?.incidents ?? [],
+        collocatedPartitions: own?.collocatedPartitions,
+        balance: own?.balance,
+        isStopped: cluster.spec.stopped === true,
+      }
     })
   }
 

@@ -1,26 +1,12 @@
 import assert from 'node:assert/strict'
 import { randomInt, SeededRandom, type Random } from '../../common/random.ts'
-import { targetOf } from '../../crds/rules/replica-moves.ts'
-import type { PartitionEntry } from '../../crds/types/partition-slice.ts'
-import { findCollocation, planRepair } from './collocation.ts'
-import { planDrain } from './drain.ts'
-import { planFill } from './fill.ts'
+import { findCollocation } from './collocation.ts'
+import type { MoveGoals } from './moves/plan-moves.ts'
 import { loadOf, resizeReplicas, type KeyedEntry, type PlacementBroker } from './placement.ts'
-import { Placer } from './placer.ts'
-import { complete } from './reassignment.ts'
+import { brokersAt, entriesOf, entryOf, pairs, placed, PlannedCluster, range } from './testing/planned-cluster.ts'
 
 type Brokers = readonly PlacementBroker[]
 type Replicas = readonly number[]
-type Changes = ReadonlyMap<string, PartitionEntry>
-
-const range = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
-
-/** One broker for each `rack/node`. */
-function brokersAt(...places: readonly string[]): PlacementBroker[] {
-  return places.map((place, brokerId) => {
-    return { brokerId, rack: place.split('/')[0], node: place, isUsable: true, isLive: true }
-  })
-}
 
 function randomBrokers(random: Random): PlacementBroker[] {
   const [racks, nodes] = [randomInt(random, 0, 2), randomInt(random, 0, 4)]
@@ -28,40 +14,18 @@ function randomBrokers(random: Random): PlacementBroker[] {
   return brokersAt(...range(randomInt(random, 5, 11)).map(place))
 }
 
-function entriesOf(assignments: readonly Replicas[]): KeyedEntry[] {
-  return assignments.map((replicas, partition) => {
-    const epochs = { brokerEpochs: replicas.map(() => 1), leaderEpoch: 0, partitionEpoch: 0 }
-    const entry = { topicId: 'i', replicas, isr: replicas, elr: [], minIsr: 1, leader: replicas[0] ?? -1, ...epochs }
-    return [`t-${partition}`, entry]
-  })
-}
-
 function place(brokers: Brokers, partitions: number, replicas: number): Replicas[] {
-  const placement = new Placer(brokers).place({ missing: range(partitions), placed: [], replicas })
-  assert.ok(placement.isPlaced)
-  return [...placement.places.values()].map((each) => each.replicas)
+  return placed(brokers, [['t', partitions, replicas]]).map(([, entry]) => entry.replicas)
 }
 
-const factsOf = (brokers: Brokers) => ({ brokers, canLead: () => true, epoch: () => 1, mayMove: () => true })
-
-/** Plans and completes moves until there are none. */
-function settle(start: readonly KeyedEntry[], plan: (entries: readonly KeyedEntry[]) => Changes): Replicas[] {
-  let entries = start
-  for (let round = 0; round < 200; round++) {
-    const changes = plan(entries)
-    if (changes.size === 0) return entries.map(([, { replicas }]) => replicas)
-    entries = entries.map(([key, before]) => {
-      const entry = changes.get(key) ?? before
-      assert.ok(before.isr.every((id) => entry.isr.includes(id)))
-      return [key, complete({ ...entry, isr: entry.replicas }, () => true)]
-    })
-  }
-  assert.fail('the moves never end')
-}
-
-/** Pairs of replicas in one rack, or on one node. */
-function pairs(brokers: Brokers, replicas: Replicas, level: 'rack' | 'node'): number {
-  return replicas.flatMap((a) => replicas.filter((b) => a < b && brokers[a]?.[level] === brokers[b]?.[level])).length
+async function settle(
+  brokers: Brokers,
+  entries: readonly KeyedEntry[],
+  goals: MoveGoals = { repairs: true },
+): Promise<Replicas[]> {
+  const cluster = new PlannedCluster(brokers, entries)
+  await cluster.run(goals)
+  return cluster.assignments
 }
 
 /** By trying every set of usable brokers: none has fewer pairs in a rack, or as many and fewer on a node. */
@@ -76,16 +40,20 @@ function assertBestSpread(brokers: Brokers, assignments: readonly Replicas[], wh
   for (const replicas of assignments) assert.equal(score(replicas), best, `${what}: [${replicas.join()}]`)
 }
 
-function forSeeds(check: (random: Random, brokers: Brokers, what: string) => void): void {
+async function forSeeds(
+  check: (random: Random, brokers: Brokers, what: string) => void | Promise<void>,
+): Promise<void> {
   for (let seed = 0; seed < 100; seed++) {
     const random = new SeededRandom(seed)
-    check(random, randomBrokers(random), `seed ${seed}`)
+    await check(random, randomBrokers(random), `seed ${seed}`)
   }
 }
 
 describe('the spread over racks and nodes', () => {
-  it('is the best possible for new partitions', () => {
-    forSeeds((random, brokers, what) => assertBestSpread(brokers, place(brokers, 12, randomInt(random, 2, 5)), what))
+  it('is the best possible for new partitions', async () => {
+    await forSeeds((random, brokers, what) =>
+      assertBestSpread(brokers, place(brokers, 12, randomInt(random, 2, 5)), what),
+    )
   })
 
   it('keeps the load even on equal nodes', () => {
@@ -99,8 +67,8 @@ describe('the spread over racks and nodes', () => {
     assert.deepEqual(findCollocation(entriesOf([[0, 1]]), brokers), { sharing: [], collocated: [] })
   })
 
-  it('is the best possible after the replication factor was raised or lowered', () => {
-    forSeeds((_, brokers, what) => {
+  it('is the best possible after the replication factor was raised or lowered', async () => {
+    await forSeeds((_, brokers, what) => {
       const resized = (from: number, to: number): Replicas[] =>
         place(brokers, 8, from).map((replicas) => {
           const after = resizeReplicas(brokers, loadOf([]), { replicas, isr: replicas }, to) ?? assert.fail(what)
@@ -114,39 +82,39 @@ describe('the spread over racks and nodes', () => {
     assert.deepEqual(resizeReplicas(brokers, loadOf([]), { replicas, isr: replicas }, 2), [0, 2])
   })
 
-  it('is the best possible after a drain, however busy the best brokers are', () => {
-    forSeeds((random, all, what) => {
+  it('is the best possible after a drain', async () => {
+    await forSeeds(async (_, all, what) => {
       const isDraining = (id: number): boolean => id >= all.length - 2
       const brokers = all.map((each) => ({ ...each, isUsable: !isDraining(each.brokerId) }))
-      const limits = { maxMovesPerBroker: randomInt(random, 1, 4), maxElections: 100 }
-      const after = settle(entriesOf(place(all, 12, 3)), (entries) => {
-        return planDrain(entries, { ...factsOf(brokers), isDraining }, limits).changes
-      })
+      const leaving = new Map(
+        range(all.length)
+          .filter(isDraining)
+          .map((id) => [id, 'Drain' as const]),
+      )
+      const after = await settle(brokers, entriesOf(place(all, 12, 3)), { leaving })
       assert.ok(!after.flat().some(isDraining), what)
       assertBestSpread(brokers, after, what)
     })
   })
 
-  it('never gets worse by a fill, which leaves nothing to repair that it moved', () => {
-    forSeeds((_, brokers, what) => {
-      const newcomer = brokers.length - 1
-      const before = place(brokers.slice(0, -1), 12, 3)
-      const facts = { ...factsOf(brokers), isFilling: (id: number) => id === newcomer }
-      const after = settle(entriesOf(before), (entries) => planFill(entries, facts).changes)
-      for (const [partition, replicas] of after.entries()) {
-        for (const level of ['rack', 'node'] as const)
-          assert.ok(pairs(brokers, replicas, level) <= pairs(brokers, before[partition] ?? [], level), what)
-      }
-      const moved = after.filter((replicas) => replicas.includes(newcomer))
-      const repairs = [...planRepair(entriesOf(moved), factsOf(brokers), Infinity).values()]
-      assert.ok(!repairs.some(({ removingReplicas }) => removingReplicas?.includes(newcomer)), what)
-    })
+  it('comes before the room on volumes, which comes before counts', () => {
+    const withFull = (brokers: Brokers) => {
+      const { replicas, leaders } = loadOf(
+        place(
+          brokers.map((each) => ({ ...each, isNearlyFull: each.brokerId === 0 })),
+          12,
+          3,
+        ),
+      )
+      return [replicas.get(0), leaders.get(0)]
+    }
+    assert.deepEqual(withFull(brokersAt('a', 'b', 'c', 'a')), [undefined, undefined])
+    assert.deepEqual(withFull(brokersAt('a', 'b', 'c', 'c')), [12, 3])
   })
 
-  it('gives second brokers on each node their share', () => {
+  it('gives second brokers on each node their share', async () => {
     const brokers = brokersAt('a/1', 'a/2', 'a/3', 'a/1', 'a/2', 'a/3')
-    const facts = { ...factsOf(brokers), isFilling: (id: number) => id >= 3 }
-    const after = settle(entriesOf(place(brokers.slice(0, 3), 12, 3)), (entries) => planFill(entries, facts).changes)
+    const after = await settle(brokers, entriesOf(place(brokers.slice(0, 3), 12, 3)), { newcomers: [3, 4, 5] })
     assertBestSpread(brokers, after, 'filled')
     assert.deepEqual(new Set(loadOf(after).replicas.values()), new Set([6]))
   })
@@ -154,17 +122,16 @@ describe('the spread over racks and nodes', () => {
 
 describe('the repair of collocated partitions', () => {
   const brokers = brokersAt('a/1', 'a/1', 'a/2', 'a/3')
-  const [[, entry] = assert.fail()] = entriesOf([[0, 1, 2]])
-  const targets = (changes: Changes): Replicas[] => [...changes.values()].map(targetOf)
+  const entry = entryOf([0, 1, 2])
 
-  it('ends with none, and costs no rack, leader or in-sync replica', () => {
+  it('ends with none, and costs no rack, leader or in-sync replica', async () => {
     let repaired = 0
-    forSeeds((random, moved, what) => {
+    await forSeeds(async (random, moved, what) => {
       const unaware = moved.map((each) => ({ ...each, rack: undefined, node: undefined }))
       const before = place(unaware, 12, randomInt(random, 2, 5))
       const { collocated } = findCollocation(entriesOf(before), moved)
       repaired += collocated.length
-      const after = settle(entriesOf(before), (entries) => planRepair(entries, factsOf(moved), 3))
+      const after = await settle(moved, entriesOf(before))
       assert.deepEqual(findCollocation(entriesOf(after), moved).collocated, [], what)
       for (const [partition, replicas] of after.entries()) {
         const old = before[partition] ?? []
@@ -178,36 +145,32 @@ describe('the repair of collocated partitions', () => {
     assert.ok(repaired > 100)
   })
 
-  it('counts the copies in progress toward its limit, and reports them until they end', () => {
-    const entries = entriesOf(range(5).map(() => [0, 1, 2]))
-    const changes = planRepair(entries, factsOf(brokers), 2)
-    assert.deepEqual(targets(changes), Array<Replicas>(2).fill([0, 3, 2]))
-    const begun = entries.map(([key, each]): KeyedEntry => [key, changes.get(key) ?? each])
-    assert.equal(planRepair(begun, factsOf(brokers), 3).size, 1)
-    assert.equal(findCollocation(begun, brokers).collocated.length, 5)
+  it('is reported until its copy ends', () => {
+    const begun = entryOf([0, 3, 2, 1], { addingReplicas: [3], removingReplicas: [1] })
+    assert.deepEqual(findCollocation([['t-0', begun]], brokers).collocated, ['t-0'])
   })
 
-  it('keeps the leader, also where it is not the preferred one', () => {
-    assert.deepEqual(targets(planRepair([['t-0', { ...entry, leader: 1 }]], factsOf(brokers))), [[3, 1, 2]])
+  it('keeps the leader, also where it is not the preferred one', async () => {
+    assert.deepEqual(await settle(brokers, [['t-0', { ...entry, leader: 1 }]]), [[3, 1, 2]])
   })
 
-  it('waits for a lagging replica, a leader, and a broker that is down or cordoned', () => {
+  it('waits for a lagging replica, a leader, and a broker that is down or cordoned', async () => {
     for (const state of [{ isr: [0, 1] }, { leader: -1 }])
-      assert.equal(planRepair([['t-0', { ...entry, ...state }]], factsOf(brokers)).size, 0)
+      assert.deepEqual(await settle(brokers, [['t-0', { ...entry, ...state }]]), [[0, 1, 2]])
     for (const [id, state] of [
       [2, { isLive: false }],
       [3, { isLive: false }],
       [3, { isUsable: false }],
     ] as const) {
       const changed = brokers.map((each) => (each.brokerId === id ? { ...each, ...state } : each))
-      assert.equal(planRepair([['t-0', entry]], factsOf(changed)).size, 0)
+      assert.deepEqual(await settle(changed, [['t-0', entry]]), [[0, 1, 2]])
     }
   })
 
-  it('does not trade a rack for a node', () => {
+  it('does not trade a rack for a node', async () => {
     const entries = entriesOf([[0, 1, 2, 3]])
     const uneven = brokersAt('a/1', 'a/1', 'b/2', 'b/3', 'b/4')
     assert.deepEqual(findCollocation(entries, uneven), { sharing: ['t-0'], collocated: [] })
-    assert.equal(planRepair(entries, factsOf(uneven)).size, 0)
+    assert.deepEqual(await settle(uneven, entries), [[0, 1, 2, 3]])
   })
 })

@@ -7,6 +7,8 @@ export interface PlacementBroker extends LocatedBroker {
   readonly isUsable: boolean
   /** Alive; the others get replicas only where there are not enough (as in Kafka), and join the ISR when they are back. */
   readonly isLive: boolean
+  /** Its volume is above the disk limit, so it gets new partitions only where a failure domain needs it. */
+  readonly isNearlyFull?: boolean
 }
 
 /** Counts per broker id; updated by what is planned, so that the plans of one pass see each other. */
@@ -112,7 +114,7 @@ export function followerCost(topic: PlacementLoad, cluster: PlacementLoad): Foll
   }
 }
 
-/** Adds candidates until there are `wanted` replicas, or no candidates: live ones first, then by failure domain, then by cost. */
+/** Adds candidates until there are `wanted` replicas, or no candidates: live ones first, then by failure domain, room and cost. */
 export function addFollowers(
   given: readonly number[],
   wanted: number,
@@ -123,9 +125,10 @@ export function addFollowers(
   const chosen = [...given]
   while (chosen.length < wanted) {
     const free = candidates.filter(({ brokerId }) => !chosen.includes(brokerId))
-    const best = leastBy(free, ({ brokerId, isLive }) => [
+    const best = leastBy(free, ({ brokerId, isLive, isNearlyFull }) => [
       Number(!isLive),
       ...domains.crowding(brokerId, chosen),
+      Number(isNearlyFull === true),
       ...costOf(brokerId, chosen),
     ])
     if (best === undefined) break
@@ -157,10 +160,6 @@ export function count<Key>(counts: ReadonlyMap<Key, number>, key: Key): number {
 
 export function add<Key>(counts: Map<Key, number>, key: Key, change = 1): void {
   counts.set(key, count(counts, key) + change)
-}
-
-export function total(counts: ReadonlyMap<number, number>): number {
-  return counts.values().reduce((sum, each) => sum + each, 0)
 }
 
 export function topicOf(key: string): string {

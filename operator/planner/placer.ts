@@ -2,7 +2,7 @@
  * Where new partitions go: their replicas, and their slices. Pure and deterministic: the same input gives the same plan.
  *
  *  1. The leader is the live broker that leads least, first of the topic, then of the cluster.
- *  2. The followers are live, and in as many racks, and then nodes, as possible. That is never traded for a slice.
+ *  2. The followers are live, and in as many racks, and then nodes, as possible, and have room. That is never traded for a slice.
  *  3. They come from one of the leader's open slices (`slice-packing.ts`): the one whose brokers have least of the topic.
  *     While a shared slice takes any followers, they are simply the brokers that have least.
  *  4. A leader with too few such slices opens one. Its followers are in few open slices and, if possible, new to this leader.
@@ -71,6 +71,9 @@ export class Placer {
   readonly #registered: ReadonlySet<number>
   readonly #candidates: readonly PlacementBroker[]
   readonly #live: readonly number[]
+  readonly #nearlyFull: ReadonlySet<number>
+  /** By replication factor. */
+  readonly #knownLeaders = new Map<number, readonly number[]>()
   readonly #domains: FailureDomains
   readonly #packer: SlicePacker
   readonly #knownHosts = new Map<string, readonly PlacementBroker[] | undefined>()
@@ -79,6 +82,7 @@ export class Placer {
     this.#registered = new Set(brokers.map(({ brokerId }) => brokerId))
     this.#candidates = brokers.filter(({ isUsable }) => isUsable).sort((a, b) => a.brokerId - b.brokerId)
     this.#live = this.#candidates.filter(({ isLive }) => isLive).map(({ brokerId }) => brokerId)
+    this.#nearlyFull = new Set(brokers.filter(({ isNearlyFull }) => isNearlyFull).map(({ brokerId }) => brokerId))
     this.#domains = new FailureDomains(brokers)
     this.#packer = new SlicePacker(slices, this.#candidates.length)
     for (const { assignments } of slices) for (const replicas of assignments) addLoad(this.load, replicas)
@@ -125,21 +129,34 @@ export class Placer {
       return { replicas, slice: recorded.name }
     }
     if (explicit.length > 0) return { replicas: explicit, slice: this.#packer.allocate(explicit) }
-    const place = this.#choose(this.#leader(topic), request.replicas, topic)
+    const place = this.#choose(this.#leader(topic, request.replicas), request.replicas, topic)
     this.#packer.add(place.slice, place.replicas)
     return place
   }
 
   #forRecorded(slice: PackedSlice, wanted: number, topic: PlacementLoad): readonly number[] {
-    const leader = this.#live.find((brokerId) => brokerId === slice.leader) ?? this.#leader(topic)
+    const leader = this.#live.find((brokerId) => brokerId === slice.leader) ?? this.#leader(topic, wanted)
     const hosts = this.#hosts(slice, leader, wanted) ?? this.#candidates
     return this.#replicas(leader, wanted, hosts, followerCost(topic, this.load))
   }
 
   /** Step 1. */
-  #leader(topic: PlacementLoad): number {
+  #leader(topic: PlacementLoad, wanted: number): number {
     const loads = [topic.leaders, this.load.leaders, topic.replicas, this.load.replicas]
-    return loads.reduce(leastLoaded, this.#live)[0] ?? 0
+    return loads.reduce(leastLoaded, this.#leaders(wanted))[0] ?? 0
+  }
+
+  /** A nearly full broker leads only where it would get a replica anyway. */
+  #leaders(wanted: number): readonly number[] {
+    if (this.#nearlyFull.size === 0) return this.#live
+    let leaders = this.#knownLeaders.get(wanted)
+    if (leaders === undefined) {
+      const riskOf = (leader: number): readonly number[] => this.#risk(leader, wanted, this.#candidates)
+      const least = riskOf(leastBy(this.#live, riskOf) ?? 0)
+      leaders = this.#live.filter((brokerId) => !this.#nearlyFull.has(brokerId) || !isLess(least, riskOf(brokerId)))
+      this.#knownLeaders.set(wanted, leaders)
+    }
+    return leaders
   }
 
   /** Steps 3 to 5. */
@@ -227,7 +244,7 @@ export class Placer {
     return addFollowers([leader], wanted, hosts, this.#domains, cost)
   }
 
-  /** With the safest followers among `hosts`: how many replicas are down, share a rack, and share a node. */
+  /** With the safest followers among `hosts`: how many replicas are down, share a rack, share a node, and lack room. */
   #risk(leader: number, wanted: number, hosts: readonly PlacementBroker[]): readonly number[] {
     const replicas = this.#replicas(leader, wanted, hosts, () => [])
     let [down, inRack, onNode] = [0, 0, 0]
@@ -237,7 +254,7 @@ export class Placer {
       inRack += crowding[0]
       onNode += crowding[1]
     }
-    return [down, inRack, onNode]
+    return [down, inRack, onNode, replicas.filter((brokerId) => this.#nearlyFull.has(brokerId)).length]
   }
 }
 

@@ -88,6 +88,6 @@ function completeCount({ isr, elr }: PartitionEntry): number {
   return isr.length + elr.length
 }
 
-function isSame(a: readonly number[], b: readonly number[]): boolean {
+export function isSame(a: readonly number[], b: readonly number[]): boolean {
   return a.length === b.length && a.every((value, index) => value === b[index])
 }

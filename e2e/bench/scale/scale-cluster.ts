@@ -247,7 +247,7 @@ export class ScaleCluster {
         random: new SeededRandom(2),
         config: new BrokerConfig(),
         observer: { opened: () => undefined, closed: () => undefined, begin },
-        repairDelayMs: () => 300_000,
+        movePolicy: () => ({ repairDelayMs: 300_000 }),
       })
     })
   }

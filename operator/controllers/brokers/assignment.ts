@@ -1,4 +1,4 @@
-/** All partitions and brokers, as the planners of drain, fill, repair and leader balance take them. */
+/** All partitions and brokers, as the planners of moves and leader balance take them. */
 import { parsePartitionKey, type PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import type { ResourceStore } from '../../../store/resource-store.ts'
 import type { MoveFacts, KeyedEntry } from '../../planner/placement.ts'
@@ -22,7 +22,7 @@ export interface Assignment {
   ) => Promise<ReadonlyMap<string, EditOutcome>>
 }
 
-export function moveFacts(brokers: BrokerFacts): MoveFacts {
+function moveFacts(brokers: BrokerFacts): MoveFacts {
   return {
     brokers: brokers.placement(),
     canLead: (brokerId, key) => brokers.canLead(brokerId, key),

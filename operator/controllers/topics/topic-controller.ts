@@ -67,6 +67,8 @@ export interface TopicControllerOptions {
   readonly topics: TopicView
   /** The ClusterState as the watch shows it. */
   readonly state?: () => ClusterState | undefined
+  /** Brokers that new partitions should avoid. */
+  readonly nearlyFull?: () => readonly number[]
 }
 
 /** As the number of replicas that a topic's entries were last made for: they are on their way from one to another. */

@@ -86,6 +86,8 @@ export interface TopicPlannerOptions {
   readonly config: LiveConfig
   readonly topics: TopicView
   readonly state?: () => ClusterState | undefined
+  /** Brokers that new partitions should avoid. */
+  readonly nearlyFull?: () => readonly number[]
   readonly warn: (plan: Pick<TopicPlan, 'topic' | 'topicName'>, notice: Omit<Notice, 'type'>) => void
 }
 
@@ -112,7 +114,8 @@ export class TopicPlanner {
     const shared: Shared = {
       view,
       brokers,
-      placer: () => (placer ??= new Placer(brokers.placement(), sliceContents(view, seen.values()))),
+      placer: () =>
+        (placer ??= new Placer(brokers.placement(this.#options.nearlyFull?.()), sliceContents(view, seen.values()))),
       pause: pauseEachTurn(clock, timers),
       owners: ownersOf(known.values(), view),
     }

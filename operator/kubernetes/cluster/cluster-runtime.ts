@@ -3,6 +3,7 @@ import type { Logger } from '../../../common/logger.ts'
 import type { Random } from '../../../common/random.ts'
 import type { TimerHandle, Timers } from '../../../common/timers.ts'
 import { isFenced, isShuttingDown, type Broker, type BrokerStatus } from '../../../crds/types/broker.ts'
+import type { ClusterBalanceStatus } from '../../../crds/types/cluster-balance.ts'
 import type { Cluster, TopicNamespace } from '../../../crds/types/cluster.ts'
 import type { PartitionSlice } from '../../../crds/types/partition-slice.ts'
 import { BrokerConfig } from '../../../config/resolve.ts'
@@ -25,7 +26,7 @@ import { isNodeReady, type Incident } from '../incidents.ts'
 import { BrokerConnections, endedIn, hasBrokenOff } from './process-end.ts'
 import type { ClientAccess } from '../security/client-access.ts'
 import { isDowngradeAllowed } from '../security/migration.ts'
-import { repairDelayMs } from './shared-nodes.ts'
+import { movePolicyOf } from './move-policy.ts'
 import { teardownCheck } from './teardown.ts'
 
 /** The store of a cluster, on the Kubernetes API. */
@@ -87,6 +88,7 @@ export class ClusterRuntime {
   readonly #brokers = new Map<number, Broker>()
   /** By the names of slices: what looks go by in them. */
   readonly #concerns = new Map<string, string>()
+  #balance: ClusterBalanceStatus | undefined
   #timer: TimerHandle | undefined
   #timerDueMs = Infinity
   /** No change sets off a look before. */
@@ -129,7 +131,8 @@ export class ClusterRuntime {
       observer,
       notices: events,
       findTeardown: teardownCheck(api, cluster),
-      repairDelayMs: () => repairDelayMs(this.#latest),
+      movePolicy: () => movePolicyOf(this.#latest),
+      onBalanceChange: (balance) => this.#onBalance(balance?.status),
       isNodeReady: (broker) => isNodeReady(api, broker),
     })
     this.#queue = new WorkQueue({ name: 'clusters', process: () => this.#process(), timers, random, logger, observer })
@@ -179,6 +182,11 @@ export class ClusterRuntime {
 
   get collocatedPartitions(): number | undefined {
     return this.#controller.collocatedPartitions
+  }
+
+  /** Undefined on a standby. */
+  get balance(): ClusterBalanceStatus | undefined {
+    return this.#isLeading ? this.#balance : undefined
   }
 
   get clientAccess(): ClientAccess | undefined {
@@ -301,6 +309,11 @@ export class ClusterRuntime {
       else this.#brokers.set(broker.spec.brokerId, broker)
     }
     this.#connect()
+  }
+
+  #onBalance(status: ClusterBalanceStatus | undefined): void {
+    if (canonicalText(status?.conditions) !== canonicalText(this.#balance?.conditions)) this.#onChange(SETTLE_MS)
+    this.#balance = status
   }
 
   /** A topic that comes or goes without trouble is no reason to look. */

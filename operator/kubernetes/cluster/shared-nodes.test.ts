@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { POD } from '../api.ts'
 import { TestWorld } from '../testing/test-world.ts'
-import { repairDelayMs } from './shared-nodes.ts'
+import { movePolicyOf } from './move-policy.ts'
 
 describe('a Cluster with several brokers on a node', () => {
   let world: TestWorld
@@ -41,13 +41,14 @@ describe('a Cluster with several brokers on a node', () => {
 
   it('is not repaired during a rolling restart, or when that is off', async () => {
     await start('a', 'a', 'b')
-    assert.equal(repairDelayMs(await world.cluster()), 300_000)
+    assert.equal(movePolicyOf(await world.cluster()).repairDelayMs, 300_000)
     await world.change({ image: 'ottla:2', placementRepair: { delaySeconds: 7 } })
     await world.rounds(2)
-    assert.equal(repairDelayMs(await world.cluster()), undefined)
+    assert.equal(movePolicyOf(await world.cluster()).isRestarting, true)
     await world.rounds(8)
-    assert.equal(repairDelayMs(await world.cluster()), 7000)
+    assert.equal(movePolicyOf(await world.cluster()).isRestarting, false)
+    assert.equal(movePolicyOf(await world.cluster()).repairDelayMs, 7000)
     await world.change({ placementRepair: { enabled: false } })
-    assert.equal(repairDelayMs(await world.cluster()), undefined)
+    assert.equal(movePolicyOf(await world.cluster()).repairDelayMs, undefined)
   })
 })

@@ -1,5 +1,5 @@
-/** What a Cluster reports about brokers that share a node, and when its collocated partitions may be repaired. */
-import { DEFAULT_REPAIR_DELAY_SECONDS, type Cluster } from '../../../crds/types/cluster.ts'
+/** What a Cluster reports about brokers that share a node. */
+import type { Cluster } from '../../../crds/types/cluster.ts'
 import type { Condition } from '../../../crds/types/resource.ts'
 import { DEFAULT_REPLICAS } from '../../../crds/types/topic.ts'
 import type { Collocation } from '../../planner/collocation.ts'
@@ -39,11 +39,4 @@ export function collocatedReplicas(
     return { status: 'False', reason: 'NoNodeFree', message }
   }
   return { status: 'False', reason: 'NoSharedNode', message: 'no partition is known to have two replicas on one node' }
-}
-
-/** Undefined while repair is off, and during a rolling restart, which can pause for longer than any delay. Pure. */
-export function repairDelayMs({ spec, status }: Cluster): number | undefined {
-  const { enabled = true, delaySeconds = DEFAULT_REPAIR_DELAY_SECONDS } = spec.placementRepair ?? {}
-  const isRestarting = status?.conditions?.some(({ type, reason }) => type === 'Progressing' && reason === 'Restarting')
-  return enabled && isRestarting !== true ? delaySeconds * 1000 : undefined
 }

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict'
 import { silentLogger } from '../../../common/logger.ts'
 import type { PeriodicTask } from '../../../common/periodic-task.ts'
 import { ManualTime } from '../../../common/testing/manual-time.ts'
+import { LiveConfig } from '../../../config/live-config.ts'
+import { BrokerConfig } from '../../../config/resolve.ts'
 import { REASSIGN_ANNOTATION } from '../../../crds/rules/topic-commands.ts'
 import { FILL_ANNOTATION } from '../../../crds/types/broker.ts'
 import { annotate } from '../../../store/annotations.ts'
@@ -10,11 +12,11 @@ import { SliceCache } from '../slice-cache.ts'
 import { ref, World } from '../testing/world.ts'
 import { isPinned, PINNED_ANNOTATION } from '../topics/pinned-partitions.ts'
 import { TopicView } from '../topics/topic-view.ts'
-import { repairController } from './repair-controller.ts'
+import { MoveController } from './move-controller.ts'
 
 const DELAY_MS = 20_000
 
-describe('the repair controller', () => {
+describe('the repair of replicas that share a node', () => {
   let world: World
   let time: ManualTime
   let controller: PeriodicTask
@@ -37,12 +39,14 @@ describe('the repair controller', () => {
     topics = new TopicView()
     slices = new SliceCache(world.store)
     const shared = { store: world.store, clock: time, timers: time, logger: silentLogger, topics, slices }
-    controller = repairController({
+    controller = new MoveController({
       ...shared,
       brokers: () => brokers,
       isActing: () => true,
-      repairDelayMs: () => delayMs,
-    })
+      balance: () => undefined,
+      config: new LiveConfig(new BrokerConfig(), silentLogger),
+      movePolicy: () => ({ repairDelayMs: delayMs }),
+    }).task
     await watch()
     controller.start()
   })
@@ -89,7 +93,9 @@ describe('the repair controller', () => {
     assert.deepEqual(await movingAfter(6000), ['t-1'])
   })
 
-  it('waits for the fill of a new broker', async () => {
+  it('waits for a new broker that has no external address yet', async () => {
+    const value = { EXTERNAL: { host: 'kafka.test', port: 9094 } }
+    await world.store.patch('Broker', ref('broker-0'), [{ op: 'add', path: '/spec/endpoints', value }])
     await world.store.patch('Broker', ref('broker-2'), annotate({}, FILL_ANNOTATION, 'true'))
     await watch()
     assert.deepEqual(await movingAfter(2 * DELAY_MS), [])

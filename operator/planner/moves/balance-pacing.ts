@@ -1,0 +1,53 @@
+/**
+ * What keeps automatic balancing from flapping. It counts in checks, of which there is one each report interval. Nothing is stored,
+ * so a new operator first waits.
+ */
+import type { PartitionMove } from '../../../crds/types/cluster-balance.ts'
+import { count } from '../placement.ts'
+import { sumOf } from './loads.ts'
+import type { BalanceGoal, MovePlan } from './plan-moves.ts'
+
+/** By default: 15 minutes, an hour, six hours and a day. */
+const CHECKS = { sustained: 3, warmUp: 12, rest: 72, budget: 288 }
+/** What may be copied within `CHECKS.budget`: this share of all bytes, and at least so many. */
+const BUDGET = { share: 0.1, minBytes: 2 ** 30 }
+
+export class BalancePacing {
+  #check = 0
+  #warmAt = CHECKS.warmUp
+  /** Checks in a row that found moves, and that found each broker overloaded. */
+  #streak = 0
+  #overloaded = new Map<number, number>()
+  #moved: { readonly check: number; readonly move: PartitionMove }[] = []
+
+  /** Takes the unrestricted plan of a check. Returns the limits within which to act, if it is time to. */
+  observe({ moves, overloaded, before }: MovePlan): Omit<BalanceGoal, 'floors'> | undefined {
+    const now = ++this.#check
+    this.#streak = moves.length > 0 ? this.#streak + 1 : 0
+    this.#overloaded = new Map(overloaded.map((brokerId) => [brokerId, count(this.#overloaded, brokerId) + 1]))
+    this.#moved = this.#moved.filter(({ check }) => now - check < CHECKS.budget)
+    if (this.#streak < CHECKS.sustained) return undefined
+    const budget = Math.max(BUDGET.minBytes, BUDGET.share * sumOf(before.brokers, ({ sizeBytes }) => sizeBytes))
+    return {
+      givers: new Set(overloaded.filter((brokerId) => count(this.#overloaded, brokerId) >= CHECKS.sustained)),
+      maxBytes: now < this.#warmAt ? 0 : budget - sumOf(this.#moved, ({ move }) => move.bytes),
+      resting: new Set(this.#moved.filter(({ check }) => now - check < CHECKS.rest).map(({ move }) => move.partition)),
+    }
+  }
+
+  record(moves: readonly PartitionMove[]): void {
+    for (const move of moves) this.#moved.push({ check: this.#check, move })
+  }
+
+  /** The cluster has changed, so earlier checks say nothing about it. */
+  interrupt(): void {
+    this.#streak = 0
+    this.#overloaded.clear()
+  }
+
+  /** A user has cancelled a rebalance. */
+  holdOff(): void {
+    this.interrupt()
+    this.#warmAt = this.#check + CHECKS.warmUp
+  }
+}
