@@ -177,6 +177,7 @@ export class BrokerServer {
       clusterId: options.clusterId,
       version: options.version,
       hosts: [options.host, options.advertisedHost, ...(options.webHosts ?? [])],
+      store: dependencies.store,
       peers: this.#consolePeers,
       readGate: new ReadGate(),
       decoder: schemaRegistry && (() => this.#loadDecoder(schemaRegistry)),

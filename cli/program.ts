@@ -8,6 +8,7 @@ const USAGE = `Usage: ottla COMMAND [options]
 Commands:
   start      run brokers, controllers and their metadata store in one process
   brokers    list the brokers with their leaders and replicas; stop or start one to try a failover
+  rebalance  preview, run or cancel the moves that even out the brokers' disk use and traffic
   health     exit with 0 if a broker is ready; for container health checks
   broker     run one broker of a cluster on Kubernetes, in its pod
   operator   run the operator, which reconciles Ottla's resources on Kubernetes
@@ -36,6 +37,10 @@ async function runCommand(args: readonly string[]): Promise<number> {
     case 'brokers': {
       const { brokersCommand } = await import('./brokers/brokers-command.ts')
       return brokersCommand(rest)
+    }
+    case 'rebalance': {
+      const { rebalanceCommand } = await import('./rebalance/rebalance-command.ts')
+      return rebalanceCommand(rest)
     }
     case 'health': {
       const { healthCommand } = await import('./health/health-command.ts')

@@ -4,16 +4,18 @@ import type { Logger } from '../../common/logger.ts'
 import { ApiError, notFound } from './api/api-error.ts'
 import { authorize } from './api/authorize.ts'
 import { changeBroker, listBrokers, type BrokersSources } from './api/brokers.ts'
+import { BALANCE_ACTIONS } from './balance-requests.ts'
 import { requireSameSite } from './cross-site.ts'
 import { readPageFiles, type PageFile } from './page-files.ts'
 import { isKnownHost, SECURITY_HEADERS } from './security.ts'
 import { accessOf } from './web-login.ts'
 
+const POST_PATHS = ['/api/v1/group/offsets', ...BALANCE_ACTIONS.map((action) => `/api/v1/balance/${action}`)]
 /** Served only where brokers can be controlled. */
 const CHANGE_PATH = /^\/api\/v1\/brokers\/[^/]*\/(?:stop|start)$/
 
 function allowedMethods(path: string, canControlBrokers: boolean): string[] {
-  if (path === '/api/v1/group/offsets' || (canControlBrokers && CHANGE_PATH.test(path))) return ['POST']
+  if (POST_PATHS.includes(path) || (canControlBrokers && CHANGE_PATH.test(path))) return ['POST']
   return /^\/api\/v1\/topics\/[^/]+\/records$/.test(path) ? ['GET', 'HEAD', 'POST'] : ['GET', 'HEAD']
 }
 

@@ -6,9 +6,11 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import express, { type Express, type Request, type Response, type Router } from 'express'
 import { ApiError } from './api/api-error.ts'
 import { restrictedSources } from './api/authorize.ts'
+import { BalanceApi } from './api/balance.ts'
 import { mirrorsView } from './api/mirrors.ts'
 import { replicaMap } from './api/replicas.ts'
 import { answer, checkHost, createApp, endApi, endApp, param, sendApiError, serveBrokers, tell } from './app-parts.ts'
+import { BALANCE_ACTIONS } from './balance-requests.ts'
 import { produceToLeader, resetOffsets } from './cluster/changes.ts'
 import * as views from './cluster/views.ts'
 import { requireSameSite } from './cross-site.ts'
@@ -82,6 +84,10 @@ function apiRouter(sources: WebSources, startedMs: number): Router {
     produceToLeader(sourcesOf(request), param(request, 'topic'), request.body),
   )
   post('/v1/group/offsets', (request, query) => resetOffsets(sourcesOf(request), query.get('id') ?? '', request.body))
+  const balance = new BalanceApi(sources.store, sources.clock)
+  get('/v1/balance', (restricted) => balance.read(restricted))
+  for (const action of BALANCE_ACTIONS)
+    post(`/v1/balance/${action}`, (request) => balance.request(sourcesOf(request), action, request.body))
   serveBrokers(router, sources)
   endApi(router)
   return router

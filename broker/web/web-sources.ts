@@ -11,6 +11,7 @@ import type { AccessControl } from '../security/access-control.ts'
 import type { Authenticator } from '../security/authentication/authenticator.ts'
 import type { Access } from '../security/authorization/access.ts'
 import type { ReadGate } from './api/read-gate.ts'
+import type { BalanceStore } from './balance-requests.ts'
 import type { BrokerControl } from './broker-control.ts'
 import type { RecordDecoder } from './schemas/record-decoder.ts'
 
@@ -29,6 +30,7 @@ export interface WebSources {
   /** Names and addresses under which the web port can be reached, as far as the broker was told. */
   readonly hosts: readonly string[]
   readonly broker: Broker
+  readonly store: BalanceStore
   readonly peers: PeerPool
   readonly readGate: ReadGate
   /** Loads the decoder. Absent without a schema registry. */
@@ -65,7 +67,7 @@ export interface StoppedWebSources {
 }
 
 /** The part that the JSON API reads. */
-export type ApiSources = Omit<WebSources, 'hosts' | 'server' | 'memory' | 'stuckReason'> & {
+export type ApiSources = Omit<WebSources, 'hosts' | 'store' | 'server' | 'memory' | 'stuckReason'> & {
   /** Of the request's client; absent without security. */
   readonly access?: Access
 }

@@ -28,13 +28,14 @@ describe('the web console of a secured broker', function () {
   }
   const basic = (user: string, password = PASSWORD): string =>
     `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
-  const https = async (path: string, authorization = ''): Promise<string> => {
+  const https = async (path: string, authorization = '', postHeaders?: object): Promise<string> => {
     const request = get({
       host: '127.0.0.1',
       port: server.httpsPort,
       path,
       ca: pods.cas.cluster.cert,
-      headers: { authorization },
+      method: postHeaders ? 'POST' : 'GET',
+      headers: { authorization, ...postHeaders },
     })
     const [response] = (await once(request, 'response')) as [IncomingMessage]
     return `${String(response.statusCode)} ${await text(response)}`
@@ -49,7 +50,7 @@ describe('the web console of a secured broker', function () {
     pods = await new SecuredPods().open(1)
     const topic: AclRule = { resourceType: 'Topic', name: 't', operations: ['Describe'] }
     const users: Record<string, UserSpec> = {
-      topics: { acls: [topic] },
+      topics: { acls: [topic, { ...topic, resourceType: 'Cluster', name: 'kafka-cluster' }] },
       groups: { acls: [{ ...topic, resourceType: 'Group', name: 'g' }] },
       pod: { serviceAccountName: 'pod', acls: [{ ...topic, operations: ['Read'] }] },
     }
@@ -100,6 +101,25 @@ describe('the web console of a secured broker', function () {
     ] as const) {
       assert.match(await https(`/api/v1/${path}`, basic(user)), expected)
     }
+  })
+
+  it('previews a rebalance with Describe, runs one with Alter, and audits that', async () => {
+    const json = { 'content-type': 'application/json' }
+    for (const [user, path, headers, expected] of [
+      ['groups', '', undefined, /^403/],
+      ['groups', '/preview', json, /^403/],
+      ['topics', '/execute', json, /^403.*Alter/],
+      ['topics', '/cancel', json, /^403.*Alter/],
+      ['admin', '/execute', undefined, /^405/],
+      ['admin', '/execute', {}, /^415/],
+      ['admin', '/execute', { ...json, origin: 'https://other.invalid' }, /^403.*CROSS_SITE/],
+      ['topics', '', undefined, /^200 {"requests":{}/],
+      ['topics', '/preview', json, /^200 {"requests":{"preview":"/],
+      ['admin', '/execute', json, /^200.*"execute":"/],
+    ] as const) {
+      assert.match(await https(`/api/v1/balance${path}`, basic(user), headers), expected)
+    }
+    assert.match(pods.log.join(''), /"Allowed".*:admin".*balance\/execute".*"Alter"/)
   })
 
   it('is ANONYMOUS over HTTP, and closes there with the plaintext listener', async () => {

@@ -12,11 +12,12 @@ export class WebClient {
     this.url = url
   }
 
-  async ask(method: 'GET' | 'POST', path: string): Promise<{ status: number; body: unknown }> {
+  async ask(method: 'GET' | 'POST', path: string, body?: object): Promise<{ status: number; body: unknown }> {
     try {
       const response = await fetch(`${this.url}${path}`, {
         method,
         headers: { 'Content-Type': 'application/json', ...credentialsFor(this.url) },
+        ...(body && { body: JSON.stringify(body) }),
         signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS),
       })
       return { status: response.status, body: jsonOf(await response.text()) }

@@ -65,7 +65,8 @@ export function bodyParams(body: unknown, types: Readonly<Record<string, readonl
     const value = fields.get(name)
     if (!allowed.includes(value === null ? 'null' : typeof value))
       throw invalidArgument(`${name} must be a ${allowed.join(' or ')}.`)
-    if (typeof value === 'string' || typeof value === 'number') query.set(name, String(value))
+    if (typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean')
+      query.set(name, String(value))
   }
   return query
 }

@@ -102,6 +102,11 @@ export function getBrokers(signal) {
   return getJson(['brokers'], {}, signal)
 }
 
+/** @returns {Promise<import('../api/balance-view.ts').BalanceView>} */
+export function getBalance() {
+  return getJson(['balance'], {})
+}
+
 /** @param {AbortSignal} signal @returns {Promise<import('../api/mirrors.ts').MirrorsView>} */
 export function getMirrors(signal) {
   return getJson(['mirrors'], {}, signal)

@@ -1,5 +1,6 @@
 /** `#/brokers`: who leads and holds how much; where brokers share a process, also what stops and starts them. */
 import { ApiFailure, changeBroker, getBrokers } from './api.js'
+import { balanceSection } from './balance.js'
 import { h, replace, setText } from './dom.js'
 import { formatCount } from './format.js'
 import { Table } from './table.js'
@@ -15,6 +16,7 @@ export function brokersView() {
   const place = h('div')
   const outcome = h('p', { class: 'note', role: 'status' })
   const note = h('p', { class: 'note' })
+  const balance = balanceSection()
   /** @type {Table<Broker> | undefined} */
   let table
   /** The one that was stopped or started last. */
@@ -41,6 +43,8 @@ export function brokersView() {
       replace(note, ...(canControl ? controlNote(brokerId) : []))
     }
     table.update(brokers)
+    balance.element.hidden = brokers.length < 2
+    if (brokers.length > 1) balance.refresh()
     const told = brokers.find(({ problem }) => problem !== null) ?? brokers.find((each) => each.brokerId === changed)
     if (told === undefined) return
     const reason = told.problem === null ? '' : `: ${told.problem}`
@@ -50,7 +54,15 @@ export function brokersView() {
   return {
     page: 'brokers',
     title: 'Brokers',
-    element: h('section', {}, h('div', { class: 'head' }, h('h1', {}, 'Brokers')), place, outcome, note),
+    element: h(
+      'section',
+      {},
+      h('div', { class: 'head' }, h('h1', {}, 'Brokers')),
+      place,
+      outcome,
+      note,
+      balance.element,
+    ),
     refresh: async (signal) => draw(await getBrokers(signal)),
     refreshMs: () => REFRESH_MS,
   }

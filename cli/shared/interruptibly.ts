@@ -1,0 +1,31 @@
+import { constants } from 'node:os'
+import { endEarly } from './early-end.ts'
+import { CommandFailure } from './errors.ts'
+
+const SIGNALS = ['SIGINT', 'SIGTERM'] as const
+/** npm passes on the Ctrl-C that the terminal has already sent to its child. */
+const REPEAT_MS = 500
+
+/**
+ * Runs the last part of a command, which must clean up after Ctrl-C: the first signal aborts `work`, and another ends the process.
+ * Resolves with the exit code, which is the signal's if `work` then fails.
+ */
+export async function interruptibly(work: (signal: AbortSignal) => Promise<number>): Promise<number> {
+  const controller = new AbortController()
+  let first: { readonly exitCode: number; readonly atMs: number } | undefined
+  const interrupt = (name: (typeof SIGNALS)[number]): void => {
+    first ??= { exitCode: 128 + constants.signals[name], atMs: performance.now() }
+    if (performance.now() - first.atMs > REPEAT_MS) endEarly(name)
+    controller.abort()
+  }
+  for (const name of SIGNALS) process.on(name, interrupt).off(name, endEarly)
+  try {
+    return await work(controller.signal)
+  } catch (error) {
+    if (first === undefined || !(error instanceof CommandFailure)) throw error
+    process.stderr.write(`ottla: ${error.message}\n`)
+    return first.exitCode
+  } finally {
+    for (const name of SIGNALS) process.off(name, interrupt)
+  }
+}
