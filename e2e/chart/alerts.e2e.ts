@@ -62,6 +62,12 @@ const CASES: readonly Case[] = [
     fires: [40, 49],
     silent: [9, 39, 51],
   },
+  {
+    alert: 'OttlaUnbalanced',
+    series: { 'ottla_operator_balanced{namespace="kafka"}': '1x9 0x379 1x10' },
+    fires: [370, 389],
+    silent: [9, 369, 391],
+  },
   raised('OttlaBrokerDown', 'kafka_controller_kafkacontroller_fencedbrokercount', 5),
   {
     alert: 'OttlaOfflineLogDirectory',
@@ -367,6 +373,24 @@ describe('alerts', () => {
       assert.equal(await complaint(testOf(each)), undefined)
     })
   }
+
+  it('are silent for a stopped Cluster, and only for that', async () => {
+    const outlivesBrokers = /^ottla_operator_\w+\{namespace|messagesin/
+    const cases = CASES.filter(({ series }) => Object.keys(series).some((name) => outlivesBrokers.test(name)))
+    assert.ok(cases.length > 10)
+    const stopped = (value: number, ...namespaces: string[]): Case['series'] =>
+      Object.fromEntries(
+        namespaces.map((each) => [`ottla_operator_cluster_stopped{namespace="${each}"}`, `${value}x400`]),
+      )
+    for (const each of cases) {
+      const series = { ...each.series, ...stopped(1, 'kafka', 'shop', 'other') }
+      assert.equal(await complaint(testOf({ ...each, series, fires: [], silent: each.fires })), undefined)
+      assert.equal(
+        await complaint(testOf({ ...each, series: { ...series, ...stopped(0, 'kafka', 'shop') } })),
+        undefined,
+      )
+    }
+  })
 
   it("report an unclean election that preceded a pod's first scrape", async () => {
     const series = {

@@ -198,6 +198,7 @@ groups:
           sum by (namespace, ottla_cluster) (
             rate(kafka_server_brokertopicmetrics_messagesin_total{topic!~"__.+"}[1h] offset 15m)
           ) > 0
+          unless on (namespace) ottla_operator_cluster_stopped == 1
         labels: { severity: info }
         annotations:
           summary: 'Nobody writes to {{ $labels.ottla_cluster }} any more'
@@ -339,6 +340,7 @@ groups:
         expr: >-
           sum by (namespace) (ottla_operator_clusters{ready="false"}) > 0
           unless on (namespace) kafka_brokers
+          unless on (namespace) ottla_operator_cluster_stopped == 1
         for: 3m
         labels: { severity: critical }
         annotations:
@@ -380,6 +382,7 @@ groups:
           max by (namespace, broker_pod, broker_node) (
             ottla_operator_broker_incident{reason=~"NodeNotReady|Unreachable"}
           ) > 0
+          unless on (namespace) ottla_operator_cluster_stopped == 1
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -393,6 +396,7 @@ groups:
           max by (namespace, broker_pod, broker_node, reason) (
             ottla_operator_broker_incident{reason=~"Isolated|PeersUnreachable"}
           ) > 0
+          unless on (namespace) ottla_operator_cluster_stopped == 1
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -406,6 +410,7 @@ groups:
           max by (namespace, broker_pod, broker_node, reason) (
             ottla_operator_broker_incident{reason=~"ApiUnreachable|LeaseExpired|DiskFailed"}
           ) > 0
+          unless on (namespace) ottla_operator_cluster_stopped == 1
         for: 2m
         labels: { severity: warning }
         annotations:
@@ -419,6 +424,7 @@ groups:
           max by (namespace, broker_pod, broker_node) (
             ottla_operator_broker_incident{reason=~"DiskFull"}
           ) > 0
+          unless on (namespace) ottla_operator_cluster_stopped == 1
         for: 1m
         labels: { severity: critical }
         annotations:
@@ -432,6 +438,7 @@ groups:
           max by (namespace, broker_pod, broker_node) (
             ottla_operator_broker_incident{reason=~"VolumeResizeFailed|VolumeResizePending"}
           ) > 0
+          unless on (namespace) ottla_operator_cluster_stopped == 1
         for: 30m
         labels: { severity: warning }
         annotations:
@@ -445,6 +452,7 @@ groups:
           max by (namespace, broker_pod, broker_node, reason) (
             ottla_operator_broker_incident{reason=~"VolumeAtMaxSize|VolumeExpansionRefused|FileSystemNotExpanded"}
           ) > 0
+          unless on (namespace) ottla_operator_cluster_stopped == 1
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -454,7 +462,9 @@ groups:
           runbook: docs/operate/monitoring.md#ottlavolumecannotgrow
 
       - alert: OttlaCollocatedReplicas
-        expr: max by (namespace) (ottla_operator_collocated_partitions) > 0
+        expr: >-
+          max by (namespace) (ottla_operator_collocated_partitions) > 0
+          unless on (namespace) ottla_operator_cluster_stopped == 1
         for: 30m
         labels: { severity: warning }
         annotations:
@@ -463,6 +473,19 @@ groups:
             Another node is free, but they have not been moved. See the CollocatedReplicas condition in
             kubectl describe clusters -n {{ $labels.namespace }}.
           runbook: docs/operate/monitoring.md#ottlacollocatedreplicas
+
+      - alert: OttlaUnbalanced
+        expr: >-
+          max by (namespace) (ottla_operator_balanced) == 0
+          unless on (namespace) ottla_operator_cluster_stopped == 1
+        for: 6h
+        labels: { severity: info }
+        annotations:
+          summary: 'The brokers in {{ $labels.namespace }} have been unevenly loaded for six hours'
+          description: >-
+            One broker will reach its limits before the others. Preview the moves, and what prevents them: ottla rebalance
+            -n {{ $labels.namespace }}.
+          runbook: docs/operate/monitoring.md#ottlaunbalanced
 
       - alert: OttlaCertificateExpiring
         expr: min by (namespace, ottla_cluster, listener) (ottla_tls_certificate_expiry_timestamp_seconds) - time() < 7 * 86400
@@ -476,8 +499,9 @@ groups:
 
       - alert: OttlaNotReady
         expr: >-
-          sum by (namespace) (ottla_operator_clusters{ready="false"}) > 0
-          or sum by (namespace) (ottla_operator_topics{ready="false"}) > 0
+          (sum by (namespace) (ottla_operator_clusters{ready="false"}) > 0
+          or sum by (namespace) (ottla_operator_topics{ready="false"}) > 0)
+          unless on (namespace) ottla_operator_cluster_stopped == 1
         for: 15m
         labels: { severity: warning }
         annotations:
@@ -488,7 +512,9 @@ groups:
 
       - alert: OttlaConnectorNotReady
         # The range bridges the moments in which a restarted task runs.
-        expr: max by (namespace, connector, reason) (max_over_time(ottla_operator_connector_status{ready="false"}[2m]))
+        expr: >-
+          max by (namespace, connector, reason) (max_over_time(ottla_operator_connector_status{ready="false"}[2m]))
+          unless on (namespace) ottla_operator_cluster_stopped == 1
         for: 5m
         labels: { severity: warning }
         annotations:
