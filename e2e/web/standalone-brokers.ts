@@ -10,18 +10,22 @@ const START_TIMEOUT_MS = 60_000
 
 export class StandaloneBrokers {
   readonly count: number
+  readonly dataDir: string
   readonly #firstPort: number
   readonly #process: LongProcess
 
-  private constructor(count: number, firstPort: number, process: LongProcess) {
+  private constructor(count: number, dataDir: string, firstPort: number, process: LongProcess) {
     this.count = count
+    this.dataDir = dataDir
     this.#firstPort = firstPort
     this.#process = process
   }
 
-  static async start(count: number): Promise<StandaloneBrokers> {
+  static async start(
+    count: number,
+    dataDir = join(makeRunFolder('web-standalone'), 'data'),
+  ): Promise<StandaloneBrokers> {
     const firstPort = await freePort(2 * count)
-    const dataDir = join(makeRunFolder('web-standalone'), 'data')
     mkdirSync(dataDir, { recursive: true })
     let isReady = false
     const started = new LongProcess(
@@ -38,7 +42,7 @@ export class StandaloneBrokers {
       if (started.exited !== undefined) throw new Error(`the brokers ended while starting\n${started.recentErrors()}`)
       return isReady ? true : undefined
     })
-    return new StandaloneBrokers(count, firstPort, started)
+    return new StandaloneBrokers(count, dataDir, firstPort, started)
   }
 
   portOf(brokerId: number): number {
