@@ -34,6 +34,7 @@ export function balanceSection() {
   const draw = ({ condition, load, rebalance }) => {
     measured.hidden = load === undefined
     setText(message, condition?.message ?? (load ? '' : 'The operator has not checked the balance.'))
+    message.hidden = condition?.reason === 'Rebalancing'
     setText(progress, rebalance ? progressText(rebalance) : '')
     if (load === undefined) return
     if (condition === undefined) summary.set('Balanced', 'unknown')

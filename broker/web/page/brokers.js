@@ -43,8 +43,9 @@ export function brokersView() {
       replace(note, ...(canControl ? controlNote(brokerId) : []))
     }
     table.update(brokers)
-    balance.element.hidden = brokers.length < 2
-    if (brokers.length > 1) balance.refresh()
+    const hasLoad = brokers.length > 1 && brokers.some((each) => each.brokerId === brokerId && each.state === 'running')
+    balance.element.hidden = !hasLoad
+    if (hasLoad) balance.refresh()
     const told = brokers.find(({ problem }) => problem !== null) ?? brokers.find((each) => each.brokerId === changed)
     if (told === undefined) return
     const reason = told.problem === null ? '' : `: ${told.problem}`

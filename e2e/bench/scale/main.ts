@@ -13,7 +13,7 @@ import { comparisonTable, describeRow, disagreement, modelTable, shapeName, type
 import type { EventName, Job, Row } from './run.ts'
 import type { Shape } from './scale-cluster.ts'
 
-const EVENTS: readonly EventName[] = ['create', 'start', 'rest', 'death', 'return', 'shutdown']
+const EVENTS: readonly EventName[] = ['create', 'start', 'rest', 'preview', 'death', 'return', 'shutdown']
 const FIRST_SHAPE: Shape = { topics: 1000, partitions: 100, brokers: 30 }
 const SHAPES = [FIRST_SHAPE, { ...FIRST_SHAPE, brokers: 100 }, { topics: 20_000, partitions: 5, brokers: 30 }]
 const FOLDER = join(e2eFolder, '.cache', 'bench', 'scale')

@@ -167,7 +167,7 @@ export class ModelApi implements Api, Transport {
     const { objects } = this.#collection(plural)
     const kb = (objects.get(name ?? '')?.json.length ?? body.length) / 1000
     const operations = verb === 'patch' ? (JSON.parse(body) as PatchOperation[]) : []
-    const watchers = plural === 'leases' ? 0 : this.#brokers
+    const watchers = ['leases', 'loadreports', 'clusterbalances'].includes(plural) ? 0 : this.#brokers
     const kbMs = COST_MS.writtenKb + COST_MS.watchedKb * watchers
     const cpuMs = COST_MS.write + kb * kbMs + operations.length * COST_MS.patchOperation
     this.#time.after(this.#charge(plural, cpuMs) + COMMIT_MS, () => {

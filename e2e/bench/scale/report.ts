@@ -37,6 +37,7 @@ export function modelTable(results: readonly Result[]): string {
   const lines: readonly (readonly [string, (result: Result) => number | undefined, digits?: number])[] = [
     ['PartitionSlices', ({ rows }) => rows[0]?.slices],
     ['Creating the Topics: seconds, modelled', of('create', 'seconds')],
+    ['Previewing a rebalance: seconds, modelled', of('preview', 'seconds'), 1],
     ['A broker dies: slice writes', of('death', 'sliceWrites')],
     ['A broker dies: lists of all slices', of('death', 'sliceLists')],
     ['A broker dies: seconds, modelled', of('death', 'seconds'), 1],

@@ -13,7 +13,7 @@ import { RealApi } from './real-api.ts'
 import { ScaleCluster, type Figures, type Shape } from './scale-cluster.ts'
 import { VirtualTime } from './virtual-time.ts'
 
-export type EventName = 'create' | 'start' | 'rest' | 'death' | 'return' | 'shutdown'
+export type EventName = 'create' | 'start' | 'rest' | 'preview' | 'death' | 'return' | 'shutdown'
 
 export interface Job {
   readonly shape: Shape
@@ -42,6 +42,7 @@ async function runEvents(cluster: ScaleCluster, events: readonly EventName[], re
   report('start', await cluster.start())
   await cluster.untilQuiet()
   if (events.includes('rest')) report('rest', await cluster.rest())
+  if (events.includes('preview')) report('preview', await cluster.preview())
   const dies = events.includes('death') || events.includes('return')
   if (dies) {
     report('death', await cluster.death())

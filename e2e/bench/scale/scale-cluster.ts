@@ -1,4 +1,5 @@
 /** The real controllers and simulated brokers on a Kubernetes API, each through the real store and client, and the events that are measured. */
+import { readBalance, writeRequest } from '../../../broker/web/balance-requests.ts'
 import { createOperatorClients } from '../../../cli/operator/operator-clients.ts'
 import { systemClock } from '../../../common/clock.ts'
 import { forEachConcurrently } from '../../../common/for-each-concurrently.ts'
@@ -97,10 +98,9 @@ export class ScaleCluster {
         return api.transport.send(request, signal)
       },
     }
-    const peers = (): number[] => [...this.progress.liveBrokers.keys()]
     this.#brokers = Array.from(
       { length: shape.brokers },
-      (_, id) => new SimulatedBroker(id, this.#openStore(), timers, peers),
+      (_, id) => new SimulatedBroker(id, this.#openStore(), timers, this.progress),
     )
   }
 
@@ -134,6 +134,17 @@ export class ScaleCluster {
     return await this.#measure(async () => {
       this.#startOperator()
       await this.#until('the operator to begin', () => this.#begun > 0 && this.#working === 0)
+    })
+  }
+
+  /** From the request for a preview of a rebalance until its answer, which includes a check of the balance. */
+  async preview(): Promise<Figures> {
+    const store = this.#openStore()
+    return await this.#measure(async () => {
+      let balance = await writeRequest(store, { action: 'preview', id: 'bench' })
+      await this.#until('the preview', async () => (balance = await readBalance(store))?.status?.preview !== undefined)
+      if (balance?.status?.preview?.before.brokers.every(({ capacityBytes }) => capacityBytes !== undefined) !== true)
+        throw new Error('the operator planned without the load reports')
     })
   }
 
@@ -265,9 +276,9 @@ export class ScaleCluster {
     await this.#until('other leaders', () => progress.slices(measure) + progress.slices('leaderless') === 0)
   }
 
-  async #until(what: string, holds: () => boolean): Promise<void> {
+  async #until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
     const deadlineMs = performance.now() + EVENT_TIMEOUT_MS
-    while (!holds()) {
+    while (!(await holds())) {
       if (performance.now() > deadlineMs) throw new Error(`waited an hour for ${what}`)
       await sleep(POLL_MS)
     }

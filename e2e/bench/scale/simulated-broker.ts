@@ -1,6 +1,7 @@
 /** What a broker writes to the Kubernetes API. It has no log, and catches up at once. */
 import { systemClock } from '../../../common/clock.ts'
 import { silentLogger } from '../../../common/logger.ts'
+import type { PeriodicTask } from '../../../common/periodic-task.ts'
 import { randomUuid, systemRandom } from '../../../common/random.ts'
 import type { Timers } from '../../../common/timers.ts'
 import { LeaseKeeper } from '../../../broker/metadata/lease-keeper.ts'
@@ -11,6 +12,8 @@ import { entryPointer } from '../../../crds/types/partition-slice.ts'
 import type { ObjectRef } from '../../../crds/types/resource.ts'
 import { StoreError, type PatchOperation, type ResourceStore } from '../../../store/resource-store.ts'
 import { NAMESPACE } from './api.ts'
+import type { Progress } from './progress.ts'
+import { startReports } from './simulated-reports.ts'
 
 const RACKS = 3
 /** Detection is not measured, and an API server that shares its cores with the benchmark must not get a broker fenced. */
@@ -20,16 +23,17 @@ export class SimulatedBroker {
   readonly id: number
   readonly #store: ResourceStore
   readonly #timers: Timers
-  readonly #peers: () => number[]
+  readonly #progress: Progress
   readonly #ref: ObjectRef
   #lease: LeaseKeeper | undefined
+  #reports: PeriodicTask | undefined
   #incarnation = ''
 
-  constructor(id: number, store: ResourceStore, timers: Timers, peers: () => number[]) {
+  constructor(id: number, store: ResourceStore, timers: Timers, progress: Progress) {
     this.id = id
     this.#store = store
     this.#timers = timers
-    this.#peers = peers
+    this.#progress = progress
     this.#ref = { namespace: NAMESPACE, name: brokerObjectName(id) }
   }
 
@@ -55,7 +59,7 @@ export class SimulatedBroker {
     return this.#incarnation
   }
 
-  /** Holds the Lease of an incarnation. */
+  /** Holds the Lease of an incarnation, and reports its load. */
   async resume(incarnation: string): Promise<void> {
     this.#incarnation = incarnation
     this.#lease = new LeaseKeeper({
@@ -67,7 +71,11 @@ export class SimulatedBroker {
       timers: this.#timers,
       logger: silentLogger,
       probe: { check: () => Promise.resolve() },
-      report: () => ({ reachable: this.#peers().filter((id) => id !== this.id), unreachable: [], isDiskFull: false }),
+      report: () => ({
+        reachable: [...this.#progress.liveBrokers.keys()].filter((id) => id !== this.id),
+        unreachable: [],
+        isDiskFull: false,
+      }),
       heartbeatIntervalMs: new BrokerConfig().get('broker.heartbeat.interval.ms'),
       sessionTimeoutMs: SESSION_TIMEOUT_MS,
       onLost: (reason) => {
@@ -75,10 +83,12 @@ export class SimulatedBroker {
       },
     })
     await this.#lease.acquire()
+    this.#reports = await startReports({ brokerId: this.id, incarnation }, this.#store, this.#timers, this.#progress)
   }
 
   kill(): void {
     this.#lease?.close()
+    this.#reports?.cancel()
   }
 
   async beginShutdown(): Promise<void> {

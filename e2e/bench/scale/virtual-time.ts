@@ -110,7 +110,7 @@ export class VirtualTime {
   }
 }
 
-function threadCpuMs(): number {
+export function threadCpuMs(): number {
   const { user, system } = process.threadCpuUsage()
   return (user + system) / 1000
 }
