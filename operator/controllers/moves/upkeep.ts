@@ -15,8 +15,8 @@ import type { BrokerFacts } from '../broker-facts.ts'
 import { holdsReplicas } from './broker-conditions.ts'
 import { unfinished, type MovePass, type MoveSources } from './move-pass.ts'
 
-/** How often to plan again while no move is queued. */
-const REPLAN_MS = 15_000
+/** How long a plan stands without a step: while moves are queued, and otherwise. */
+const REPLAN_MS = { queued: 300_000, idle: 15_000 }
 /** How long new brokers wait for the others of their scale-out, so that no replica moves twice. */
 const GATHER_MS = 30_000
 
@@ -55,7 +55,7 @@ export class Upkeep {
       this.dropPlan()
       if (leaving.size > 0 || newcomers.length > 0 || repairs) await this.#plan(pass, { leaving, newcomers, repairs })
       this.#plannedFor = signature
-      this.#replanAtMs = nowMs + REPLAN_MS
+      this.#replanAtMs = nowMs + (this.hasMoves ? REPLAN_MS.queued : REPLAN_MS.idle)
     }
     const draining = new Set(leaving.keys().filter((brokerId) => pass.brokers.isDraining(brokerId)))
     const elections = drainElections(pass.entries, pass.facts, draining)
@@ -63,7 +63,8 @@ export class Upkeep {
     if (elections.size > 0 || !this.hasMoves) return elections.size > 0
     const steps = await pass.advance(this.#moves, false)
     this.#moves = unfinished(steps)
-    if (steps.changes.size > 0) this.#replanAtMs = nowMs + REPLAN_MS
+    if (steps.changes.size > 0) this.#replanAtMs = nowMs + REPLAN_MS.queued
+    if (steps.queued.length === 0) this.#replanAtMs = Math.min(this.#replanAtMs, nowMs + REPLAN_MS.idle)
     if (this.#moves.length === 0 && steps.done.length > 0) this.#replanAtMs = nowMs
     return steps.changes.size > 0 || steps.done.length > 0
   }

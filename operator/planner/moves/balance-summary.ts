@@ -1,8 +1,8 @@
 /** What users are shown of a cluster's load, and of what keeps it uneven. Pure. */
 import type { ClusterLoad } from '../../../crds/types/cluster-balance.ts'
-import { leastBy, type PlacementBroker } from '../placement.ts'
+import type { PlacementBroker } from '../placement.ts'
 import { loadOn, MEASURES, type ClusterModel, type Host, type Measure } from './cluster-model.ts'
-import { isOverDiskLimit, LOAD_RATIOS, loadRatio, type LoadBalancer } from './load-balance.ts'
+import { isOverDiskLimit, largestOn, LOAD_RATIOS, loadRatio, type LoadBalancer } from './load-balance.ts'
 import { DISK_LIMIT, sumOf } from './loads.ts'
 
 const MAX_OBSTACLES = 10
@@ -13,10 +13,10 @@ export function clusterLoad(model: ClusterModel): ClusterLoad {
   const skewOf = (measure: Measure): number =>
     Math.round(100 * Math.max(1, ...model.peers.map((host) => loadRatio(model, host, measure)))) / 100
   return {
-    brokers: [...model.hosts.values()].map(({ brokerId, partitions, load, report }) => ({
+    brokers: [...model.hosts.values()].map(({ brokerId, partitions, leaders, load, report }) => ({
       brokerId,
       replicas: partitions.size,
-      leaders: sumOf(partitions, ({ replicas }) => Number(replicas[0] === brokerId)),
+      leaders,
       ...(report !== undefined && { capacityBytes: report.capacityBytes }),
       sizeBytes: whole(load.Disk),
       bytesInPerSecond: whole(load.BytesIn),
@@ -58,10 +58,9 @@ export function balanceObstacles(model: ClusterModel, balancer: LoadBalancer): s
 function overloadText(model: ClusterModel, host: Host, measure: Measure): string {
   const ratio = loadRatio(model, host, measure)
   const fact = `The ${MEASURE_NAMES[measure]} of broker ${host.brokerId} stays at ${ratio.toFixed(2)} times the mean`
-  const partitions = [...host.partitions]
-  const pinned = sumOf(partitions, (each) => (each.isPinned ? loadOn(host, each, measure) : 0))
+  const pinned = sumOf(host.partitions, (each) => (each.isPinned ? loadOn(host, each, measure) : 0))
   if (pinned > host.load[measure] / 2) return `${fact}: most of it belongs to pinned partitions.`
-  const largest = leastBy(partitions, (each) => [-loadOn(host, each, measure)])
+  const largest = largestOn(host, measure)
   const part = largest === undefined ? 0 : loadOn(host, largest, measure) / host.load[measure]
   if (largest !== undefined && part * ratio > LOAD_RATIOS.start / 2)
     return `${fact}: partition ${largest.key} alone has ${Math.round(100 * part)}% of it. More partitions would spread it.`

@@ -29,6 +29,7 @@ export interface Host extends PlacementBroker {
   readonly report: LoadReportSpec | undefined
   readonly partitions: Set<Partition>
   readonly load: Record<Measure, number>
+  leaders: number
 }
 
 /** Partitions that should be spread evenly: a topic, or all topics that are not internal. */
@@ -86,16 +87,22 @@ export class ClusterModel {
   private constructor({ brokers, reports, entries }: ClusterFacts, pause: Pause) {
     for (const broker of brokers.toSorted((a, b) => a.brokerId - b.brokerId)) {
       const load = { Disk: 0, BytesIn: 0, BytesOut: 0 }
-      this.hosts.set(broker.brokerId, { ...broker, report: reports.get(broker.brokerId), partitions: new Set(), load })
+      this.hosts.set(broker.brokerId, {
+        ...broker,
+        report: reports.get(broker.brokerId),
+        partitions: new Set(),
+        load,
+        leaders: 0,
+      })
     }
     this.peers = [...this.hosts.values()].filter(({ isUsable }) => isUsable)
     this.takers = this.peers.filter(({ isLive }) => isLive)
     this.#peerIds = new Set(this.peers.map(({ brokerId }) => brokerId))
     this.#slack = entries.length > PACKING.partitions || brokers.length > PACKING.brokers ? PACKING.slack : 0
-    this.applications = this.#newGroup()
     this.domains = new FailureDomains(brokers)
     const replicaCount = sumOf(entries, ([, { replicas }]) => replicas.length)
     this.movesWholeSlices = movesWholeSlices(replicaCount, brokers.length)
+    this.applications = this.#newGroup()
     this.pause = pause
   }
 
@@ -154,6 +161,7 @@ export class ClusterModel {
       }
       const host = this.hosts.get(brokerId)
       if (host === undefined) continue
+      if (brokerId === replicas[0]) host.leaders += sign
       if (sign > 0) host.partitions.add(partition)
       else host.partitions.delete(partition)
       for (const measure of MEASURES) host.load[measure] += sign * loadOn(host, partition, measure)
@@ -161,7 +169,11 @@ export class ClusterModel {
   }
 
   #newGroup(): Group {
-    return { partitions: [], replicas: new Tally(this.#peerIds, this.#slack), leaders: new Tally(this.#peerIds, 0) }
+    return {
+      partitions: [],
+      replicas: new Tally(this.#peerIds, this.#slack),
+      leaders: new Tally(this.#peerIds, this.movesWholeSlices ? this.#slack : 0),
+    }
   }
 }
 

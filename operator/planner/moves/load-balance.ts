@@ -34,7 +34,7 @@ export interface LoadFloors {
 const MIN_DISK_BYTES = 2 ** 20
 /** A move must bring at least this part of the relief that its broker needs. */
 const MIN_RELIEF = 0.002
-/** What a move costs beside its bytes, in average replicas. */
+/** What a move costs beside its bytes, in average replicas. That of a leader costs twice as much, since clients notice it. */
 const MOVE_OVERHEAD = 0.05
 
 const MAX_COMPARED_RETURNS = 128
@@ -57,6 +57,10 @@ export function isOverDiskLimit(host: Host): boolean {
 export function loadRatio(model: ClusterModel, host: Host, measure: Measure): number {
   const fair = fairLoads(model, measure)(host)
   return fair >= 1 ? host.load[measure] / fair : 1
+}
+
+export function largestOn(host: Host, measure: Measure): Partition | undefined {
+  return leastBy([...host.partitions], (each) => [-loadOn(host, each, measure)])
 }
 
 function fairLoads({ peers }: ClusterModel, measure: Measure): (host: Host) => number {
@@ -105,11 +109,27 @@ export class LoadBalancer {
       for (const copies of measure === 'BytesOut' ? [false, true] : [true]) {
         for (const stage of STAGES) {
           if (!this.isOverloaded(from, measure)) break
+          const isWorthwhile = this.#worthwhile(from, measure)
           const offer = this.#offer(from, measure, mayMove, copies, stage)
-          await this.#shed(from, measure, LOAD_RATIOS.stop * this.#fair[measure](from), mayMove, offer, copies)
+          await this.#shed(
+            from,
+            measure,
+            LOAD_RATIOS.stop * this.#fair[measure](from),
+            (each) => isWorthwhile(each) && mayMove(each),
+            offer,
+            copies,
+          )
         }
       }
     }
+  }
+
+  /** Beside one partition that overloads a broker by itself, moving the last small ones gains next to nothing. */
+  #worthwhile(from: Host, measure: Measure): MayMove {
+    const largest = largestOn(from, measure)
+    const load = largest === undefined ? 0 : loadOn(from, largest, measure)
+    if (load <= LOAD_RATIOS.start * this.#fair[measure](from)) return () => true
+    return (partition) => partition === largest || from.load[measure] > LOAD_RATIOS.start * load
   }
 
   /** Without `copies`, only leaderships pass. */
@@ -173,7 +193,8 @@ export class LoadBalancer {
       .map((partition) => ({ partition, relief: loadOn(from, partition, measure) }))
       .filter(({ relief }) => relief > MIN_RELIEF * excess())
     const costOf = ({ partition, relief }: (typeof candidates)[number]): number =>
-      (copies ? partition.load.sizeBytes + this.#overheadBytes : relief + excess()) / Math.min(relief, excess())
+      (copies ? partition.load.sizeBytes + this.#overheadBytes * (leads(from, partition) ? 2 : 1) : relief + excess()) /
+      Math.min(relief, excess())
     while (excess() > 0 && candidates.length > 0) {
       const takers = this.#ascending(this.#model.takers, measure).filter((to) => to !== from)
       candidates.sort((a, b) => costOf(b) - costOf(a))

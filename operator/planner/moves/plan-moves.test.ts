@@ -150,9 +150,9 @@ describe('a rebalance', () => {
   })
 
   it('names a partition that is too large for any broker, and leaves it', async () => {
-    const { moves, obstacles } = await singles(3, [100, 1, 1]).run(BALANCE)
+    const { moves, obstacles } = await singles(3, [100, 1, 1, 1, 1, 1]).run(BALANCE)
     assert.deepEqual(moves, [])
-    assert.match(obstacles.join(), /disk use of broker 0 stays at 2.94 times the mean: partition t0-0 alone has 100%/)
+    assert.match(obstacles.join(), /disk use of broker 0 stays at 2.89 times the mean: partition t0-0 alone has 99%/)
   })
 
   it('leaves load below the floors alone', async () => {

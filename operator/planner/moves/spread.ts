@@ -10,6 +10,7 @@ import { add, count, leastBy } from '../placement.ts'
 import {
   exchanged,
   leaderBytesOut,
+  leads,
   partitionsOn,
   type ClusterModel,
   type Group,
@@ -23,21 +24,27 @@ type Role = 'replicas' | 'leaders'
 type IsWanted = (from: Host, to: Host) => boolean
 
 const MAX_COMPARED_PARTITIONS = 128
+/** Where a whole slice follows the chosen partition, one in so many is compared. */
+const SLICE_SAMPLING = 11
 
 /** Gives new brokers their share of everything. Nothing is copied to other brokers. */
 export async function fill(model: ClusterModel, newcomers: readonly Host[], mayMove: MayMove): Promise<void> {
-  const { topics, applications, takers } = model
-  for (const topic of topics.values()) {
+  const { applications, takers } = model
+  // Whole slices bring their share of each topic, nearly.
+  const topics = [...model.topics.values()].filter(
+    ({ partitions }) => !model.movesWholeSlices || partitions[0]?.groups.includes(applications) !== true,
+  )
+  for (const topic of topics) {
     const share = Math.floor(topic.replicas.mean)
-    const comesWithSlices = model.movesWholeSlices && topic.partitions[0]?.groups.includes(applications) === true
-    if (share === 0 || comesWithSlices) continue
-    await new Spreader(model, topic, 'replicas', mayMove).evenOut(newcomers, (_, to) => topic.replicas.of(to) < share)
+    if (share > 0)
+      await new Spreader(model, topic, 'replicas', mayMove).evenOut(newcomers, (_, to) => topic.replicas.of(to) < share)
   }
   await new Spreader(model, applications, 'replicas', mayMove).evenOut(newcomers)
   await mendSkew(model, 'replicas', newcomers, mayMove)
-  for (const group of [...topics.values(), applications]) {
+  for (const group of [...topics, applications]) {
     if (group.leaders.highest > 1) await new Spreader(model, group, 'leaders', mayMove).evenOut(takers)
   }
+  await mendSkew(model, 'leaders', takers, mayMove)
 }
 
 /** Evens out the groups that have left their band. */
@@ -52,16 +59,17 @@ export async function mendSkew(
     const spreader = new Spreader(model, group, role, mayMove)
     await spreader.evenOut(takers, (from, to) => tally.of(from) > tally.upperBound || tally.of(to) < tally.lowerBound)
     // Unequal racks can put the band out of reach. That is no reason to undo what was moved for load.
-    if (model.changeCount === changesBefore || model.movesWholeSlices) return
+    if (model.changeCount === changesBefore || (model.movesWholeSlices && group !== model.applications)) return
     await spreader.evenOut(takers)
     if (role === 'replicas') await new Spreader(model, group, 'leaders', mayMove).evenOut(model.takers)
   }
   const [wasSkewed, changesBefore] = [model.applications[role].isSkewed, model.changeCount]
+  if (wasSkewed && model.movesWholeSlices) await mend(model.applications)
   for (const topic of model.topics.values()) {
     await model.pause()
     if (topic[role].isSkewed) await mend(topic)
   }
-  if (wasSkewed) await mend(model.applications, changesBefore)
+  if (wasSkewed && !model.movesWholeSlices) await mend(model.applications, changesBefore)
 }
 
 class Spreader {
@@ -91,6 +99,7 @@ class Spreader {
   }
 
   async evenOut(takers: readonly Host[], isWanted: IsWanted = () => true): Promise<void> {
+    await this.#model.pause()
     const exhausted = new Set<string>()
     for (let isProgressing = true; isProgressing;) {
       isProgressing = false
@@ -110,10 +119,10 @@ class Spreader {
     const [own, all] = [this.#group[this.#role], this.#model.applications[this.#role]]
     const ascending = (a: Host, b: Host): number => own.of(a) - own.of(b) || all.of(a) - all.of(b)
     const givers = this.#model.peers.toSorted(ascending).reverse()
-    const stepSize = this.#movesSlices ? MAX_ENTRIES_PER_SLICE : 1
+    const allowedGap = this.#model.movesWholeSlices && own === all ? MAX_ENTRIES_PER_SLICE : 1
     for (const to of takers.toSorted(ascending)) {
       for (const from of givers) {
-        if (own.of(from) - own.of(to) <= stepSize) break
+        if (own.of(from) - own.of(to) <= allowedGap) break
         yield [from, to]
       }
     }
@@ -154,19 +163,25 @@ class Spreader {
   }
 
   #choose(from: Host, to: Host): Partition | undefined {
-    const gapOf = (group: Group, role = this.#role): number => group[role].of(from) - group[role].of(to)
+    const gapOf = (group: Group): number => group[this.#role].of(from) - group[this.#role].of(to)
     const idealWeight =
       (count(this.#weights, from.brokerId) - count(this.#weights, to.brokerId)) / Math.max(1, gapOf(this.#group))
-    const wantsLeader = gapOf(this.#group, 'leaders') > 1
+    const { leaders } = this.#group
+    const wantsLeader = leaders.of(to) < leaders.mean && leaders.of(from) > leaders.mean
     const candidates = partitionsOn(from, this.#group)
-      .filter((each) => (each.topic === this.#group || gapOf(each.topic) > 0) && this.#canPass(each, from, to))
+      .filter((_, index) => !this.#movesSlices || index % SLICE_SAMPLING === 0)
+      .filter((each) => this.#canPass(each, from, to) && (each.topic === this.#group || gapOf(each.topic) > 0))
       .take(this.#movesSlices ? Infinity : MAX_COMPARED_PARTITIONS)
-    return leastBy([...candidates], (partition) => [
-      ...(this.#role === 'replicas' ? this.#model.domains.change(partition.replicas, from.brokerId, to.brokerId) : []),
-      this.#movesSlices ? partition.topic.replicas.of(to) - partition.topic.replicas.mean : -gapOf(partition.topic),
-      Math.abs(this.#weightOf(partition) - idealWeight),
-      Number((partition.replicas[0] === from.brokerId) !== wantsLeader),
-    ])
+    return leastBy([...candidates], (partition) => {
+      const { replicas, topic } = partition
+      const crowding = this.#role === 'replicas' ? this.#model.domains.change(replicas, from.brokerId, to.brokerId) : []
+      const wrongRole = Number(leads(from, partition) !== wantsLeader)
+      // Partitions that moved as a whole would pass all leaderships of a failed broker to the same few others.
+      const hasMoved = Number(this.#model.changed.has(partition))
+      return this.#movesSlices
+        ? [...crowding, wrongRole, topic.replicas.of(to) - topic.replicas.mean, hasMoved]
+        : [...crowding, -gapOf(topic), Math.abs(this.#weightOf(partition) - idealWeight), wrongRole, hasMoved]
+    })
   }
 
   #canPass(partition: Partition, from: Host, to: Host): boolean {

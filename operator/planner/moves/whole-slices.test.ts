@@ -30,7 +30,7 @@ describe('moves in a large cluster', () => {
         .map(({ size }) => size),
       range(16).fill(3),
     )
-    assert.deepEqual(new Set(cluster.counts('leaders')), new Set([354, 355]))
+    assert.deepEqual(new Set(cluster.counts('leaders')), new Set([5 * 64, 6 * 64]))
   })
 
   it('give the entries of a slice one replacement for a drained broker', async () => {
