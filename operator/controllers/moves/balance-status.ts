@@ -26,7 +26,11 @@ export function loadUnknown(message: string): Finding {
   return finding('Unknown', 'LoadUnknown', message)
 }
 
-export function balancedCondition({ moves, obstacles }: MovePlan, isAutomatic: boolean): Finding {
+export function balancedCondition(
+  { moves, obstacles }: MovePlan,
+  isAutomatic: boolean,
+  hold: string | undefined,
+): Finding {
   const [next] = moves
   if (next === undefined) {
     return obstacles.length > 0
@@ -36,9 +40,10 @@ export function balancedCondition({ moves, obstacles }: MovePlan, isAutomatic: b
   const sentences = [
     ...new Set(moves.flatMap(({ goal }) => PROBLEMS[goal] ?? [])),
     `Partitions to move: ${moves.length}, first ${next.partition} from [${next.from.join(', ')}] to [${next.to.join(', ')}].`,
-    isAutomatic
-      ? 'The operator moves them if this lasts, within its daily limit. ottla rebalance --execute does so at once.'
-      : 'Run ottla rebalance.',
+    hold ??
+      (isAutomatic
+        ? 'The operator moves them if this lasts, within its daily limit. ottla rebalance --execute does so at once.'
+        : 'Run ottla rebalance.'),
   ]
   return finding('False', 'Skewed', sentences.join(' '))
 }

@@ -72,7 +72,7 @@ export class Balancer {
       delete status.load
       this.nearlyFull = []
     } else if (isCheckDue || hasEnded || spec.preview !== undefined) {
-      await this.#check(pass, status, settings, isCheckDue && hold === undefined)
+      await this.#check(pass, status, settings, hold, isCheckDue)
     }
     if (isActive(status.rebalance) && settings.mode !== 'Disabled')
       status.conditions = withCondition(status.conditions, REBALANCING, clock)
@@ -120,7 +120,13 @@ export class Balancer {
     status.rebalance = { ...counts, state: 'Cancelled' }
   }
 
-  async #check(pass: MovePass, status: Status, settings: Balancing, mayAct: boolean): Promise<void> {
+  async #check(
+    pass: MovePass,
+    status: Status,
+    settings: Balancing,
+    hold: string | undefined,
+    isScheduled: boolean,
+  ): Promise<void> {
     const { clock, logger } = this.#sources
     const floors = {
       diskShare: MIN_DISK_SHARE,
@@ -129,11 +135,11 @@ export class Balancer {
     const isAutomatic = settings.mode === 'Enabled'
     const plan = await pass.plan({ balance: { floors } })
     const missing = await pass.missingReports()
-    const condition = missing === undefined ? balancedCondition(plan, isAutomatic) : loadUnknown(missing)
+    const condition = missing === undefined ? balancedCondition(plan, isAutomatic, hold) : loadUnknown(missing)
     if (!isActive(status.rebalance)) status.conditions = withCondition(status.conditions, condition, clock)
     status.load = plan.before
     this.nearlyFull = plan.nearlyFull
-    const limits = mayAct ? this.#pacing.observe(plan) : undefined
+    const limits = isScheduled && hold === undefined ? this.#pacing.observe(plan) : undefined
     if (limits === undefined || !isAutomatic || this.#run !== undefined || isCopying(pass)) return
     const limited = await pass.plan({ balance: { floors, ...limits } })
     if (limited.moves.length === 0) return

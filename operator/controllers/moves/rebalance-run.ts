@@ -1,8 +1,8 @@
-import { copiesOf, isReassigned, originOf } from '../../../crds/rules/replica-moves.ts'
+import { isReassigned, originOf } from '../../../crds/rules/replica-moves.ts'
 import type { PartitionMove, RebalanceProgress } from '../../../crds/types/cluster-balance.ts'
 import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import { sumOf } from '../../planner/moves/loads.ts'
-import { retargetBy } from '../../planner/moves/next-steps.ts'
+import { isProgressing, retargetBy } from '../../planner/moves/next-steps.ts'
 import type { MoveGoals, MovePlan } from '../../planner/moves/plan-moves.ts'
 import { unfinished, type MovePass } from './move-pass.ts'
 
@@ -84,7 +84,7 @@ export function bytesOf(moves: readonly PartitionMove[]): number {
 
 /** Whether copies of a rebalance are in progress, also of one that another operator began. */
 export function isCopying({ entries, facts }: MovePass): boolean {
-  return entries.some(([, entry]) => entry.rebalancing === true && copiesOf(entry).some((id) => facts.epoch(id) >= 0))
+  return entries.some(([, entry]) => entry.rebalancing === true && isProgressing(entry, facts))
 }
 
 /** The changes that take back the unfinished moves of rebalances. A new replica that a partition needs by now stays. */

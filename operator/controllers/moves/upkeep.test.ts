@@ -65,6 +65,20 @@ describe('the upkeep of replicas', () => {
     assert.deepEqual(await after(8), [undefined, 6, 6, 6, 6])
   })
 
+  it('fills a broker that returns while all its replicas are being rebuilt', async () => {
+    await world.close()
+    world = await MoveWorld.start(3, 8, 3)
+    await world.join(3)
+    world.policy = { healingDelayMs: 10_000 }
+    world.isCopying = false
+    world.running.delete(0)
+    assert.deepEqual(await after(20), ['Rebuilding', 8, 8, 8, 8])
+    await world.join(0)
+    await world.seconds(5)
+    world.isCopying = true
+    assert.deepEqual(await after(20), [undefined, 6, 6, 6, 6])
+  })
+
   it('does not heal while half of the brokers are down, nor at once afterwards', async () => {
     world.policy = { healingDelayMs: 20_000 }
     world.running.delete(0)

@@ -2,14 +2,13 @@
  * The moves that follow from the state of the brokers: drain, healing, fill and repair. Level-based: a plan is kept only to save
  * work, and is made again when the brokers change or it has run out.
  */
-import { copiesOf } from '../../../crds/rules/replica-moves.ts'
 import { FILL_ANNOTATION, type Broker } from '../../../crds/types/broker.ts'
 import type { PartitionMove } from '../../../crds/types/cluster-balance.ts'
 import { refOf } from '../../../crds/types/resource.ts'
 import { annotate, annotationPointer } from '../../../store/annotations.ts'
 import { findCollocation } from '../../planner/collocation.ts'
 import type { StuckReplica } from '../../planner/moves/evacuation.ts'
-import { drainElections } from '../../planner/moves/next-steps.ts'
+import { drainElections, isProgressing } from '../../planner/moves/next-steps.ts'
 import type { MoveGoals } from '../../planner/moves/plan-moves.ts'
 import type { BrokerFacts } from '../broker-facts.ts'
 import { holdsReplicas } from './broker-conditions.ts'
@@ -83,11 +82,11 @@ export class Upkeep {
     }
     this.#moves = moves
     this.stuck = stuck
-    if (goals.newcomers.length === 0 || !isFilled(pass, moves, goals.newcomers)) return
+    if (goals.newcomers.length === 0 || !isFilled(pass, moves)) return
     // Nothing resumes a fill that was ended on stale entries.
     const confirmed = await pass.confirmed()
     const newcomers = readyNewcomers(confirmed.brokers).filter((brokerId) => goals.newcomers.includes(brokerId))
-    if (!isFilled(confirmed, (await confirmed.plan(goals)).moves, newcomers)) return
+    if (!isFilled(confirmed, (await confirmed.plan(goals)).moves)) return
     for (const broker of newcomers.flatMap((brokerId) => confirmed.brokers.get(brokerId) ?? [])) {
       await store.patch('Broker', refOf(broker), [{ op: 'remove', path: annotationPointer(FILL_ANNOTATION) }])
       logger.info({ brokerId: broker.spec.brokerId }, 'a new broker has its share of the replicas')
@@ -113,9 +112,9 @@ function leavingBrokers(pass: MovePass): Map<number, 'Drain' | 'Heal'> {
   return leaving
 }
 
-function isFilled({ entries }: MovePass, moves: readonly PartitionMove[], newcomers: readonly number[]): boolean {
-  const isCopying = entries.some(([, entry]) => copiesOf(entry).some((brokerId) => newcomers.includes(brokerId)))
-  return !isCopying && moves.every(({ goal }) => goal !== 'Spread')
+/** A partition that is being moved, as away from a broker that has just returned, may be a part of the share afterwards. */
+function isFilled({ entries, facts }: MovePass, moves: readonly PartitionMove[]): boolean {
+  return moves.every(({ goal }) => goal !== 'Spread') && !entries.some(([, entry]) => isProgressing(entry, facts))
 }
 
 function wantsShare(broker: Broker | undefined): boolean {

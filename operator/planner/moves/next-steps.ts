@@ -3,11 +3,11 @@
  *
  * A move is a reassignment (R30), followed by an election if it names another preferred leader. It is dropped if the partition's
  * replicas are no longer those that were planned on. A broker takes part in only so many copies at once, whoever started them. A
- * move that waits for a dead broker counts for nobody.
+ * move that waits for a dead broker counts for nobody, and the plan does not wait for it.
  */
 import { copiesOf, isReassigned, targetOf } from '../../../crds/rules/replica-moves.ts'
 import type { PartitionMove } from '../../../crds/types/cluster-balance.ts'
-import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
+import { FENCED_EPOCH, NO_LEADER, type PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import { electFirst } from '../election.ts'
 import { add, count, type KeyedEntry, type MoveFacts } from '../placement.ts'
 import { electPreferred } from '../preferred-leader.ts'
@@ -62,6 +62,7 @@ export function nextSteps(
     const entry = entries.get(key)
     if (entry === undefined) continue
     if (isSame(targetOf(entry), to)) {
+      if (isReassigned(entry) && !isProgressing(entry, facts)) continue
       const isElectionDue = from[0] !== to[0] && !isReassigned(entry)
       const led = isElectionDue ? electPreferred(entry, (id) => facts.canLead(id, key)) : entry
       if (led !== entry && elections++ < limits.maxElections) steps.changes.set(key, led)
@@ -77,6 +78,14 @@ export function nextSteps(
     }
   }
   return steps
+}
+
+/** Whether a partition is being moved, and does not just wait for a broker that is down. */
+export function isProgressing(entry: PartitionEntry, facts: MoveFacts): boolean {
+  const isLive = (brokerId: number): boolean => facts.epoch(brokerId) !== FENCED_EPOCH
+  return (
+    isReassigned(entry) && entry.leader !== NO_LEADER && (copiesOf(entry).some(isLive) || targetOf(entry).every(isLive))
+  )
 }
 
 export function retargetBy(

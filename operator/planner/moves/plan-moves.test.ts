@@ -149,6 +149,14 @@ describe('a rebalance', () => {
     assert.deepEqual([nearlyFull, cluster.counts('replicas')], [[0], [7, 9, 11]])
   })
 
+  it('relieves a volume so full that its replicas lag', async () => {
+    const cluster = new PlannedCluster(inRacks(3), [['t-0', entryOf([1, 0], { isr: [1] })]])
+    cluster.loads.set('t-0', { sizeBytes: 99 * GB })
+    cluster.capacities = [100 * GB]
+    await cluster.run(BALANCE)
+    assert.deepEqual(cluster.assignments, [[1, 2]])
+  })
+
   it('names a partition that is too large for any broker, and leaves it', async () => {
     const { moves, obstacles } = await singles(3, [100, 1, 1, 1, 1, 1]).run(BALANCE)
     assert.deepEqual(moves, [])

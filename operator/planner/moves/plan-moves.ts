@@ -72,16 +72,10 @@ export async function planMoves(
   const before = clusterLoad(model)
   const nearlyFull = model.peers.filter(isOverDiskLimit).map(({ brokerId }) => brokerId)
   const stuck = await evacuate(model, goals.leaving ?? new Map())
-  const evacuated = new Set([...model.changed.keys()])
-  const isFree: MayMove = (partition) => isMovable(partition) && !evacuated.has(partition)
-  const isHealthy: MayMove = (partition) => {
-    const { replicas, isr } = partition.entry
-    return isFree(partition) && replicas.every((id) => isr.includes(id) && model.hosts.get(id)?.isLive)
-  }
-  if (goals.repairs === true) await separate(model, 'nodes', isHealthy)
+  if (goals.repairs === true) await separate(model, 'nodes', (each) => isHealthy(model, each))
   const newcomers = model.takers.filter(({ brokerId }) => goals.newcomers?.includes(brokerId))
-  if (newcomers.length > 0) await untilSettled(model, () => fill(model, newcomers, isFree))
-  const findings = goals.balance ? await balance(model, goals.balance, isHealthy) : { overloaded: [], obstacles: [] }
+  if (newcomers.length > 0) await untilSettled(model, () => fill(model, newcomers, (each) => isMovable(model, each)))
+  const findings = goals.balance ? await balance(model, goals.balance) : { overloaded: [], obstacles: [] }
   const moves = [...model.changed]
     .map(([each, goal]) => ({
       partition: each.key,
@@ -95,17 +89,23 @@ export async function planMoves(
 }
 
 /** Without a leader there is nobody to copy from. After an unclean election or a recovery, a replica may have what the leader lacks. */
-function isMovable({ entry, isPinned }: Partition): boolean {
+function isMovable({ changed }: ClusterModel, partition: Partition): boolean {
+  const { entry, isPinned } = partition
+  const goal = changed.get(partition)
+  if (isPinned || isReassigned(entry) || goal === 'Drain' || goal === 'Heal') return false
+  return entry.leader !== NO_LEADER && (entry.unclean ?? entry.recovery) === undefined
+}
+
+/** The replica on a full volume may lag, and must move all the more. */
+function isHealthy(model: ClusterModel, partition: Partition, fullBrokerId?: number): boolean {
+  const { replicas, isr } = partition.entry
   return (
-    !isPinned && entry.leader !== NO_LEADER && !isReassigned(entry) && (entry.unclean ?? entry.recovery) === undefined
+    isMovable(model, partition) &&
+    replicas.every((id) => id === fullBrokerId || (isr.includes(id) && model.hosts.get(id)?.isLive))
   )
 }
 
-async function balance(
-  model: ClusterModel,
-  goal: BalanceGoal,
-  isHealthy: MayMove,
-): Promise<Pick<MovePlan, 'overloaded' | 'obstacles'>> {
+async function balance(model: ClusterModel, goal: BalanceGoal): Promise<Pick<MovePlan, 'overloaded' | 'obstacles'>> {
   const missing = missingReports(model.peers, (brokerId) => model.hosts.get(brokerId)?.report !== undefined)
   if (missing !== undefined) return { overloaded: [], obstacles: [missing] }
   const { floors, maxBytes = Infinity, resting } = goal
@@ -114,10 +114,11 @@ async function balance(
     (host) => isOverDiskLimit(host) || MEASURES.some((measure) => balancer.isOverloaded(host, measure)),
   )
   const givers = model.peers.filter(({ brokerId }) => goal.givers?.has(brokerId) ?? true)
-  const mayMove: MayMove = (each) => model.copiedBytes < maxBytes && resting?.has(each.key) !== true && isHealthy(each)
+  const mayMove: MayMove = (each) =>
+    model.copiedBytes < maxBytes && resting?.has(each.key) !== true && isHealthy(model, each)
   await untilSettled(model, async () => {
     for (const level of ['racks', 'nodes'] as const) await separate(model, level, mayMove)
-    for (const from of givers) await balancer.relieveVolume(from, isHealthy)
+    for (const from of givers) await balancer.relieveVolume(from, (each) => isHealthy(model, each, from.brokerId))
     for (const role of ['replicas', 'leaders'] as const) await mendSkew(model, role, model.takers, mayMove)
     for (const measure of MEASURES) await balancer.balance(givers, measure, mayMove)
   })
