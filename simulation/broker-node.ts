@@ -8,6 +8,7 @@ import { MemoryDisk, type DiskCall, type DiskFault, type MemoryDiskOptions } fro
 import { BrokerConfig } from '../config/resolve.ts'
 import { Broker } from '../broker/broker.ts'
 import { awaitMetadata } from '../broker/recovery/await-metadata.ts'
+import type { MovePolicy } from '../operator/controllers/moves/move-policy.ts'
 import type { TeardownCheck } from '../operator/controllers/topics/topic-deletion.ts'
 import { endpointOf, LISTENER, type SimNetwork } from './network.ts'
 import { FaultyStore, type StoreFaults, type StoreLink } from './faulty-store.ts'
@@ -26,6 +27,7 @@ export interface World {
   readonly diskFaults: DiskFaults
   readonly config: Readonly<Record<string, string>>
   readonly loggerOf: (name: string) => Logger
+  readonly movePolicy?: MovePolicy | undefined
   readonly findTeardown?: TeardownCheck
   /** The brokers whose nodes Kubernetes takes for not ready. */
   readonly notReady?: Set<number>

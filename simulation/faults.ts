@@ -211,6 +211,14 @@ const BUCKET_FAULTS: Readonly<Record<string, Fault>> = {
   },
 }
 
+/** Long enough for healing to rebuild its replicas. */
+function stayDown({ world, brokers }: FaultTargets, after: After): void {
+  const node = pick(world.random, brokers)
+  if (node.process.isFrozen) return
+  node.crash(false)
+  startLater(node, after, randomInt(world.random, 15_000, 40_000))
+}
+
 /** One disk of several may be lost in a run: that much is promised. */
 function loseDisk({ world, brokers }: FaultTargets, after: After): void {
   const node = pick(world.random, brokers)
@@ -259,7 +267,8 @@ export class FaultPlan {
     const drawn = known.filter(() => random.next() < 0.5)
     const names = drawn.filter((name) => !targets.isFlushRelaxed || !LOSES_UNFLUSHED.has(name))
     this.#kinds = names.map((name) => faults[name] as Fault)
-    this.#meanGapMs = randomInt(random, 500, 10_000)
+    // The operator begins no move while brokers keep failing.
+    this.#meanGapMs = randomInt(random, 500, 10_000) + (targets.world.movePolicy === undefined ? 0 : 4000)
     const rate = (highest: number): number => (random.next() < 0.5 ? 0 : highest * random.next())
     Object.assign(network.faults, { lossRate: rate(0.003), slowRate: rate(0.05) })
     Object.assign(storeFaults, {
@@ -285,6 +294,11 @@ export class FaultPlan {
   start(): void {
     this.#next()
     const { world, brokers, isFlushRelaxed, hasOlderDisks, mayLoseDisk = true } = this.#targets
+    if (world.movePolicy?.healingDelayMs !== undefined) {
+      this.#after(randomInt(world.random, 0, 50_000), (isHealed) => {
+        if (!isHealed) stayDown(this.#targets, this.#after)
+      })
+    }
     // What is promised after a restored backup is promised while no disk is lost.
     const isPromised = !isFlushRelaxed && !this.#kinds.includes(FAULTS['restoreStore'] as Fault)
     if (brokers.length < 3 || !isPromised || !mayLoseDisk) return

@@ -1,5 +1,5 @@
 /**
- * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--shares] [--tiered] [--mirrored] [--mixed] [--copied] [--trace]`. Several runs are shared out to as many processes as there
+ * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--shares] [--tiered] [--mirrored] [--mixed] [--balanced] [--copied] [--trace]`. Several runs are shared out to as many processes as there
  * are cores, one seed at a time.
  */
 import { fork } from 'node:child_process'
@@ -23,12 +23,18 @@ const { values } = parseArgs({
     tiered: { type: 'boolean', default: false },
     mirrored: { type: 'boolean', default: false },
     mixed: { type: 'boolean', default: false },
+    balanced: { type: 'boolean', default: false },
     copied: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
   },
 })
 
-const PARTS = ['tiered', 'shares', 'mirrored', 'mixed', 'copied', 'restores'] as const
+const PARTS = ['tiered', 'shares', 'mirrored', 'mixed', 'balanced', 'copied', 'restores'] as const
+
+if (values.balanced && (values.copied || values.restores)) {
+  console.error('--balanced cannot be combined with --copied or --restores, whose runs move no replicas')
+  process.exit(2)
+}
 
 async function runSeed(seed: number): Promise<Outcome> {
   const isCopied =
@@ -44,6 +50,7 @@ async function runSeed(seed: number): Promise<Outcome> {
     ...(values.tiered && { tiering: true }),
     ...(values.mirrored && { mirroring: true }),
     ...(values.mixed && { isMixed: true }),
+    ...(values.balanced && { isBalanced: true }),
     ...(values.trace ? { traceLines: 1_000_000 } : {}),
     ...(values.brokers === undefined ? {} : { brokers: Number(values.brokers) }),
   })

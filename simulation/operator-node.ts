@@ -30,6 +30,7 @@ export class OperatorNode {
       timers: this.#process,
       random,
       logger: loggerOf(this.name),
+      movePolicy: () => this.#world.movePolicy ?? {},
       findTeardown: this.#world.findTeardown,
       isNodeReady: ({ spec }) => Promise.resolve(this.#world.notReady?.has(spec.brokerId) !== true),
       config: new BrokerConfig({ staticBroker: config }),

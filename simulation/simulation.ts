@@ -11,6 +11,7 @@ import { partitionKey } from '../crds/types/partition-slice.ts'
 import { LOCAL_NAMESPACE } from '../crds/types/resource.ts'
 import { GROUP_METADATA_TOPIC, INTERNAL_TOPICS } from '../crds/types/topic.ts'
 import { Admin } from './admin.ts'
+import { BalancingRun, drawBalancingConfigs, drawMovePolicy, SKEWED_TOPIC } from './balancing-run.ts'
 import { BrokerNode, CLUSTER_ID, type World } from './broker-node.ts'
 import { SimClient } from './client.ts'
 import { CUTS, runCutDrill, type Cut } from './cut-drill.ts'
@@ -65,6 +66,8 @@ export interface SimulationOptions {
   readonly mirroring?: boolean | MirroringDrill
   /** Whether all four run, on three brokers or more, with reassignments; default: with every 27th seed, unless one of them is set. */
   readonly isMixed?: boolean
+  /** Whether the operator balances and heals, by default on four or five brokers; default: no. */
+  readonly isBalanced?: boolean
 }
 
 export interface SimulationResult {
@@ -76,6 +79,8 @@ export interface SimulationResult {
 }
 
 const SAFETY_MS = 60_000
+/** Nothing is balanced while a broker stays down. */
+const BALANCED_SAFETY_MS = 90_000
 /** Within it a healed cluster has to be whole. */
 const LIVENESS_MS = 120_000
 const PROBE_INTERVAL_MS = 20
@@ -120,6 +125,7 @@ class Run {
   readonly #isDrill: boolean
   readonly #isMixed: boolean
   readonly #clients: SimClient[] = []
+  readonly #balancing: BalancingRun | undefined
   #tieringRun: TieringRun | undefined
   #mixing: Mixing | undefined
   #violation: Error | undefined
@@ -160,7 +166,9 @@ class Run {
     const isQuiet = random.next() < 0.4 || this.#transactions === true || this.#mirroring === true
     this.#workload = new Workload(this.#ledger, outside, isQuiet ? (this.#shares ? 800 : 4000) : 250)
     const network = new SimNetwork(this.#scheduler, random)
-    const brokerCount = options.brokers ?? [isMixed ? 4 : 1, 3, 3, 3, 4][randomInt(random, 0, 4)] ?? 3
+    const { isBalanced = false } = options
+    const brokerCounts = isBalanced ? [4, 4, 4, 5, 5] : [isMixed ? 4 : 1, 3, 3, 3, 4]
+    const brokerCount = options.brokers ?? brokerCounts[randomInt(random, 0, 4)] ?? 3
     this.#ledger.hasCopies = brokerCount > 1
     this.#hasMoves = hasAdmin && brokerCount > 1 && (isMixed || random.next() < 0.4)
     this.#hasDeletions = hasAdmin && random.next() < 0.3
@@ -191,7 +199,9 @@ class Run {
         'log.cleaner.min.cleanable.ratio': '0.1',
         'offsets.topic.replication.factor': String(replicas),
         ...(this.#tiering !== false && (isDrill ? TIERING_DRILL_CONFIGS : drawBrokerConfigs(random))),
+        ...(isBalanced && drawBalancingConfigs(random)),
       },
+      movePolicy: isBalanced ? drawMovePolicy(random) : undefined,
       bucket: this.#tiering === false ? undefined : new SimBucket(this.#scheduler, random, trace),
       loggerOf: (name) => traceLogger(trace, name),
     }
@@ -201,7 +211,7 @@ class Run {
       (_, i) => new OperatorNode(`operator-${i}`, this.#world),
     )
     // Transactions and mirroring bring their own topics.
-    const topicCount = isDrill ? 0 : randomInt(random, 1, this.#transactions || this.#mirroring ? 1 : 2)
+    const topicCount = isDrill ? 0 : randomInt(random, 1, this.#transactions || this.#mirroring || isBalanced ? 1 : 2)
     const topics = Array.from({ length: topicCount }, (_, i) => ({
       name: `topic-${i}`,
       partitions: randomInt(random, 1, 2),
@@ -209,6 +219,8 @@ class Run {
       minIsr,
       isCompacted: segmentMs !== undefined && random.next() < 0.5,
     }))
+    if (isBalanced) topics.push({ ...SKEWED_TOPIC, replicas, minIsr })
+    this.#balancing = isBalanced ? new BalancingRun(this.#world, this.#ledger, this.#hasMoves) : undefined
     this.#topics = this.#tiering === false ? topics : topics.map((plan) => drawTieredTopic(random, plan, true))
     const flushing = this.#isFlushRelaxed ? 'flushed later, ' : ''
     const rolling = segmentMs === undefined ? '' : `segments of ${segmentMs} ms, `
@@ -259,7 +271,9 @@ class Run {
     const targets = { ...cluster, ledger: this.#ledger, workload: this.#workload, probe, hasFailed }
     if (cut !== undefined) await runCutDrill(cut, targets)
     if (outage !== undefined) await runOutageDrill(outage, { ...targets, transactions: transactions?.history })
-    const healMs = this.#scheduler.nowMs + (hasFaults ? SAFETY_MS : 0)
+    const balancing = this.#balancing
+    const safetyMs = balancing === undefined ? SAFETY_MS : BALANCED_SAFETY_MS
+    const healMs = this.#scheduler.nowMs + (hasFaults ? safetyMs : 0)
     const faults = new FaultPlan({
       world: this.#world,
       brokers: this.#brokers,
@@ -282,6 +296,7 @@ class Run {
       this.#admin.isDone = true
       shares?.heal()
       if (tiering !== undefined) tiering.isDone = true
+      if (balancing !== undefined) balancing.isDone = true
       const isWhole = (): boolean => hasFailed() || probe.isWhole(this.#topics)
       if (!(await this.#scheduler.run(healMs + LIVENESS_MS, isWhole))) {
         this.#ledger.fail('a healed cluster becomes whole', probe.whatIsMissing(this.#topics).join('; '))
@@ -297,7 +312,8 @@ class Run {
       )
     if (!hasFailed()) await shares?.finish()
     if (!hasFailed()) await tiering?.finish()
-    const extras = [transactions, tiering, shares, mirroring]
+    if (!hasFailed()) await balancing?.finish(hasFailed)
+    const extras = [transactions, tiering, shares, mirroring, balancing]
       .map((run) => (run === undefined ? '' : `, ${run.summary}`))
       .join('')
     const { acknowledgedCount, readCount, commitCount } = this.#ledger
@@ -371,7 +387,7 @@ class Run {
 
   /** Some runs begin with a cut or outage drill, if no admin moves leaders or pauses producers in them. */
   #drawDrill(): Pick<SimulationOptions, 'cut' | 'outage'> {
-    if (this.#tiering !== false || this.#mirroring !== false) return {}
+    if (this.#tiering !== false || this.#mirroring !== false || this.#balancing !== undefined) return {}
     if (this.#brokers.length < 3 || this.#hasMoves || this.#hasDeletions || this.#hasTrims) return {}
     if (this.#transactions === false && this.#random.next() < 0.5) {
       return { cut: CUTS[randomInt(this.#random, 0, CUTS.length - 1)] }
@@ -390,7 +406,8 @@ class Run {
     const admin = this.#client()
     for (const [index, plan] of this.#topics.entries()) {
       await this.#admin.createTopic(admin, plan)
-      if (this.#hasMoves) void this.#admin.administer(this.#client(), plan, this.#brokers.length)
+      if (plan.name === SKEWED_TOPIC.name) void this.#balancing?.administer(this.#client(), plan)
+      else if (this.#hasMoves) void this.#admin.administer(this.#client(), plan, this.#brokers.length)
       // What groups committed for a topic goes with it.
       if (this.#hasDeletions && index === 0) void this.#admin.recreate(this.#client(), plan)
       else {
