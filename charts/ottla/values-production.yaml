@@ -33,6 +33,10 @@ cluster:
     httpPeers:
       - namespaceSelector:
           matchLabels: { kubernetes.io/metadata.name: monitoring }
+  # Moves replicas when disk use or traffic is uneven:
+  # balancing: { mode: Enabled }
+  # Rebuilds the replicas of a broker that stays down, and replaces a local volume whose node was deleted:
+  # healing: { delaySeconds: 1800 }
   # Namespaces that manage their own Topics and Users:
   # topicNamespaces:
   #   - { namespace: shop, topicPrefix: shop., users: true }

@@ -65,6 +65,13 @@ cluster:
     size: 10Gi
     # To expand volumes before they fill, set a limit: see docs/operate/scaling.md.
     # maxSize: 100Gi
+  # To move replicas when disk use or traffic is uneven: see docs/operate/balancing.md.
+  # balancing: { mode: Enabled }
+  # To rebuild the replicas of a broker that stays down: see docs/operate/failures.md.
+  # healing: { delaySeconds: 1800 }
+  # To hold all changes, or to shut the brokers down: see docs/operate/maintenance.md.
+  # paused: true
+  # stopped: true
   # For tiered storage, name a bucket: see docs/use/tiered-storage.md.
   # tieredStorage: { s3: { bucket: my-bucket } }
   # To restore a lost cluster from it, add tieredStorage.restoreFrom: see docs/operate/backup.md.

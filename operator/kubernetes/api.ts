@@ -96,6 +96,16 @@ export async function unlessEnding(api: ApiClient, namespace: string, work: () =
   }
 }
 
+/** For a kind that a cluster can do without: undefined if the CRDs or the operator's rights predate it. Errors: StoreError. */
+export async function ifServed<T>(request: Promise<T>): Promise<T | undefined> {
+  try {
+    return await request
+  } catch (error) {
+    if (error instanceof ApiError && (error.status === 403 || error.status === 404)) return undefined
+    throw error
+  }
+}
+
 /** Whether a cluster-scoped object, by default a namespace, is terminating or gone. Errors: StoreError. */
 export async function isEnding(api: ApiClient, name: string, collection = '/api/v1/namespaces'): Promise<boolean> {
   try {

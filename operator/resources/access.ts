@@ -12,6 +12,12 @@ export type PolicyRule = Json<
 
 const READ = ['get', 'list', 'watch'] as const
 
+const BALANCE_RULE: PolicyRule = {
+  apiGroups: [API_GROUP],
+  resources: ['loadreports', 'clusterbalances'],
+  verbs: ['get', 'create', 'patch'],
+}
+
 /** What a broker may do in its own namespace. Kafka's admin clients make and delete topics, quotas and group configs by it. */
 export const BROKER_RULES: readonly PolicyRule[] = [
   {
@@ -24,7 +30,7 @@ export const BROKER_RULES: readonly PolicyRule[] = [
   { apiGroups: [API_GROUP], resources: ['partitionslices', 'clusterstates'], verbs: [...READ, 'patch'] },
   { apiGroups: [API_GROUP], resources: ['mirrors'], verbs: READ },
   { apiGroups: [API_GROUP], resources: ['volumereports'], verbs: ['create'] },
-  { apiGroups: [API_GROUP], resources: ['loadreports', 'clusterbalances'], verbs: ['get', 'create', 'patch'] },
+  BALANCE_RULE,
   { apiGroups: ['coordination.k8s.io'], resources: ['leases'], verbs: [...READ, 'create', 'patch'] },
   // Whether its end is that of the cluster, or of the namespace.
   { apiGroups: [API_GROUP], resources: ['clusters'], verbs: ['get'] },
@@ -89,6 +95,13 @@ export function topicNamespaceAccess(cluster: Cluster): KubernetesObject[] {
     const hasUsers = cluster.spec.topicNamespaces?.some((grant) => grant.namespace === namespace && grant.users)
     return [role(metadata, [...TOPIC_NAMESPACE_RULES, ...(hasUsers ? [READ_USERS] : [])]), binding(cluster, metadata)]
   })
+}
+
+/** The brokers' Role as an operator with the rights of an older chart can grant it. Undefined for any other object. */
+export function withoutBalanceAccess(object: KubernetesObject): KubernetesObject | undefined {
+  const { metadata, rules = [] } = object as KubernetesObject & { readonly rules?: readonly PolicyRule[] }
+  const others = rules.filter((rule) => rule !== BALANCE_RULE)
+  return others.length < rules.length ? role(metadata, others) : undefined
 }
 
 function role(metadata: KubernetesObject['metadata'], rules: readonly PolicyRule[]): KubernetesObject<V1Role> {

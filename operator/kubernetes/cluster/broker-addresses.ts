@@ -156,6 +156,8 @@ export class BrokerAddresses {
     const name = externalServiceName(cluster, listener.name, ordinal)
     const service = await this.#api.get(SERVICE, { namespace: cluster.metadata.namespace, name })
     if (service === undefined) return []
+    // While no pod has a node, as after a stop, certificates and Users keep the address.
+    if (ordinal === undefined && nodes.length === 0) return reportedBootstrap(cluster, listener)
     const { clusterDomain } = cluster.spec
     return nodes.flatMap((node) => advertisedEndpoint(listener, ordinal, service, node, clusterDomain) ?? [])
   }
@@ -203,6 +205,14 @@ export function advertisedEndpoint(
 function onNode(listener: PlacedListener, ordinal: number, known: Endpoint, node: Node): Endpoint {
   const isOfNode = listener.type === 'NodePort' && advertisedHostOf(listener, ordinal) === undefined
   return { host: (isOfNode ? addressOf(node) : undefined) ?? known.host, port: known.port }
+}
+
+function reportedBootstrap({ status }: Cluster, listener: PlacedListener): Endpoint[] {
+  const servers = status?.listeners?.find(({ name }) => name === listener.name)?.bootstrapServers ?? ''
+  return servers.split(',').flatMap((server) => {
+    const [, host, port] = /^\[?(.+?)\]?:(\d+)$/.exec(server) ?? []
+    return host === undefined ? [] : [{ host, port: Number(port) }]
+  })
 }
 
 function addressOf({ status }: Node): string | undefined {

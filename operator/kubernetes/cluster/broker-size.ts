@@ -10,7 +10,7 @@ import { topicNameOf } from '../../../crds/types/topic.ts'
 import { readManagedTopics, resizeInternalTopic } from '../../controllers/topics/internal-topic-controller.ts'
 import { planSize, type ClusterSize } from '../../planner/cluster-size.ts'
 import { claimRef } from '../../resources/names.ts'
-import { VOLUME_CLAIM } from '../api.ts'
+import { ifServed, VOLUME_CLAIM } from '../api.ts'
 import { largestTopic, type ClusterView } from '../cluster-view.ts'
 import { wasProvisionedEmpty } from './unused-claims.ts'
 
@@ -39,10 +39,9 @@ export class BrokerSize {
   }
 
   /** Errors: StoreError. */
-  async plan(view: ClusterView): Promise<ClusterSize> {
-    const { cluster, statefulSet, pods, holders, brokers, entries } = view
-    // While the StatefulSet is made anew, its pods run on.
-    const current = statefulSet?.spec.replicas ?? Math.max(0, ...[...pods.keys()].map((brokerId) => brokerId + 1))
+  async plan(view: ClusterView, current: number): Promise<ClusterSize> {
+    const { cluster, holders, brokers, entries } = view
+    if (cluster.spec.paused === true && current > 0) return { brokers: current, drainFrom: current }
     const drained = new Set<number>()
     for (let brokerId = 0; brokerId < current; brokerId++) {
       const broker = brokers.get(brokerId)
@@ -103,7 +102,7 @@ export class BrokerSize {
   }
 
   /**
-   * Removes Lease and Broker of those whose pods are gone for good, and the volume if the Cluster says so or it was never used.
+   * Removes Lease, LoadReport and Broker of those whose pods are gone for good, and the volume if the Cluster says so or it was never used.
    * Errors: StoreError.
    */
   async removeGone({ cluster, statefulSet, brokers, pods, holders }: ClusterView, size: ClusterSize): Promise<void> {
@@ -115,6 +114,7 @@ export class BrokerSize {
       if (brokerId < count || pods.has(brokerId) || holders.has(brokerId)) continue
       await this.#deleteClaim(cluster, broker)
       await ignoringAbsence(this.#store.delete('Lease', { namespace, name: leaseName(brokerId) }))
+      await ifServed(this.#store.delete('LoadReport', refOf(broker)))
       const { uid, resourceVersion } = broker.metadata
       await ignoringAbsence(this.#store.delete('Broker', refOf(broker), { uid, resourceVersion }))
     }

@@ -12,6 +12,7 @@ import type { SliceCache } from '../../controllers/slice-cache.ts'
 import { findCollocation } from '../../planner/collocation.ts'
 import type { ClusterSize } from '../../planner/cluster-size.ts'
 import type { RollStep } from '../../planner/rolling.ts'
+import { withoutBalanceAccess } from '../../resources/access.ts'
 import { clusterObjects } from '../../resources/cluster-objects.ts'
 import { clusterProblem, type ClusterProblem } from '../../resources/cluster-problem.ts'
 import { withInstallation, withPullSecrets, type Installation } from '../../resources/installation.ts'
@@ -19,9 +20,11 @@ import type { KubernetesObject } from '../../resources/kubernetes-object.ts'
 import { CLUSTER_LABEL } from '../../resources/names.ts'
 import { podTemplate } from '../../resources/pod-template.ts'
 import { CLUSTER, SERVICE, type LiveObject } from '../api.ts'
+import { balanceCondition } from './balance-condition.ts'
 import { BrokerAddresses } from './broker-addresses.ts'
 import { BrokerSize } from './broker-size.ts'
 import { isOfDeleted, noteDeletionPolicy, removeDeletedData } from './cluster-data.ts'
+import { currentSize, isHeld, reconcileHeld } from './cluster-hold.ts'
 import {
   countRetainedVolumes,
   noteRestoreFrom,
@@ -68,7 +71,7 @@ import { makeWay, resizeVolumes, withFeasibleClaims } from './volumes.ts'
  *  5. One step of a rolling restart, if pods are due (`planner/rolling.ts`).
  *  6. What brokers and pods are told: racks, addresses, that their config has changed.
  * A spec that can't be carried out stops steps 3 to 5 and leaves everything that runs as it is. Certificates are still renewed,
- * volumes still grow, and Mirrors still get their hosts and Secrets.
+ * volumes still grow, and Mirrors still get their hosts and Secrets. So it is while the Cluster is paused or stopped (`cluster-hold.ts`).
  */
 export interface ClusterControllerOptions {
   readonly api: ApiClient
@@ -161,6 +164,7 @@ export class ClusterController {
     const problem = clusterProblem(cluster) ?? downgradeProblem(requested, state)
     const steps = problem === undefined ? await this.#carryOut(view, state, stage) : this.#refused(cluster, problem)
     const isRefused = steps.size === undefined
+    if (isRefused) await reconcileHeld(api, view, state)
     await this.#addresses.update(view, isRefused, steps.secrets)
     // A kubelet that looks before the ConfigMap has changed would see the change much later.
     if (!isRefused) await refreshConfigFiles(api, view, steps.secrets?.hash)
@@ -180,6 +184,7 @@ export class ClusterController {
       growth,
       collocation,
       tieredStorage,
+      balance: await balanceCondition(store),
       clusterId,
       listeners,
       ...steps,
@@ -198,13 +203,14 @@ export class ClusterController {
   async #readCluster(cluster: Cluster, state: ClusterState): Promise<ClusterView> {
     const { api, store, slices } = this.#options
     const cached = await readCluster(api, store, cluster, await slices.latest())
-    const isRoutine = state.spec.recovery === undefined && hasWantedSize(cached) && !opensGate(cached)
+    const isRoutine =
+      state.spec.recovery === undefined && (hasWantedSize(cached) || isHeld(cached)) && !opensGate(cached)
     return isRoutine ? cached : await readCluster(api, store, cluster, await slices.read())
   }
 
   async #reportIncidents(view: ClusterView): Promise<readonly Incident[]> {
     const { api, events } = this.#options
-    const incidents = await findIncidents(api, view)
+    const incidents = view.cluster.spec.stopped === true ? [] : await findIncidents(api, view)
     for (const { kind, reason, message } of incidents) {
       events.tell(view.cluster, { type: kind === 'pending' ? 'Normal' : 'Warning', reason, message })
     }
@@ -223,7 +229,12 @@ export class ClusterController {
     const { api, events } = this.#options
     const { cluster } = view
     const recovering = recoveryProblem(state)
-    let size = await this.#size.plan(view)
+    const current = currentSize(view, state)
+    if (isHeld(view)) {
+      const hindrance = await resizeVolumes(api, events, cluster, await readClaims(api, cluster, current))
+      return { size: undefined, roll: { type: 'done' }, problem: hindrance ?? recovering ?? restoreProblem(state) }
+    }
+    let size = await this.#size.plan(view, current)
     if (recovering === undefined) {
       await this.#size.drain(view, size)
       await this.#size.shrinkInternalTopics(size)
@@ -344,6 +355,14 @@ export class ClusterController {
     try {
       await applyObject(api, cluster, object)
     } catch (error) {
+      const reduced = error instanceof RefusedObjectError ? withoutBalanceAccess(object) : undefined
+      if (reduced !== undefined) {
+        await applyObject(api, cluster, reduced)
+        const message =
+          "brokers cannot report their load, as the operator may not grant access to LoadReports and ClusterBalances. Apply the RBAC of the operator's release"
+        this.#warnings.add({ reason: 'BalancingForbidden', message })
+        return
+      }
       // NotFound: the object itself, where the server doesn't know yet what it refers to.
       const isOfNamespace =
         error instanceof RefusedObjectError ||

@@ -5,7 +5,7 @@ import type { ApiClient, ApiKind } from '../../../store/kubernetes/api-client.ts
 import { API_VERSION, refOf } from '../../../crds/types/resource.ts'
 import { StoreError } from '../../../store/resource-store.ts'
 import { CLUSTER_LABEL } from '../../resources/names.ts'
-import { CLUSTER, CLUSTER_STATE, type LiveObject } from '../api.ts'
+import { CLUSTER, CLUSTER_STATE, ifServed, type LiveObject } from '../api.ts'
 import { areVolumesKept } from './volumes.ts'
 
 const kind = (name: string): ApiKind<LiveObject> => ({
@@ -14,10 +14,12 @@ const kind = (name: string): ApiKind<LiveObject> => ({
   plural: `${name.toLowerCase()}s`,
 })
 
+const BALANCE_KINDS = [kind('LoadReport'), kind('ClusterBalance')]
 /** The ClusterState last: while it is there, not all is done. */
 const DATA_KINDS: readonly (readonly [ApiKind<LiveObject>, string?])[] = [
   [kind('PartitionSlice')],
   [kind('Broker')],
+  ...BALANCE_KINDS.map((type) => [type] as const),
   [{ apiVersion: 'coordination.k8s.io/v1', kind: 'Lease', plural: 'leases' }, 'app.kubernetes.io/component=broker'],
   [kind('ClusterState')],
 ]
@@ -60,7 +62,8 @@ export async function removeDeletedData(api: ApiClient, namespace: string): Prom
   // Its policy may have changed unseen at the last moment, and volumes are set free while its StatefulSet is made anew.
   if (await areVolumesKept(api, { namespace, name }, state.spec.brokers)) return false
   for (const [type, labelSelector] of DATA_KINDS) {
-    const { items } = await api.list(type, { namespace, ...(labelSelector !== undefined && { labelSelector }) })
+    const listing = api.list(type, { namespace, ...(labelSelector !== undefined && { labelSelector }) })
+    const { items = [] } = (await (BALANCE_KINDS.includes(type) ? ifServed(listing) : listing)) ?? {}
     await Promise.all(
       items.map(async ({ metadata }) => {
         try {

@@ -19,6 +19,7 @@ describe('the status of a Cluster', () => {
         status: { conditions: [{ type: 'Ready', status: 'True' }] },
       } as unknown as Pod
       const view = {
+        cluster: testCluster(),
         pods: new Map([0, 1].map((id) => [id, ready])),
         brokers: new Map(known.map((brokerId) => [brokerId, { spec: { brokerId } } as Broker])),
         entries: [],
@@ -90,6 +91,7 @@ describe('the status of a Cluster', () => {
         metadata: { uid: 'new', creationTimestamp: `2026-01-01T00:0${minute}:00Z` },
       })
       const view = {
+        cluster: testCluster(),
         pods: new Map(brokers.map(([, minute], id) => [id, podOf(minute)])),
         brokers: new Map(
           brokers.map(([version, , isCurrent], id) => [id, { status: { version, podUid: isCurrent ? 'new' : 'old' } }]),
@@ -106,7 +108,13 @@ describe('the status of a Cluster', () => {
     const state = { terminated: { reason: 'OOMKilled', exitCode: 137 } }
     const containerStatuses = [{ name: BROKER_CONTAINER, state }]
     const pod = { metadata: {}, spec: { containers: [] }, status: { containerStatuses } } as unknown as Pod
-    const view = { pods: new Map([[0, pod]]), brokers: new Map(), entries: [], isLive: () => false }
+    const view = {
+      cluster: testCluster(),
+      pods: new Map([[0, pod]]),
+      brokers: new Map(),
+      entries: [],
+      isLive: () => false,
+    }
     const findings = { view: view as unknown as ClusterView, size: undefined, roll: undefined, problem: undefined }
     const { conditions } = clusterStatus(
       testCluster({ brokers: 1 }),

@@ -1,6 +1,7 @@
 import type { Clock } from '../../../common/clock.ts'
 import { DRAINED_CONDITION, isFenced, type Broker, type DrainedReason } from '../../../crds/types/broker.ts'
 import type { Cluster, ClusterStatus } from '../../../crds/types/cluster.ts'
+import { BALANCED_CONDITION } from '../../../crds/types/cluster-balance.ts'
 import type { Condition } from '../../../crds/types/resource.ts'
 import { withCondition } from '../../controllers/conditions.ts'
 import type { ClusterSize } from '../../planner/cluster-size.ts'
@@ -11,6 +12,7 @@ import { canonicalText } from '../../resources/hash.ts'
 import { BROKER_CONTAINER, podName, selectorLabels, selectorText } from '../../resources/names.ts'
 import { isPodReady, podCondition, type Pod } from '../api.ts'
 import { lastValidConfig } from './cluster-config.ts'
+import { isHeld, stoppedCondition } from './cluster-hold.ts'
 import { namesOf } from './cluster-roll.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { excerpt } from '../excerpt.ts'
@@ -30,7 +32,7 @@ type Told = Omit<Condition, 'lastTransitionTime' | 'observedGeneration' | 'type'
 /** What one look at a cluster found and did. */
 export interface ClusterFindings {
   readonly view: ClusterView | undefined
-  /** Undefined where the spec is refused. */
+  /** Undefined where the spec is refused or held. */
   readonly size: ClusterSize | undefined
   /** Undefined while the StatefulSet is being changed. */
   readonly roll: RollStep | undefined
@@ -48,6 +50,7 @@ export interface ClusterFindings {
   readonly tieredStorage?: Told | undefined
   /** Undefined without `spec.storage.maxSize`. */
   readonly growth?: VolumeGrowth | undefined
+  readonly balance?: Told | undefined
   readonly clusterId: string | undefined
   readonly listeners: ClusterStatus['listeners']
 }
@@ -56,7 +59,8 @@ export interface ClusterFindings {
 export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock: Clock): ClusterStatus {
   const { view, clusterId, listeners, listenerProblems, secrets, collocation, tieredStorage, growth } = findings
   const { generation } = cluster.metadata
-  const told: readonly (readonly [string, Told])[] = [
+  // A condition that is left out stays as it is, and one that is undefined is removed.
+  const told: readonly (readonly [string, Told | undefined])[] = [
     ['Ready', readiness(cluster, findings)],
     ['Progressing', progress(cluster, findings)],
     ['Degraded', degradation(findings)],
@@ -67,18 +71,20 @@ export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock
       : []),
     ['TooManyPartitions', tooManyPartitions(view)],
     ...(collocation ? [['CollocatedReplicas', collocatedReplicas(cluster, collocation)] as const] : []),
-    ...(tieredStorage ? [[TIERED_STORAGE_READY, tieredStorage] as const] : []),
-    ...(growth ? [[VOLUMES_EXPANDABLE, growth.condition] as const] : []),
+    [TIERED_STORAGE_READY, tieredStorage],
+    [VOLUMES_EXPANDABLE, growth?.condition],
+    [BALANCED_CONDITION, findings.balance],
+    ['Stopped', stoppedCondition(view)],
   ]
-  let conditions: readonly Condition[] | undefined = cluster.status?.conditions?.filter(
-    ({ type }) =>
-      (type !== TIERED_STORAGE_READY || tieredStorage !== undefined) &&
-      (type !== VOLUMES_EXPANDABLE || growth !== undefined),
-  )
+  let conditions: readonly Condition[] | undefined = cluster.status?.conditions
   const isBucketUsed =
     tieredStorage !== undefined &&
     [...(view?.brokers.values() ?? [])].some(({ status }) => status?.tieredStorage?.hasWritten)
   for (const [type, condition] of told) {
+    if (condition === undefined) {
+      conditions = conditions?.filter((each) => each.type !== type)
+      continue
+    }
     const before = conditions?.find((each) => each.type === type)
     const next = { type, ...condition, observedGeneration: generation }
     if (before !== undefined && canonicalText({ ...before, ...next }) === canonicalText(before)) continue
@@ -125,13 +131,16 @@ function degradation({ incidents = [] }: ClusterFindings): Told {
 
 function readiness(cluster: Cluster, findings: ClusterFindings): Told {
   const { view, size, problem, incidents } = findings
+  const stopped = stoppedCondition(view)
+  if (stopped !== undefined) return { ...stopped, status: 'False' }
   if (problem !== undefined) return { status: 'False', ...problem }
   const degraded = degradation(findings)
   if (degraded.status === 'True') {
     const reason = incidents?.[0]?.kind === 'broker' ? 'BrokersNotReady' : degraded.reason
     return { status: 'False', reason, message: degraded.message }
   }
-  const count = countOf(cluster, size)
+  const heldCount = view !== undefined && isHeld(view) ? (view.statefulSet?.spec.replicas ?? 0) : 0
+  const count = heldCount > 0 ? heldCount : countOf(cluster, size)
   const message = notReadyText(cluster, count, view)
   return message === undefined
     ? { status: 'True', reason: 'BrokersReady', message: `all ${count} brokers are ready` }
@@ -160,6 +169,14 @@ function notReadyText(cluster: Cluster, count: number, view: ClusterView | undef
 
 function progress(cluster: Cluster, { view, size, roll, problem, incidents = [] }: ClusterFindings): Told {
   const blocked: Told = { status: 'False', reason: 'Blocked', message: 'see the condition Ready' }
+  const stopped = stoppedCondition(view)
+  if (stopped !== undefined) return { ...stopped, status: stopped.status === 'True' ? 'False' : 'True' }
+  if (view !== undefined && isHeld(view))
+    return {
+      status: 'False',
+      reason: 'Paused',
+      message: 'changes of the spec and moves of replicas wait for the end of spec.paused',
+    }
   if (size === undefined) return blocked
   if (size.refusal !== undefined) return { status: 'False', reason: 'TooFewBrokers', message: size.refusal }
   const pods = view?.pods.size ?? 0

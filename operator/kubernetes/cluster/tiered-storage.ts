@@ -2,17 +2,15 @@
 import { isTieringFinalized } from '../../../crds/rules/features.ts'
 import type { Cluster } from '../../../crds/types/cluster.ts'
 import type { ClusterState } from '../../../crds/types/cluster-state.ts'
-import type { Condition } from '../../../crds/types/resource.ts'
 import type { ApiClient } from '../../../store/kubernetes/api-client.ts'
 import { ApiError } from '../../../store/kubernetes/api-error.ts'
 import { podName } from '../../resources/names.ts'
 import { tieringSecrets } from '../../resources/tiered-storage.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { readSecret } from '../security/secrets.ts'
+import type { Finding } from './finding.ts'
 
 export const TIERED_STORAGE_READY = 'TieredStorageReady'
-
-type Finding = Pick<Condition, 'status' | 'reason' | 'message'>
 
 /** What a broker reports when it cannot use a mounted Secret. */
 const SECRET_REASONS: ReadonlySet<string> = new Set(['AccessDenied', 'CertificateRejected'])
