@@ -51,6 +51,7 @@ export function valuesSchema(clusterSpec: JsonSchema): JsonSchema {
         replicas: count,
         manageSecrets: truth,
         manageRoutes: truth,
+        manageVolumes: truth,
         apiWriteTimeoutMs: { type: 'integer', minimum: 1000, maximum: 60_000 },
         resources: open,
         priorityClassName: text,

@@ -22,6 +22,7 @@ import { mirrorHosts } from './mirror-hosts.ts'
 import { cidrs, networkPeers } from './network-peer.ts'
 import { conditions, manifestConfigMap } from './parts.ts'
 import { integer, integerOrText, list, map, object, oneOf, open, optional, text, truth } from './schema.ts'
+import { volumeReplacement } from './volume-replacement.ts'
 
 /** The Cluster is in no local store, so its rules are for the API server alone. */
 const MAX_BROKERS = 1000
@@ -52,7 +53,10 @@ const storage = object<ClusterStorage>(
         QUANTITY,
       ),
     ),
-    storageClassName: optional(text('Default: the default StorageClass. Immutable.', { maxSize: 253 })),
+    storageClassName: optional(
+      text('The StorageClass of new PVCs. Default: the default StorageClass.', { maxSize: 253 }),
+    ),
+    replaceVolumes: optional(truth('Replaces volumes of another StorageClass, one broker at a time. Default: false.')),
     deletionPolicy: optional(
       oneOf('Whether the volumes are kept when the Cluster is deleted.', ['Retain', 'Delete'], { default: 'Retain' }),
     ),
@@ -60,8 +64,8 @@ const storage = object<ClusterStorage>(
   {
     rules: [
       {
-        cel: 'has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)',
-        message: 'storageClassName is immutable',
+        cel: '!has(self.replaceVolumes) || !self.replaceVolumes || has(self.storageClassName)',
+        message: 'replaceVolumes needs storageClassName',
       },
       {
         cel: '!has(self.maxSize) || !isQuantity(self.maxSize) || !isQuantity(self.size) || !quantity(self.maxSize).isLessThan(quantity(self.size))',
@@ -319,6 +323,7 @@ const status = object<ClusterStatus>('The observed state of the cluster.', {
       text(),
     ),
   ),
+  volumeReplacement: optional(volumeReplacement),
   lastValidConfig: optional(map('The configs that apply while spec.config is invalid.', text(), { isAtomic: true })),
   tieredStorageInUse: optional(truth('Whether a broker has written to the bucket, which fixes its name and prefix.')),
   clusterId: optional(text('The Kafka cluster id.')),

@@ -4,6 +4,7 @@ import type { ClusterTieredStorage } from './cluster-tiering.ts'
 import type { NetworkPeer } from './network-peer.ts'
 import type { Condition, ObjectRef, Resource } from './resource.ts'
 import type { AuthenticationMethod } from './security-settings.ts'
+import type { VolumeReplacement } from './volume-replacement.ts'
 
 /** What the user wants of a cluster. Nothing of ours ever writes it. */
 export interface ClusterSpec {
@@ -78,7 +79,10 @@ export interface ClusterStorage {
   readonly size: string
   /** A quantity. The operator expands a volume that fills, up to this. */
   readonly maxSize?: string
+  /** Of new PVCs. */
   readonly storageClassName?: string
+  /** The operator replaces the volumes of another class, one at a time. */
+  readonly replaceVolumes?: boolean
   /** What becomes of the volumes when the Cluster is deleted; default `Retain`. */
   readonly deletionPolicy?: 'Retain' | 'Delete'
 }
@@ -174,6 +178,7 @@ export interface ClusterStatus {
   readonly lastValidConfig?: Readonly<Record<string, string>>
   /** With `spec.storage.maxSize`, by broker id: the size that a new volume of the broker is expanded to. */
   readonly volumeSizes?: Readonly<Record<string, string>>
+  readonly volumeReplacement?: VolumeReplacement
   /** A broker has written to the bucket. Never cleared. */
   readonly tieredStorageInUse?: boolean
   /** Kafka's cluster id. */

@@ -34,6 +34,21 @@ describe('security in the chart', () => {
     assert.deepEqual(await granted('operator.manageRoutes=true'), all)
   })
 
+  it('grants access to PersistentVolumes only on request', async () => {
+    const verbs = async (...values: string[]): Promise<string[]> =>
+      (await manifests(...values))
+        .flatMap(({ rules = [] }) => rules)
+        .flatMap((rule) => (rule.resources.includes('persistentvolumes') ? rule.verbs : []))
+    assert.deepEqual(await verbs(...PRODUCTION), [])
+    for (const value of [
+      'operator.manageVolumes=true',
+      'cluster.healing.delaySeconds=60',
+      'cluster.storage.replaceVolumes=true',
+    ]) {
+      assert.deepEqual(await verbs(value), ['get', 'patch'])
+    }
+  })
+
   it('has production values that the operator accepts, with its role bound in one namespace', async () => {
     const rendered = await manifests(...PRODUCTION)
     const cluster = rendered.find(({ kind }) => kind === 'Cluster') as unknown as Cluster

@@ -2,18 +2,20 @@
 import type {
   V1ContainerStatus,
   V1Node,
+  V1PersistentVolume,
   V1PersistentVolumeClaim,
   V1Pod,
   V1PodCondition,
   V1Service,
   V1ServiceAccount,
   V1StatefulSet,
+  V1StorageClass,
 } from '@kubernetes/client-node'
 import type { Cluster } from '../../crds/types/cluster.ts'
 import type { ClusterState } from '../../crds/types/cluster-state.ts'
 import { apiPath, type ApiClient, type ApiKind } from '../../store/kubernetes/api-client.ts'
 import { ApiError } from '../../store/kubernetes/api-error.ts'
-import { API_VERSION, refOf, type ObjectMeta } from '../../crds/types/resource.ts'
+import { API_VERSION, refOf, type ObjectMeta, type ObjectRef } from '../../crds/types/resource.ts'
 import type { Json, KubernetesObject, OwnerReference } from '../resources/kubernetes-object.ts'
 
 /** An object as it was read. */
@@ -42,8 +44,19 @@ export const VOLUME_CLAIM: ApiKind<VolumeClaim> = {
   kind: 'PersistentVolumeClaim',
   plural: 'persistentvolumeclaims',
 }
+export const VOLUME: ApiKind<Volume> = { apiVersion: 'v1', kind: 'PersistentVolume', plural: 'persistentvolumes' }
+export const STORAGE_CLASS: ApiKind<Json<V1StorageClass>> = {
+  apiVersion: 'storage.k8s.io/v1',
+  kind: 'StorageClass',
+  plural: 'storageclasses',
+}
 export const STATEFUL_SET: ApiKind<StatefulSet> = { apiVersion: 'apps/v1', kind: 'StatefulSet', plural: 'statefulsets' }
 export const EVENT: ApiKind<LiveObject> = { apiVersion: 'events.k8s.io/v1', kind: 'Event', plural: 'events' }
+
+/** Of a cluster-scoped object. The API client leaves a missing namespace out of the path. */
+export function globalRef(name: string): ObjectRef {
+  return { name } as ObjectRef
+}
 
 /** The kind of an object that the operator makes. */
 export function kindOf({ apiVersion, kind }: KubernetesObject): ApiKind<LiveObject> {
@@ -127,6 +140,7 @@ export type ContainerStatus = Json<V1ContainerStatus>
 export type Node = Live<V1Node>
 export type Service = Live<V1Service>
 export type ServiceAccount = LiveObject & Json<Pick<V1ServiceAccount, 'imagePullSecrets'>>
+export type Volume = Live<V1PersistentVolume>
 export type VolumeClaim = Live<V1PersistentVolumeClaim>
 export type StatefulSet = Live<V1StatefulSet>
 

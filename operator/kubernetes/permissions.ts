@@ -54,6 +54,7 @@ export const OPERATOR_RULES: readonly PolicyRule[] = [
 /** In all namespaces: the zones of nodes, and whether a namespace or a CRD is being deleted. */
 export const OPERATOR_CLUSTER_RULES: readonly PolicyRule[] = [
   { apiGroups: [''], resources: ['nodes', 'namespaces'], verbs: ['get'] },
+  { apiGroups: [''], resources: ['nodes'], verbs: ['list'] },
   { apiGroups: ['apiextensions.k8s.io'], resources: ['customresourcedefinitions'], verbs: ['get'] },
 ]
 

@@ -29,6 +29,8 @@ export const START_CONFIG_ANNOTATION = `${API_GROUP}/start-config-hash`
 export const SERVICE_ACCOUNT_HASH_ANNOTATION = `${API_GROUP}/service-account-hash`
 /** Of the pods: the config file as it is now, so that kubelets refresh it at once. */
 export const CONFIG_HASH_ANNOTATION = `${API_GROUP}/config-hash`
+/** Of a StatefulSet whose StorageClass comes from the spec, and not from a webhook. */
+export const STORAGE_CLASS_ANNOTATION = `${API_GROUP}/storage-class`
 /** Of objects outside of the cluster's namespace, where no owner reference can be. */
 export const CLUSTER_NAMESPACE_LABEL = `${API_GROUP}/cluster-namespace`
 /**

@@ -1,7 +1,14 @@
 import type { V1StatefulSet } from '@kubernetes/client-node'
 import type { Cluster } from '../../crds/types/cluster.ts'
 import type { KubernetesObject } from './kubernetes-object.ts'
-import { brokersServiceName, DATA_VOLUME, labelsOf, ownerOf, selectorLabels } from './names.ts'
+import {
+  brokersServiceName,
+  DATA_VOLUME,
+  labelsOf,
+  ownerOf,
+  selectorLabels,
+  STORAGE_CLASS_ANNOTATION,
+} from './names.ts'
 import { podTemplate } from './pod-template.ts'
 
 /**
@@ -14,7 +21,13 @@ export function statefulSet(cluster: Cluster, image: string, brokers: number): K
   return {
     apiVersion: 'apps/v1',
     kind: 'StatefulSet',
-    metadata: { name, namespace, labels: labelsOf(cluster), ownerReferences: [ownerOf(cluster)] },
+    metadata: {
+      name,
+      namespace,
+      labels: labelsOf(cluster),
+      ownerReferences: [ownerOf(cluster)],
+      ...(storageClassName !== undefined && { annotations: { [STORAGE_CLASS_ANNOTATION]: storageClassName } }),
+    },
     spec: {
       replicas: brokers,
       serviceName: brokersServiceName(cluster),

@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 51df817163ada665
+    ottla.dev/definition: 23fbcdc893283269
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -74,9 +74,12 @@ spec:
                         - rule: isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))
                           message: must be a quantity, such as 100Gi
                     storageClassName:
-                      description: 'Default: the default StorageClass. Immutable.'
+                      description: 'The StorageClass of new PVCs. Default: the default StorageClass.'
                       type: string
                       maxLength: 253
+                    replaceVolumes:
+                      description: 'Replaces volumes of another StorageClass, one broker at a time. Default: false.'
+                      type: boolean
                     deletionPolicy:
                       description: Whether the volumes are kept when the Cluster is deleted.
                       type: string
@@ -85,8 +88,8 @@ spec:
                         - Retain
                         - Delete
                   x-kubernetes-validations:
-                    - rule: has(self.storageClassName) == has(oldSelf.storageClassName) && (!has(self.storageClassName) || self.storageClassName == oldSelf.storageClassName)
-                      message: storageClassName is immutable
+                    - rule: '!has(self.replaceVolumes) || !self.replaceVolumes || has(self.storageClassName)'
+                      message: replaceVolumes needs storageClassName
                     - rule: '!has(self.maxSize) || !isQuantity(self.maxSize) || !isQuantity(self.size) || !quantity(self.maxSize).isLessThan(quantity(self.size))'
                       message: maxSize must be at least size
                 listeners:
@@ -1066,6 +1069,75 @@ spec:
                   type: object
                   additionalProperties:
                     type: string
+                volumeReplacement:
+                  description: The volume that the operator is replacing.
+                  type: object
+                  required:
+                    - brokerId
+                    - cause
+                    - step
+                    - since
+                    - generation
+                    - former
+                  properties:
+                    brokerId:
+                      description: Its broker.
+                      type: integer
+                      format: int64
+                    cause:
+                      description: Why it is replaced.
+                      type: string
+                      enum:
+                        - StorageClass
+                        - NodeLost
+                    step:
+                      description: How far that is.
+                      type: string
+                      enum:
+                        - Stopping
+                        - Copying
+                        - Reverting
+                        - Reattaching
+                        - Failed
+                    since:
+                      description: When the step began.
+                      type: string
+                    generation:
+                      description: The metadata.generation at which the replacement began.
+                      type: integer
+                      format: int64
+                    failure:
+                      description: Why it is taken back.
+                      type: string
+                    former:
+                      description: The volume before the replacement.
+                      type: object
+                      required:
+                        - claimUid
+                        - volumeName
+                        - storageClassName
+                        - size
+                        - reclaimPolicy
+                        - directoryId
+                      properties:
+                        claimUid:
+                          description: The UID of its PVC.
+                          type: string
+                        volumeName:
+                          description: Its PersistentVolume.
+                          type: string
+                        storageClassName:
+                          description: Its StorageClass.
+                          type: string
+                        size:
+                          description: Its size.
+                          type: string
+                        reclaimPolicy:
+                          description: Its reclaim policy, which is Retain during the replacement.
+                          type: string
+                        directoryId:
+                          description: The broker's directory id on it.
+                          type: string
                 lastValidConfig:
                   description: The configs that apply while spec.config is invalid.
                   type: object

@@ -56,10 +56,10 @@ rules:
     resources: [clusters/finalizers, connectclusters/finalizers]
     verbs: [update]
   - apiGroups: [ottla.dev]
-    resources: [topics, brokers, partitionslices, clusterstates, clientquotas, groupconfigs, volumereports, users]
+    resources: [topics, brokers, partitionslices, clusterstates, clientquotas, groupconfigs, volumereports, loadreports, clusterbalances, users]
     verbs: [get, list, watch, create, patch, delete]
   - apiGroups: [ottla.dev]
-    resources: [clusters/status, topics/status, brokers/status, users/status, connectclusters/status, connectors, connectors/status, mirrors/status]
+    resources: [clusters/status, topics/status, brokers/status, users/status, connectclusters/status, connectors, connectors/status, mirrors/status, clusterbalances/status]
     verbs: [patch]
   - apiGroups: [coordination.k8s.io]
     resources: [leases]
@@ -134,7 +134,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: 'true'
 rules:
   - apiGroups: [ottla.dev]
-    resources: [clusters, topics, brokers, partitionslices, clusterstates, volumereports, clientquotas, groupconfigs, users, connectclusters, connectors, mirrors]
+    resources: [clusters, topics, brokers, partitionslices, clusterstates, volumereports, loadreports, clusterbalances, clientquotas, groupconfigs, users, connectclusters, connectors, mirrors]
     verbs: [get, list, watch]
 ---
 # Source: ottla/templates/user-roles.yaml
@@ -509,11 +509,13 @@ metadata:
 data:
   brokers.ottla.dev.yaml: ...
   clientquotas.ottla.dev.yaml: ...
+  clusterbalances.ottla.dev.yaml: ...
   clusters.ottla.dev.yaml: ...
   clusterstates.ottla.dev.yaml: ...
   connectclusters.ottla.dev.yaml: ...
   connectors.ottla.dev.yaml: ...
   groupconfigs.ottla.dev.yaml: ...
+  loadreports.ottla.dev.yaml: ...
   mirrors.ottla.dev.yaml: ...
   partitionslices.ottla.dev.yaml: ...
   topics.ottla.dev.yaml: ...
@@ -560,11 +562,13 @@ rules:
     resourceNames:
       - brokers.ottla.dev
       - clientquotas.ottla.dev
+      - clusterbalances.ottla.dev
       - clusters.ottla.dev
       - clusterstates.ottla.dev
       - connectclusters.ottla.dev
       - connectors.ottla.dev
       - groupconfigs.ottla.dev
+      - loadreports.ottla.dev
       - mirrors.ottla.dev
       - partitionslices.ottla.dev
       - topics.ottla.dev

@@ -164,6 +164,7 @@ describe('on Kubernetes', () => {
       const wrong: readonly Partial<ClusterSpec>[] = [
         { brokers: 0 },
         { storage: { size: 'much' } },
+        { storage: { size: '1Gi', replaceVolumes: true } },
         { config: { 'num.partitions': '6'.repeat(10_001) } },
         { listeners: [{ name: 'plaintext', type: 'NodePort' }] },
         { listeners: [{ name: 'A', type: 'NodePort', port: 9092 }] },

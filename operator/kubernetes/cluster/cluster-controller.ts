@@ -58,6 +58,7 @@ import { tieredStorageReady } from './tiered-storage.ts'
 import { deleteUnboundClaims } from './unused-claims.ts'
 import { VolumeExpander } from './volume-expander.ts'
 import { protectVolumes } from './volume-protection.ts'
+import { VolumeReplacer, withFormerClaims } from './volume-replacer.ts'
 import { makeWay, resizeVolumes, withFeasibleClaims } from './volumes.ts'
 
 /**
@@ -70,6 +71,7 @@ import { makeWay, resizeVolumes, withFeasibleClaims } from './volumes.ts'
  *  4. The objects of the cluster, by server-side apply, where they differ. A secured cluster's Secrets come first.
  *  5. One step of a rolling restart, if pods are due (`planner/rolling.ts`).
  *  6. What brokers and pods are told: racks, addresses, that their config has changed.
+ *  7. One step of a volume's replacement (`volume-replacer.ts`).
  * A spec that can't be carried out stops steps 3 to 5 and leaves everything that runs as it is. Certificates are still renewed,
  * volumes still grow, and Mirrors still get their hosts and Secrets. So it is while the Cluster is paused or stopped (`cluster-hold.ts`).
  */
@@ -108,6 +110,7 @@ export class ClusterController {
   readonly #newClaims: NewClaims
   readonly #warnings: LastingWarnings
   readonly #expander: VolumeExpander
+  readonly #replacer: VolumeReplacer
   #incidents: readonly Incident[] = []
   #collocatedPartitions: number | undefined
   #clientAccess: ClientAccess | undefined
@@ -118,6 +121,7 @@ export class ClusterController {
     this.#options = options
     this.#size = new BrokerSize(options.api, options.store, options.clock)
     this.#expander = new VolumeExpander(options)
+    this.#replacer = new VolumeReplacer(options)
     this.#newClaims = new NewClaims(options.api)
     this.#warnings = new LastingWarnings(options.events, options.clock)
     this.#routes = new ListenerRoutes(options.api)
@@ -171,6 +175,8 @@ export class ClusterController {
     await this.#ensureSize(state, steps.size)
     const listeners = isRefused ? cluster.status?.listeners : await this.#addresses.bootstrapServers(view)
     if (steps.secrets !== undefined) this.#clientAccess = clientAccess(cluster, steps.secrets, listeners)
+    const rollout = steps.roll?.type === 'done' ? 'done' : 'rolling'
+    const replacing = await this.#replacer.reconcile(view, isRefused || state.spec.recovery ? 'held' : rollout)
     const growth = await this.#expander.reconcile(view)
     const incidents = await this.#reportIncidents(view)
     this.#incidents = [...incidents, ...(growth?.incidents ?? [])]
@@ -182,6 +188,7 @@ export class ClusterController {
       view,
       incidents,
       growth,
+      replacing,
       collocation,
       tieredStorage,
       balance: await balanceCondition(store),
@@ -196,7 +203,7 @@ export class ClusterController {
       steps.roll?.type !== 'done' || (steps.size !== undefined && steps.size.drainFrom < steps.size.brokers)
     // No watch reports that a route was accepted, or that a namespace is available again.
     const isPolling = (steps.routes?.problems.length ?? 0) > 0 || this.#grantRefusedSinceMs !== undefined
-    return isWaiting || isPolling ? 'waiting' : 'done'
+    return isWaiting || isPolling || replacing?.condition.status === 'True' ? 'waiting' : 'done'
   }
 
   /** From the cached slices, unless brokers may be added or removed, or a readiness gate opens (R7). */
@@ -319,7 +326,9 @@ export class ClusterController {
     const problem = await resizeVolumes(api, events, cluster, claims)
     // A StatefulSet that is made anew knows nothing of a restart that was asked for.
     const mayReplace = !isRestartRequested(view)
-    const feasible = withFeasibleClaims(cluster, statefulSet, { mayReplace, mayGrow: problem === undefined })
+    const feasible = withFormerClaims(
+      withFeasibleClaims(cluster, statefulSet, { mayReplace, mayGrow: problem === undefined }),
+    )
     const image = cluster.spec.image ?? defaultImage
     const wanted = await guardReusedPorts(api, view, brokers, clusterObjects(feasible, image, brokers, owners))
     const isOfPods = ({ kind }: KubernetesObject): boolean => kind === 'StatefulSet'

@@ -4,8 +4,9 @@ import { clusterStateRef, type ClusterState } from '../../../crds/types/cluster-
 import type { ApiClient, ApiKind } from '../../../store/kubernetes/api-client.ts'
 import { API_VERSION, refOf } from '../../../crds/types/resource.ts'
 import { StoreError } from '../../../store/resource-store.ts'
-import { CLUSTER_LABEL } from '../../resources/names.ts'
-import { CLUSTER, CLUSTER_STATE, ifServed, type LiveObject } from '../api.ts'
+import { CLUSTER_LABEL, selectorLabels, selectorText } from '../../resources/names.ts'
+import { CLUSTER, CLUSTER_STATE, ifServed, POD, type LiveObject } from '../api.ts'
+import { releasePods } from './pod-hold.ts'
 import { areVolumesKept } from './volumes.ts'
 
 const kind = (name: string): ApiKind<LiveObject> => ({
@@ -51,14 +52,19 @@ export function isOfDeleted({ metadata }: ClusterState, cluster: Cluster | undef
 
 /**
  * Removes what knows of the data of a deleted Cluster whose volumes went with it, if there is such: nothing else could ever be made
- * of that. Topics stay. Answers whether anything was removed. Errors: StoreError.
+ * of that. Topics stay. A pod that any deleted Cluster held down is released. Answers whether anything was removed. Errors: StoreError.
  */
 export async function removeDeletedData(api: ApiClient, namespace: string): Promise<boolean> {
   const state = await api.get(CLUSTER_STATE, clusterStateRef(namespace))
   const name = state?.metadata.labels?.[CLUSTER_LABEL]
   if (state === undefined || name === undefined) return false
+  const cluster = await api.get(CLUSTER, { namespace, name })
+  if (cluster === undefined || cluster.metadata.deletionTimestamp !== undefined) {
+    const labelSelector = selectorText(selectorLabels({ metadata: { namespace, name } }))
+    await releasePods(api, (await api.list(POD, { namespace, labelSelector })).items)
+  }
   // One that is being deleted may yet leave its dependents behind.
-  if (!isOfDeleted(state, await api.get(CLUSTER, { namespace, name }))) return false
+  if (!isOfDeleted(state, cluster)) return false
   // Its policy may have changed unseen at the last moment, and volumes are set free while its StatefulSet is made anew.
   if (await areVolumesKept(api, { namespace, name }, state.spec.brokers)) return false
   for (const [type, labelSelector] of DATA_KINDS) {

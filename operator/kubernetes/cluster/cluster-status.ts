@@ -24,6 +24,7 @@ import { tooManyPartitions } from './partition-count.ts'
 import { collocatedReplicas } from './shared-nodes.ts'
 import { TIERED_STORAGE_READY } from './tiered-storage.ts'
 import { VOLUMES_EXPANDABLE, type VolumeGrowth } from './volume-expander.ts'
+import type { Replacing } from './volume-replacer.ts'
 import { rotationCondition } from '../security/authority-secret.ts'
 import type { BrokerSecrets } from '../security/broker-secrets.ts'
 
@@ -50,6 +51,7 @@ export interface ClusterFindings {
   readonly tieredStorage?: Told | undefined
   /** Undefined without `spec.storage.maxSize`. */
   readonly growth?: VolumeGrowth | undefined
+  readonly replacing?: Replacing | undefined
   readonly balance?: Told | undefined
   readonly clusterId: string | undefined
   readonly listeners: ClusterStatus['listeners']
@@ -74,6 +76,7 @@ export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock
     [TIERED_STORAGE_READY, tieredStorage],
     [VOLUMES_EXPANDABLE, growth?.condition],
     [BALANCED_CONDITION, findings.balance],
+    ['ReplacingVolumes', findings.replacing?.condition],
     ['Stopped', stoppedCondition(view)],
   ]
   let conditions: readonly Condition[] | undefined = cluster.status?.conditions
@@ -90,10 +93,11 @@ export function clusterStatus(cluster: Cluster, findings: ClusterFindings, clock
     if (before !== undefined && canonicalText({ ...before, ...next }) === canonicalText(before)) continue
     conditions = withCondition(conditions, next, clock)
   }
-  const { volumeSizes, routeKinds: knownKinds = [], ...kept } = cluster.status ?? {}
+  const { volumeSizes, volumeReplacement, routeKinds: knownKinds = [], ...kept } = cluster.status ?? {}
   const routeKinds = findings.routes?.kinds ?? knownKinds
   const status: ClusterStatus = {
     ...kept,
+    ...(findings.replacing?.record !== undefined && { volumeReplacement: findings.replacing.record }),
     ...(growth !== undefined && { volumeSizes: growth.sizes }),
     ...(routeKinds.length > 0 && { routeKinds }),
     observedGeneration: generation,
@@ -167,7 +171,7 @@ function notReadyText(cluster: Cluster, count: number, view: ClusterView | undef
   return `${missing.slice(0, 3).join('; ')}${more}`
 }
 
-function progress(cluster: Cluster, { view, size, roll, problem, incidents = [] }: ClusterFindings): Told {
+function progress(cluster: Cluster, { view, size, roll, problem, replacing, incidents = [] }: ClusterFindings): Told {
   const blocked: Told = { status: 'False', reason: 'Blocked', message: 'see the condition Ready' }
   const stopped = stoppedCondition(view)
   if (stopped !== undefined) return { ...stopped, status: stopped.status === 'True' ? 'False' : 'True' }
@@ -178,6 +182,7 @@ function progress(cluster: Cluster, { view, size, roll, problem, incidents = [] 
       message: 'changes of the spec and moves of replicas wait for the end of spec.paused',
     }
   if (size === undefined) return blocked
+  if (replacing?.condition.status === 'True') return replacing.condition
   if (size.refusal !== undefined) return { status: 'False', reason: 'TooFewBrokers', message: size.refusal }
   const pods = view?.pods.size ?? 0
   if (size.drainFrom < size.brokers) {

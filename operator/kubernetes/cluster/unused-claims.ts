@@ -28,8 +28,8 @@ function hasSource({ spec }: VolumeClaim): boolean {
 }
 
 /**
- * Deletes the unbound PVCs that the StatefulSet created, if no broker needs them or they have an earlier size: an unbound PVC cannot
- * be resized, and the StatefulSet creates it again for its pending pod. Any other may be about to bind to a volume with records.
+ * Deletes the unbound PVCs that the StatefulSet created, if no broker needs them or they have an earlier size or class: an unbound PVC cannot
+ * be changed, and the StatefulSet creates it again for its pending pod. Any other may be about to bind to a volume with records.
  * Call it only while the StatefulSet is as it should be. Errors: StoreError.
  */
 export async function deleteUnboundClaims(
@@ -43,6 +43,7 @@ export async function deleteUnboundClaims(
   if (statefulSet === undefined) return
   const { replicas = Infinity, volumeClaimTemplates: [template] = [] } = statefulSet.spec
   const size = requestOf(template) ?? ''
+  const storageClass = template?.spec?.storageClassName
   for (const claim of await listClaims(api, cluster)) {
     const { name, uid, resourceVersion, creationTimestamp, deletionTimestamp } = claim.metadata
     const brokerId = ordinalOf(cluster, name.slice(`${DATA_VOLUME}-`.length))
@@ -52,11 +53,14 @@ export async function deleteUnboundClaims(
     // A PVC of this StatefulSet stays, whatever size a webhook gave it: the next one would be the same.
     const isOutdated =
       creationTimestamp <= statefulSet.metadata.creationTimestamp &&
-      quantityValue(requestOf(claim) ?? '') !== quantityValue(size)
+      (quantityValue(requestOf(claim) ?? '') !== quantityValue(size) ||
+        (storageClass !== undefined && storageClass !== claim.spec.storageClassName))
     if (!isLeftOver && !isOutdated) continue
     await api.delete(VOLUME_CLAIM, refOf(claim), { preconditions: { uid, resourceVersion } })
     if (brokerId < replicas) newClaims.expect(brokerId)
-    const cause = isLeftOver ? 'its broker was removed' : `it is replaced by one of ${size}`
+    const cause = isLeftOver
+      ? 'its broker was removed'
+      : `it is replaced by one of ${size}${storageClass ? ` in the class ${storageClass}` : ''}`
     const message = `deleted the PVC ${name}, which never had a volume: ${cause}`
     events.tell(cluster, { type: 'Normal', reason: 'UnboundClaimDeleted', message })
   }

@@ -4,7 +4,7 @@ import type { ApiClient } from '../../../store/kubernetes/api-client.ts'
 import { ApiError } from '../../../store/kubernetes/api-error.ts'
 import { refOf, type ObjectRef } from '../../../crds/types/resource.ts'
 import type { ClusterProblem } from '../../resources/cluster-problem.ts'
-import { claimRef } from '../../resources/names.ts'
+import { claimRef, STORAGE_CLASS_ANNOTATION } from '../../resources/names.ts'
 import { quantityValue } from '../../resources/quantity.ts'
 import { statefulSet as statefulSetObject } from '../../resources/stateful-set.ts'
 import { STATEFUL_SET, VOLUME_CLAIM, type StatefulSet, type VolumeClaim } from '../api.ts'
@@ -61,7 +61,7 @@ function loweredRequest(claim: VolumeClaim, size: string): string | undefined {
 }
 
 /** False where either says nothing. */
-function isLess(size: string | undefined, other: string | undefined): boolean {
+export function isLess(size: string | undefined, other: string | undefined): boolean {
   return (quantityValue(size ?? '') ?? NaN) < (quantityValue(other ?? '') ?? NaN)
 }
 
@@ -96,8 +96,8 @@ async function requestSize(api: ApiClient, claim: VolumeClaim, size: string): Pr
 }
 
 /**
- * The Cluster with the size that its StatefulSet is to give new volumes. That stays as it is while the StatefulSet may not be replaced,
- * and does not go up while the existing volumes cannot grow. So neither holds up anything else. Pure.
+ * The Cluster with the size and class that its StatefulSet is to give new volumes. They stay while the StatefulSet may not be replaced,
+ * and the size does not go up while the existing volumes cannot grow. So neither holds up anything else. Pure.
  */
 export function withFeasibleClaims(
   cluster: Cluster,
@@ -107,7 +107,11 @@ export function withFeasibleClaims(
   const { spec } = cluster
   const size = requestOf(statefulSet?.spec.volumeClaimTemplates?.[0])
   if (size === undefined || (mayReplace && (mayGrow || isLess(spec.storage.size, size)))) return cluster
-  return { ...cluster, spec: { ...spec, storage: { ...spec.storage, size } } }
+  const { storageClassName, ...rest } = spec.storage
+  const storage = mayReplace
+    ? { ...spec.storage, size }
+    : { ...rest, ...storageOf(statefulSet?.spec.volumeClaimTemplates?.[0]?.spec, size) }
+  return { ...cluster, spec: { ...spec, storage } }
 }
 
 /**
@@ -133,7 +137,8 @@ export async function makeWay(
   const claim = spec.volumeClaimTemplates?.[0]?.spec
   const isSame =
     quantityValue(claim?.resources?.requests?.['storage'] ?? '') === quantityValue(size) &&
-    (storageClassName === undefined || storageClassName === claim?.storageClassName)
+    storageClassName ===
+      (storageClassName === undefined ? metadata.annotations?.[STORAGE_CLASS_ANNOTATION] : claim?.storageClassName)
   if (isSame) return false
   const { replicas = 0 } = spec
   const free = {

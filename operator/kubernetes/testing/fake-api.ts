@@ -111,8 +111,15 @@ export class FakeApi implements ApiClient {
     if (uid !== metadata.uid || resourceVersion !== metadata.resourceVersion)
       throw new ApiError('Conflict', ref.name, 409)
     this.writes.push(`DELETE ${kind.plural}/${ref.name}`)
-    this.remove(kind, ref)
+    this.#terminate(kind, ref)
     await Promise.resolve()
+  }
+
+  /** A pod with a finalizer stays, until the test removes it. */
+  #terminate(kind: ApiKind<unknown>, ref: ObjectRef): void {
+    const { metadata, ...rest } = this.#existing(kind, ref)
+    if (kind !== POD || (metadata.finalizers ?? []).length === 0) this.remove(kind, ref)
+    else this.#put(kind, { ...rest, metadata: { ...metadata, deletionTimestamp: metadata.creationTimestamp } })
   }
 
   /** Without a trace in {@link writes}: what others do. */
@@ -134,7 +141,7 @@ export class FakeApi implements ApiClient {
     if (method === 'POST') {
       if (!this.mayEvict(name)) throw new ApiError('Unavailable', 'the budget does not allow it', 429)
       this.writes.push(`EVICT pods/${name}`)
-      this.remove(POD, { namespace, name })
+      this.#terminate(POD, { namespace, name })
       return await Promise.resolve({})
     }
     const slash = path.lastIndexOf('/')
