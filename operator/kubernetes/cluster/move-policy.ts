@@ -6,7 +6,10 @@ export function movePolicyOf({ spec, status }: Cluster): MovePolicy {
   return {
     isPaused: spec.paused === true || spec.stopped === true,
     isRestarting:
-      status?.conditions?.some(({ type, reason }) => type === 'Progressing' && reason === 'Restarting') === true,
+      status?.conditions?.some(
+        ({ type, reason, status: value }) =>
+          (type === 'Progressing' && reason === 'Restarting') || (type === 'ReplacingVolumes' && value === 'True'),
+      ) === true,
     repairDelayMs: enabled ? delaySeconds * 1000 : undefined,
     healingDelayMs: spec.healing && spec.healing.delaySeconds * 1000,
     balancing: spec.balancing,

@@ -5,6 +5,7 @@ import { CLUSTER, NODE, POD, STATEFUL_SET, VOLUME, VOLUME_CLAIM } from '../api.t
 import { ref } from '../testing/secure-world.ts'
 import { VolumeWorld } from '../testing/volume-world.ts'
 import { removeDeletedData } from './cluster-data.ts'
+import { movePolicyOf } from './move-policy.ts'
 
 describe('replacing volumes', () => {
   let world: VolumeWorld
@@ -85,6 +86,7 @@ describe('replacing volumes', () => {
       await request({ replaceVolumes: false })
       await world.rounds(2)
       assert.deepEqual(await volumes(), ['slow Delete', 'slow Delete', 'slow Retain', 'fast Delete'])
+      assert.equal(movePolicyOf(await world.cluster()).isRestarting, true)
       world.lagging.clear()
       await world.rounds(5)
       assert.deepEqual(await volumes(), ['slow Delete', 'slow Delete', 'fast Delete'])
