@@ -20,6 +20,8 @@ function reasonsIn(source: string): Set<string> {
   const expressions = [
     ...captures(code, /(?:\breason|type \w+(?:Reason|Problem|Blocker))(?:: \w+)?(?::| =)((?:[^,}\n]|\n\s*[|?:])*)/g),
     ...captures(code, new RegExp(`\\b(?:${callees.join('|')})\\(\\s*([^,)]*)`, 'g')),
+    ...captures(code, /\(\s*'(?:True|False|Unknown)',\s*('\w+'),/g),
+    ...captures(code, /\b([A-Z_]+)\[reason\]/g),
   ]
   const computed = expressions.filter((expression) => /^\s*`[\w${}.]*`/.test(expression))
   assert.deepEqual(computed, [], 'write each reason out, so that a search finds it')
