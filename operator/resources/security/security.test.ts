@@ -21,7 +21,7 @@ const mapped = (principalMappingRules: string): ExternalListener => ({
 })
 
 describe('security in the objects of a cluster', () => {
-  it('leaves those of an unsecured cluster as they were released, but for the name of the node and reading Mirrors', () => {
+  it('leaves those of an unsecured cluster as they were released, but for the name of the node and access to newer kinds', () => {
     const cluster = installed({
       listeners: [{ name: 'OUT', type: 'NodePort' }],
       topicNamespaces: [{ namespace: 'shop', topicPrefix: 'shop.' }],
@@ -30,7 +30,11 @@ describe('security in the objects of a cluster', () => {
     const nodeName = { name: 'OTTLA_NODE_NAME', valueFrom: { fieldRef: { fieldPath: 'spec.nodeName' } } }
     const text = JSON.stringify(clusterObjects(cluster, 'ottla:1', 3, [])).replace(`,${JSON.stringify(nodeName)}`, '')
     const mirrors = { apiGroups: ['ottla.dev'], resources: ['mirrors'], verbs: ['get', 'list', 'watch'] }
-    const released = text.replace(`,${JSON.stringify(mirrors)}`, '').replace(/(?<=pod-hash":")\w+/, '6d1cdb95edd0a2b5')
+    const balance = { ...mirrors, resources: ['loadreports', 'clusterbalances'], verbs: ['get', 'create', 'patch'] }
+    const released = text
+      .replace(`,${JSON.stringify(balance)}`, '')
+      .replace(`,${JSON.stringify(mirrors)}`, '')
+      .replace(/(?<=pod-hash":")\w+/, '6d1cdb95edd0a2b5')
     assert.equal(hashOf(JSON.parse(released)), 'eb123137683bbdb7')
   })
 
