@@ -99,6 +99,16 @@ describe('the upkeep of replicas', () => {
     assert.deepEqual(await after(12), ['Rebuilt', 0, 8, 8, 8])
   })
 
+  it('heals although the API fails now and then', async () => {
+    world.policy = { healingDelayMs: 20_000 }
+    world.running.delete(0)
+    for (let second = 1; second < 45; second++) {
+      world.isApiDown = second % 10 === 0
+      await world.seconds(1)
+    }
+    assert.deepEqual(await world.counts(), [0, 8, 8, 8])
+  })
+
   it('keeps a last copy, says so, and heals the rest', async () => {
     await world.createTopic('single', { partitions: 4, replicas: 1 })
     await world.seconds(2)

@@ -15,16 +15,20 @@ export type LossVerdict = 'Lost' | 'WithinDelay' | 'TooManyDown' | 'StillRunning
 
 /** Observations that are further apart mean an outage of the API, or of the operator. */
 const MAX_GAP_MS = 20_000
-/** After an outage, brokers may take this long to reach the API again. */
-const RETURN_MS = 60_000
+/** After an outage, brokers may take twice as long to reach the API again, up to this. */
+const MAX_RETURN_MS = 60_000
 
 export class LossJudge {
   #down = new Map<number, { readonly incarnation: string | undefined; readonly downMs: number }>()
   #lastMs = -Infinity
+  #hasFailed = false
 
   /** Takes a consistent read. Returns a verdict for each fenced broker. */
   observe(nowMs: number, brokers: readonly ObservedBroker[], delayMs: number): Map<number, LossVerdict> {
     const [gapMs, before] = [nowMs - this.#lastMs, this.#down]
+    const isUnbroken = !this.#hasFailed && gapMs <= MAX_GAP_MS
+    const returnMs = Math.min(MAX_RETURN_MS, 2 * gapMs)
+    this.#hasFailed = false
     this.#lastMs = nowMs
     this.#down = new Map()
     const isMajorityUp = 2 * brokers.filter(({ isUp }) => isUp).length > brokers.length
@@ -34,7 +38,7 @@ export class LossJudge {
       const known = before.get(brokerId)
       let downMs = 0
       if (known !== undefined && known.incarnation === incarnation)
-        downMs = gapMs <= MAX_GAP_MS ? known.downMs + gapMs : Math.max(0, Math.min(known.downMs, delayMs - RETURN_MS))
+        downMs = isUnbroken ? known.downMs + gapMs : Math.max(0, Math.min(known.downMs, delayMs - returnMs))
       this.#down.set(brokerId, { incarnation, downMs })
       return downMs >= delayMs ? 'Lost' : 'WithinDelay'
     }
@@ -43,6 +47,6 @@ export class LossJudge {
 
   /** A read has failed. */
   interrupt(): void {
-    this.#lastMs = -Infinity
+    this.#hasFailed = true
   }
 }
