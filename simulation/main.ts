@@ -1,5 +1,5 @@
 /**
- * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--shares] [--tiered] [--mirrored] [--mixed] [--balanced] [--copied] [--trace]`. Several runs are shared out to as many processes as there
+ * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--shares] [--tiered] [--mirrored] [--mixed] [--balanced] [--plain] [--copied] [--trace]`. Several runs are shared out to as many processes as there
  * are cores, one seed at a time.
  */
 import { fork } from 'node:child_process'
@@ -24,12 +24,13 @@ const { values } = parseArgs({
     mirrored: { type: 'boolean', default: false },
     mixed: { type: 'boolean', default: false },
     balanced: { type: 'boolean', default: false },
+    plain: { type: 'boolean', default: false },
     copied: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
   },
 })
 
-const PARTS = ['tiered', 'shares', 'mirrored', 'mixed', 'balanced', 'copied', 'restores'] as const
+const PARTS = ['tiered', 'shares', 'mirrored', 'mixed', 'balanced', 'plain', 'copied', 'restores'] as const
 
 if (values.balanced && (values.copied || values.restores)) {
   console.error('--balanced cannot be combined with --copied or --restores, whose runs move no replicas')
@@ -46,6 +47,7 @@ async function runSeed(seed: number): Promise<Outcome> {
   const result = await simulate({
     seed,
     hasRestores: values.restores,
+    ...(values.plain && { transactions: false, shares: false, tiering: false, mirroring: false }),
     ...(values.shares && { shares: true }),
     ...(values.tiered && { tiering: true }),
     ...(values.mirrored && { mirroring: true }),
