@@ -38,8 +38,8 @@ if (values.balanced && (values.copied || values.restores)) {
 }
 
 async function runSeed(seed: number): Promise<Outcome> {
-  const isCopied =
-    values.copied || (seed % 32 === 4 && !PARTS.some((name) => values[name]) && values.brokers === undefined)
+  const isPlain = !PARTS.some((name) => values[name]) && values.brokers === undefined
+  const isCopied = values.copied || (isPlain && seed % 32 === 4)
   // A process that only shares out seeds need not load a broker.
   const simulate = isCopied
     ? (await import('./recovery/copy-run.ts')).simulateCopy
@@ -52,7 +52,7 @@ async function runSeed(seed: number): Promise<Outcome> {
     ...(values.tiered && { tiering: true }),
     ...(values.mirrored && { mirroring: true }),
     ...(values.mixed && { isMixed: true }),
-    ...(values.balanced && { isBalanced: true }),
+    isBalanced: values.balanced || (isPlain && seed % 32 === 17),
     ...(values.trace ? { traceLines: 1_000_000 } : {}),
     ...(values.brokers === undefined ? {} : { brokers: Number(values.brokers) }),
   })
