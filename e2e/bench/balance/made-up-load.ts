@@ -11,8 +11,11 @@ const MEDIAN = { sizeBytes: 1e8, bytesPerSecond: 5e4 }
 const FIELDS = ['sizeBytes', 'bytesInPerSecond', 'bytesOutPerSecond'] as const
 
 export function loadBy(amountOf: (field: keyof ReplicaLoad) => number): ReplicaLoad {
-  const [sizeBytes = 0, bytesInPerSecond = 0, bytesOutPerSecond = 0] = FIELDS.map((each) => Math.round(amountOf(each)))
-  return { sizeBytes, bytesInPerSecond, bytesOutPerSecond }
+  return {
+    sizeBytes: Math.round(amountOf('sizeBytes')),
+    bytesInPerSecond: Math.round(amountOf('bytesInPerSecond')),
+    bytesOutPerSecond: Math.round(amountOf('bytesOutPerSecond')),
+  }
 }
 
 /** Draws a topic, and returns what draws its partitions. One to three groups read it. */
@@ -36,6 +39,8 @@ export function drawTopic(random: Random, workload: Workload): () => ReplicaLoad
 export function reportedLoads(
   replicas: readonly (readonly [key: string, load: ReplicaLoad])[],
 ): Pick<LoadReportSpec, 'replicas' | 'unlisted'> {
+  if (replicas.length <= MAX_REPORTED_REPLICAS)
+    return { replicas: Object.fromEntries(replicas), unlisted: loadBy(() => 0) }
   const total = loadBy((field) => 1 + sumOf(replicas, ([, load]) => load[field]))
   const ranked = replicas
     .map(([key, load]) => ({ key, load, share: Math.max(...FIELDS.map((field) => load[field] / total[field])) }))

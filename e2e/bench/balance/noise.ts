@@ -11,10 +11,12 @@ const NOISE = 0.2
 
 export function noise(): Promise<string> {
   return seededTable(async (create, seed) => {
-    const random = new SeededRandom(-seed)
+    const day = (checksPerDraw: number): Promise<number> =>
+      percentCopied(create(), new SeededRandom(-seed), checksPerDraw)
     return {
-      '% of bytes copied in a day; new noise at each check': await percentCopied(create(), random, 1),
-      '% of bytes copied in a day; new noise each hour': await percentCopied(create(), random, CHECKS_PER_HOUR),
+      '% of bytes copied; new noise each hour': await day(CHECKS_PER_HOUR),
+      // This takes many times as many plans.
+      '% of bytes copied; new noise at each check, one seed': seed === 1 ? await day(1) : NaN,
     }
   })
 }
@@ -27,7 +29,7 @@ async function percentCopied(cluster: ModelledCluster, random: Random, checksPer
   const factors = new Map<string, number>()
   const measure = async () => {
     const facts = cluster.facts(({ key }) => factors.get(key) ?? 1)
-    return { facts, plan: await planMoves(facts, { balance: { floors: CHECK_FLOORS } }) }
+    return { facts, tried: new Set<string>(), plan: await planMoves(facts, { balance: { floors: CHECK_FLOORS } }) }
   }
   let now = await measure()
   let bytes = 0
@@ -38,6 +40,12 @@ async function percentCopied(cluster: ModelledCluster, random: Random, checksPer
     }
     const limits = pacing.observe(now.plan)
     if (limits === undefined) continue
+    // The same facts and limits would give the same empty plan.
+    const signature = JSON.stringify(limits, (_, value: unknown) =>
+      value instanceof Set ? [...value.values()].join() : value,
+    )
+    if (now.tried.has(signature)) continue
+    now.tried.add(signature)
     const { moves } = await planMoves(now.facts, { balance: { floors: CHECK_FLOORS, ...limits } })
     if (moves.length === 0) continue
     bytes += cluster.apply(moves)

@@ -25,7 +25,9 @@ export async function seededTable(
   }
   const cell = (runs: readonly Figures[], title: string): string => {
     const values = runs.map((run) => run[title] ?? NaN).filter(Number.isFinite)
-    return values.length === 0 ? '-' : `${text(median(values) ?? NaN)} (${text(Math.max(...values))})`
+    return values.length < 2
+      ? (values.map(text)[0] ?? '-')
+      : `${text(median(values) ?? NaN)} (${text(Math.max(...values))})`
   }
   return table(
     [`Median (worst) of ${SEEDS} seeds`, ...WORKLOADS],
