@@ -7,29 +7,38 @@ import { count } from '../placement.ts'
 import { sumOf } from './loads.ts'
 import type { BalanceGoal, MovePlan } from './plan-moves.ts'
 
-/** By default: 15 minutes, an hour, six hours and a day. */
-const CHECKS = { sustained: 3, warmUp: 12, rest: 72, budget: 288 }
+/** By default: 15 minutes, six hours, an hour, six hours and a day. */
+const CHECKS = { sustained: 3, mild: 72, warmUp: 12, rest: 72, budget: 288 }
+/** Noise takes a broker just over its limit for hours. An imbalance counts as mild unless moves would lower a skew by this much. */
+const CLEAR_GAIN = 0.25
 /** What may be copied within `CHECKS.budget`: this share of all bytes, and at least so many. */
 const BUDGET = { share: 0.1, minBytes: 2 ** 30 }
 
 export class BalancePacing {
   #check = 0
   #warmAt = CHECKS.warmUp
-  /** Checks in a row that found moves, and that found each broker overloaded. */
+  /** Checks in a row that found moves, a clear gain, and each broker overloaded. */
   #streak = 0
+  #gainStreak = 0
   #overloaded = new Map<number, number>()
   #moved: { readonly check: number; readonly move: PartitionMove }[] = []
 
   /** Takes the unrestricted plan of a check. Returns the limits within which to act, if it is time to. */
-  observe({ moves, overloaded, before }: MovePlan): Omit<BalanceGoal, 'floors'> | undefined {
+  observe({ moves, overloaded, nearlyFull, before, after }: MovePlan): Omit<BalanceGoal, 'floors'> | undefined {
     const now = ++this.#check
     this.#streak = moves.length > 0 ? this.#streak + 1 : 0
+    const isClear = (['disk', 'bytesIn', 'bytesOut'] as const).some(
+      (each) => before.skew[each] - after.skew[each] >= CLEAR_GAIN,
+    )
+    this.#gainStreak = isClear ? this.#gainStreak + 1 : 0
     this.#overloaded = new Map(overloaded.map((brokerId) => [brokerId, count(this.#overloaded, brokerId) + 1]))
     this.#moved = this.#moved.filter(({ check }) => now - check < CHECKS.budget)
     if (this.#streak < CHECKS.sustained) return undefined
     const budget = Math.max(BUDGET.minBytes, BUDGET.share * sumOf(before.brokers, ({ sizeBytes }) => sizeBytes))
+    const checksFor = (brokerId: number): number =>
+      this.#gainStreak >= CHECKS.sustained || nearlyFull.includes(brokerId) ? CHECKS.sustained : CHECKS.mild
     return {
-      givers: new Set(overloaded.filter((brokerId) => count(this.#overloaded, brokerId) >= CHECKS.sustained)),
+      givers: new Set(overloaded.filter((brokerId) => count(this.#overloaded, brokerId) >= checksFor(brokerId))),
       maxBytes: now < this.#warmAt ? 0 : budget - sumOf(this.#moved, ({ move }) => move.bytes),
       resting: new Set(this.#moved.filter(({ check }) => now - check < CHECKS.rest).map(({ move }) => move.partition)),
     }
@@ -41,7 +50,7 @@ export class BalancePacing {
 
   /** The cluster has changed, so earlier checks say nothing about it. */
   interrupt(): void {
-    this.#streak = 0
+    this.#streak = this.#gainStreak = 0
     this.#overloaded.clear()
   }
 
