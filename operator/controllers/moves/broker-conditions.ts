@@ -12,7 +12,7 @@ const DRAINED_MESSAGES: Readonly<Record<DrainedReason, string>> = {
   Drained: 'The broker holds no replica.',
   Draining: 'Its replicas are being reassigned to other brokers.',
   NotEnoughBrokers:
-    'Some replicas cannot move: too few other brokers accept replicas. Add a broker, or lower the replication factor.',
+    'Some replicas cannot move: too few other brokers accept replicas and have room. Add a broker, expand the volumes, or lower the replication factor.',
   Paused: 'No replica moves while the Cluster is paused or stopped.',
 }
 

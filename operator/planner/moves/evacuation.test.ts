@@ -26,6 +26,7 @@ describe('a replica of a draining or lost broker', () => {
     ['goes to a free rack', 'Ad B B C', entryOf([1, 0]), [1, 3]],
     ['is drained into a used rack if there is no other', 'Ad B B', entryOf([1, 0]), [1, 2]],
     ['avoids cordoned, draining, dead and full brokers', 'Ad A Ac Ad Ax Af A', entryOf([1, 0]), [1, 6]],
+    ['is not drained onto a volume that it would fill', 'Ad B Af B', entryOf([1, 0]), ['NotEnoughBrokers']],
     ['is drained off a dead broker', 'Adx A A', short, [1, 2]],
     ['stays if the only other broker is cordoned', 'Ad A Ac', entryOf([1, 0]), ['NotEnoughBrokers']],
     ['moves as far as there are brokers', 'Ad Ad A A', entryOf([2, 0, 1]), [2, 3, 1, 'NotEnoughBrokers']],

@@ -6,6 +6,9 @@ import { exchanged, hasRoom, leads, usedShare, type ClusterModel, type Host, typ
 export const STUCK_REASONS = ['LastCopy', 'NotEnoughBrokers', 'Pinned'] as const
 export type StuckReason = (typeof STUCK_REASONS)[number]
 
+/** A drain waits rather than fill a volume beyond this share: the broker would refuse producers. */
+const MAX_DRAIN_SHARE = 0.9
+
 export interface StuckReplica {
   readonly brokerId: number
   readonly key: string
@@ -13,8 +16,8 @@ export interface StuckReplica {
 }
 
 /**
- * A user asked for a drain, so it also moves pinned partitions, and accepts a crowded rack or a full volume if there is no other
- * way. Healing does neither, and needs a live leader to copy from.
+ * A user asked for a drain, so it also moves pinned partitions, and accepts a crowded rack or a nearly full volume if there is no
+ * other way. Healing does neither, and needs a live leader to copy from.
  */
 export async function evacuate(
   model: ClusterModel,
@@ -36,7 +39,10 @@ export async function evacuate(
       )
       const staying = partition.replicas.filter((id) => !leaving.has(id))
       const to = leastBy(candidates, replacementCost(model, partition, from, staying))
-      if (obstacle === undefined && to !== undefined) model.assign(partition, exchanged(partition, from, to), goal)
+      const fits =
+        to !== undefined &&
+        (hasRoom(partition, from, to) || (usedShare(to, partition.load.sizeBytes) ?? 0) <= MAX_DRAIN_SHARE)
+      if (obstacle === undefined && fits) model.assign(partition, exchanged(partition, from, to), goal)
       else stuck.push({ brokerId, key: partition.key, reason: obstacle ?? 'NotEnoughBrokers' })
     }
   }
@@ -65,7 +71,7 @@ export function replacementCost(
   )
   return (to) => [
     ...model.domains.crowding(to.brokerId, staying),
-    Number(!hasRoom(partition, from, to)),
+    hasRoom(partition, from, to) ? 0 : (usedShare(to, partition.load.sizeBytes) ?? 0),
     // That would take back a move in progress.
     Number(entry.replicas.includes(to.brokerId)),
     Number(!inSlice.has(to.brokerId)),
