@@ -10,7 +10,9 @@ export function previewText(preview: RebalancePreview, command: string): string 
   const { moveCount, bytes, obstacles } = preview
   const summary =
     moveCount === 0
-      ? 'A rebalance would move nothing.'
+      ? obstacles.length > 0
+        ? 'No further move can be planned now.'
+        : 'A rebalance would move nothing.'
       : `A rebalance would make ${movesText(moveCount)} and copy ${bytesText(bytes)}. To run it: ${command} --execute`
   const parts = [moveLines(preview), loadLines(preview), obstacles.map((each) => `Obstacle: ${each}`), [summary]]
   return parts
@@ -20,6 +22,7 @@ export function previewText(preview: RebalancePreview, command: string): string 
 }
 
 export function progressText({ doneCount, moveCount, doneBytes, bytes }: RebalanceProgress): string {
+  if (moveCount === 0) return 'no moves planned yet'
   return `${doneCount} of ${movesText(moveCount)}, ${bytesText(doneBytes)} of ${bytesText(bytes)}`
 }
 

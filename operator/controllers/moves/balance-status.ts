@@ -1,4 +1,5 @@
 /** What a ClusterBalance's status says about a plan. Pure. */
+import { isReassigned } from '../../../crds/rules/replica-moves.ts'
 import {
   BALANCED_CONDITION,
   MAX_LISTED_MOVES,
@@ -7,6 +8,7 @@ import {
 } from '../../../crds/types/cluster-balance.ts'
 import type { Condition } from '../../../crds/types/resource.ts'
 import type { MovePlan } from '../../planner/moves/plan-moves.ts'
+import type { KeyedEntry } from '../../planner/placement.ts'
 import { bytesOf } from './rebalance-run.ts'
 
 type Finding = Omit<Condition, 'lastTransitionTime'>
@@ -51,8 +53,12 @@ export function balancedCondition(
 export function previewOf(
   id: string,
   { moves, before, after, obstacles }: MovePlan,
+  entries: readonly KeyedEntry[],
   hold: string | undefined,
 ): RebalancePreview {
+  const moving = entries.filter(([, entry]) => isReassigned(entry)).length
+  const unfinished =
+    moving > 0 ? `Moves are still in progress (${moving}). These figures count them as done.` : undefined
   return {
     id,
     moveCount: moves.length,
@@ -60,7 +66,7 @@ export function previewOf(
     moves: moves.toSorted((a, b) => b.bytes - a.bytes).slice(0, MAX_LISTED_MOVES),
     before,
     after,
-    obstacles: hold === undefined ? obstacles : [hold, ...obstacles],
+    obstacles: [unfinished, hold, ...obstacles].filter((each) => each !== undefined),
   }
 }
 

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { MoveWorld } from '../testing/move-world.ts'
+import { ref } from '../testing/world.ts'
 
 const SKEWED = [12, 12, 0]
 const EVEN = [8, 8, 8]
@@ -53,6 +54,20 @@ describe('the balancer', () => {
       assert.deepEqual([(await world.balance()).spec, await layout()], [{}, before])
     })
   }
+
+  it('shows and cancels copies that have outlived their status', async () => {
+    world.isCopying = false
+    await world.request({ execute: 'e' })
+    await world.seconds(3)
+    await world.store.delete('ClusterBalance', ref('ottla'))
+    await world.restartOperator()
+    await world.seconds(3)
+    await world.request({ preview: 'p' })
+    await world.seconds(2)
+    assert.match((await world.balance()).preview?.obstacles[0] ?? '', /still in progress \(8\)/)
+    await world.request({ cancel: true })
+    assert.deepEqual(await after(4), ['Skewed', 'Cancelled', SKEWED])
+  })
 
   it('finishes a request after a pause and a restart of the operator', async () => {
     world.policy = { isPaused: true }

@@ -63,9 +63,10 @@ export class Balancer {
       (await store.create({ kind: 'ClusterBalance', metadata: ref, spec: {} }))
     const { spec } = balance
     const status: Status = { ...balance.status }
-    if (spec.cancel === true && !(await this.#cancel(pass))) return
+    if (spec.cancel === true && !(await this.#cancel(pass, status))) return
     await this.#advance(pass, spec, status, settings, hold)
-    if (spec.preview !== undefined) status.preview = previewOf(spec.preview, await pass.plan(REQUESTED_GOALS), hold)
+    if (spec.preview !== undefined)
+      status.preview = previewOf(spec.preview, await pass.plan(REQUESTED_GOALS), pass.entries, hold)
     const hasEnded = !isActive(status.rebalance) && status.rebalance !== balance.status?.rebalance
     if (settings.mode === 'Disabled') {
       delete status.conditions
@@ -80,15 +81,22 @@ export class Balancer {
     if (!isActive(this.#run?.progress)) this.#run = undefined
   }
 
+  #newId(prefix: string): string {
+    return `${prefix}-${new Date(this.#sources.clock.wallMs()).toISOString()}`
+  }
+
   #isCheckDue(): boolean {
     const { clock, reports } = this.#sources
     return clock.monotonicMs() >= Math.min(this.#checkedMs + reports.intervalMs, this.#changedMs + SETTLE_MS)
   }
 
   /** Returns true once nothing is left to take back. */
-  async #cancel(pass: MovePass): Promise<boolean> {
+  async #cancel(pass: MovePass, { rebalance }: Status): Promise<boolean> {
     const confirmed = await pass.confirmed()
     const changes = cancellations(confirmed)
+    // Copies outlive their rebalance's status in a restart of `ottla start`.
+    if (changes.size > 0 && !isActive(rebalance))
+      this.#run ??= new RebalanceRun({ id: this.#newId('earlier'), moveCount: changes.size })
     await confirmed.apply(changes)
     this.#pacing.holdOff()
     return changes.size === 0
@@ -144,7 +152,7 @@ export class Balancer {
     const limited = await pass.plan({ balance: { floors, ...limits } })
     if (limited.moves.length === 0) return
     logger.info({ partitions: limited.moves.length, skew: plan.before.skew }, 'starting an automatic rebalance')
-    this.#run = new RebalanceRun({ id: `auto-${new Date(clock.wallMs()).toISOString()}` }, limited)
+    this.#run = new RebalanceRun({ id: this.#newId('auto') }, limited)
   }
 
   /** The status first, so that whoever sees a request gone finds its answer. */
