@@ -22,8 +22,9 @@ import { OttlaBroker } from '../lib/ottla-broker.ts'
 import { runSuite, type SuiteOptions } from '../lib/seeded-suite.ts'
 import { PROMPT_MEMBERSHIP } from '../queues/topics.ts'
 import { Administrator } from './administrator.ts'
+import { Balancing, MOVE_POLICY } from './balancing.ts'
 import { BROKER_COUNT, Cluster } from './cluster.ts'
-import { drawBroker, drawFault } from './faults.ts'
+import { drawBroker, drawFault, type Fault } from './faults.ts'
 import { Loads } from './loads.ts'
 import { operations, restoreReplicas } from './operations.ts'
 import { compareReplicas } from './replicas.ts'
@@ -45,6 +46,8 @@ const BROKER_CONFIG = {
   'remote.log.manager.task.interval.ms': '1000',
   'ottla.remote.upload.interval.ms': '3000',
   'ottla.remote.delete.delay.ms': '2000',
+  'ottla.load.report.interval.ms': '1000',
+  'ottla.rebalance.bytes.per.second': '200000',
   ...PROMPT_MEMBERSHIP,
 }
 
@@ -57,6 +60,7 @@ async function run(options: SuiteOptions, folder: string): Promise<string[]> {
   const bucket = join(folder, 'bucket')
   mkdirSync(bucket)
   process.env['OTTLA_E2E_BUCKET'] = bucket
+  process.env['OTTLA_E2E_MOVE_POLICY'] = JSON.stringify(MOVE_POLICY)
   const cluster = await Cluster.start(folder, { ...BROKER_CONFIG, ...options.settings })
   cleanup.defer(() => cluster.abandon())
   const { bootstrap, folders } = cluster
@@ -74,7 +78,11 @@ async function run(options: SuiteOptions, folder: string): Promise<string[]> {
     await loads.migrations.start()
     await loads.untilAcknowledged()
     await loads.untilCommitted()
-    await goWrong(cluster, admin, loads, ledger, options)
+    const balancing = new Balancing(admin)
+    await balancing.skew([0, 1])
+    await admin.persist('an automatic rebalance', () => Promise.resolve(balancing.moveCount > 0))
+    await goWrong(cluster, operations(admin, loads, balancing), loads, ledger, options)
+    console.log(`rebalances moved ${balancing.moveCount} replicas`)
     await timed('ending the clients', async () => {
       await restoreReplicas(admin)
       await loads.finish()
@@ -110,13 +118,12 @@ async function startPeer(folder: string, bootstrap: string): Promise<OttlaBroker
 /** Draws faults until the time is over. Every second round is an operation, each in its turn, so that a short run has them all. */
 async function goWrong(
   cluster: Cluster,
-  admin: Administrator,
+  inTurn: readonly Omit<Fault, 'weight'>[],
   loads: Loads,
   ledger: Ledger,
   { seed, length: seconds }: SuiteOptions,
 ): Promise<void> {
   const random = new SeededRandom(seed)
-  const inTurn = operations(admin, loads)
   const endMs = performance.now() + seconds * 1000
   for (let count = 1; performance.now() < endMs; count++) {
     const operation = count % 2 === 1 ? inTurn[(seed + (count >> 1)) % inTurn.length] : undefined

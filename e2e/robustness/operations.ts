@@ -4,9 +4,11 @@ import { readFile, rename, rm } from 'node:fs/promises'
 import { type Random, randomInt } from '../../common/random.ts'
 import { runProgramOk } from '../../common/testing/process.ts'
 import { sleep } from '../../common/testing/wait.ts'
+import { targetOf } from '../../crds/rules/replica-moves.ts'
 import { leaseName, VOLUME_SEQUENCE_ANNOTATION } from '../../crds/types/lease.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import type { Administrator } from './administrator.ts'
+import type { Balancing } from './balancing.ts'
 import { BROKER_COUNT, type Cluster } from './cluster.ts'
 import type { Fault } from './faults.ts'
 import type { Loads } from './loads.ts'
@@ -14,13 +16,20 @@ import { DISABLED_TOPIC, SWITCHES } from './topics.ts'
 
 const BROKER_IDS = Array.from({ length: BROKER_COUNT }, (_, brokerId) => brokerId)
 
-export function operations(admin: Administrator, loads: Loads): Omit<Fault, 'weight'>[] {
+export function operations(admin: Administrator, loads: Loads, balancing: Balancing): Omit<Fault, 'weight'>[] {
   return [
     {
       name: 'reassign',
       run: async (_cluster, random) => {
         for (const key of shuffled(random, [...(await admin.entries()).keys()]).slice(0, 8))
           await admin.reassign(key, shuffled(random, BROKER_IDS).slice(0, randomInt(random, 2, BROKER_COUNT)))
+      },
+    },
+    {
+      name: 'skew a topic, and rebalance',
+      run: async (_cluster, random) => {
+        await balancing.skew(shuffled(random, BROKER_IDS).slice(0, 2))
+        await balancing.rebalance(random)
       },
     },
     {
@@ -63,8 +72,8 @@ export function operations(admin: Administrator, loads: Loads): Omit<Fault, 'wei
 /** Gives every partition all brokers again. */
 export async function restoreReplicas(admin: Administrator): Promise<void> {
   await admin.untilInSync()
-  for (const [key, { replicas }] of await admin.entries()) {
-    if (replicas.length < BROKER_COUNT) await admin.reassign(key, BROKER_IDS)
+  for (const [key, entry] of await admin.entries()) {
+    if (targetOf(entry).length < BROKER_COUNT) await admin.reassign(key, BROKER_IDS)
   }
   await admin.persist('three replicas of each partition', async () =>
     (await admin.entries()).values().every(({ isr }) => isr.length === BROKER_COUNT),
