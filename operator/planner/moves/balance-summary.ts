@@ -1,6 +1,6 @@
 /** What users are shown of a cluster's load, and of what keeps it uneven. Pure. */
 import type { ClusterLoad } from '../../../crds/types/cluster-balance.ts'
-import type { PlacementBroker } from '../placement.ts'
+import { leastBy, type PlacementBroker } from '../placement.ts'
 import { loadOn, MEASURES, type ClusterModel, type Host, type Measure } from './cluster-model.ts'
 import { isOverDiskLimit, largestOn, LOAD_RATIOS, loadRatio, type LoadBalancer } from './load-balance.ts'
 import { DISK_LIMIT, sumOf } from './loads.ts'
@@ -59,10 +59,12 @@ function overloadText(model: ClusterModel, host: Host, measure: Measure): string
   const ratio = loadRatio(model, host, measure)
   const fact = `The ${MEASURE_NAMES[measure]} of broker ${host.brokerId} stays at ${ratio.toFixed(2)} times the mean`
   const pinned = sumOf(host.partitions, (each) => (each.isPinned ? loadOn(host, each, measure) : 0))
-  if (pinned > host.load[measure] / 2) return `${fact}: most of it belongs to pinned partitions.`
+  const example = leastBy([...host.partitions], (each) => [Number(!each.isPinned), -loadOn(host, each, measure)])
+  if (example !== undefined && pinned > host.load[measure] / 2)
+    return `${fact}: most of it belongs to pinned partitions, such as ${example.key}.`
   const largest = largestOn(host, measure)
   const part = largest === undefined ? 0 : loadOn(host, largest, measure) / host.load[measure]
-  if (largest !== undefined && part * ratio > LOAD_RATIOS.start / 2)
+  if (largest !== undefined && part * ratio > LOAD_RATIOS.start)
     return `${fact}: partition ${largest.key} alone has ${Math.round(100 * part)}% of it. More partitions would spread it.`
-  return `${fact}: any further move would crowd a rack or node, skew a topic, or overload another broker.`
+  return `${fact}: no move was found that keeps racks, nodes and topics spread, and overloads no other broker.`
 }

@@ -80,7 +80,12 @@ export class ClusterModel {
   /** Goals call it between steps, so that the operator stays responsive. */
   readonly pause: Pause
   copiedBytes = 0
-  changeCount = 0
+  /** What each change replaced. */
+  readonly #history: {
+    readonly partition: Partition
+    readonly replicas: readonly number[]
+    readonly isFirst: boolean
+  }[] = []
   readonly #peerIds: ReadonlySet<number>
   readonly #slack: number
 
@@ -136,12 +141,23 @@ export class ClusterModel {
     return model
   }
 
+  get changeCount(): number {
+    return this.#history.length
+  }
+
   assign(partition: Partition, replicas: readonly number[], goal: MoveGoal): void {
-    this.#count(partition, -1)
-    partition.replicas = replicas
-    this.#count(partition, 1)
-    this.changeCount++
-    if (!this.changed.has(partition)) this.changed.set(partition, goal)
+    const isFirst = !this.changed.has(partition)
+    this.#history.push({ partition, replicas: partition.replicas, isFirst })
+    if (isFirst) this.changed.set(partition, goal)
+    this.#place(partition, replicas)
+  }
+
+  /** Takes back all changes but the first `changeCount`. */
+  rollBack(changeCount: number): void {
+    for (const { partition, replicas, isFirst } of this.#history.splice(changeCount).reverse()) {
+      if (isFirst) this.changed.delete(partition)
+      this.#place(partition, replicas)
+    }
   }
 
   /** Whether `to` can take the replica of `from` without crowding a rack or a node, or filling its volume. */
@@ -149,6 +165,12 @@ export class ClusterModel {
     if (partition.replicas.includes(to.brokerId) || !hasRoom(partition, from, to)) return false
     const [inRack, onNode] = this.domains.change(partition.replicas, from.brokerId, to.brokerId)
     return inRack <= 0 && onNode <= 0
+  }
+
+  #place(partition: Partition, replicas: readonly number[]): void {
+    this.#count(partition, -1)
+    partition.replicas = replicas
+    this.#count(partition, 1)
   }
 
   #count(partition: Partition, sign: 1 | -1): void {

@@ -39,6 +39,16 @@ const MOVE_OVERHEAD = 0.05
 
 const MAX_COMPARED_RETURNS = 128
 
+/** Brokers that a chain of copies, or of leader changes, may pass through; and the partitions and takers tried at each. */
+const RELAYS = { copies: 1, leaders: 2, tries: 4 }
+
+interface Task {
+  readonly measure: Measure
+  readonly mayMove: MayMove
+  /** Otherwise only leaderships pass. */
+  readonly copies: boolean
+}
+
 /** The partitions in which two brokers trade places, if `to` can take this one. */
 type Offer = (partition: Partition, to: Host) => readonly Partition[] | undefined
 
@@ -106,22 +116,63 @@ export class LoadBalancer {
 
   async balance(givers: readonly Host[], measure: Measure, mayMove: MayMove): Promise<void> {
     for (const from of this.#ascending(givers, measure).reverse()) {
-      for (const copies of measure === 'BytesOut' ? [false, true] : [true]) {
-        for (const stage of STAGES) {
-          if (!this.isOverloaded(from, measure)) break
-          const isWorthwhile = this.#worthwhile(from, measure)
-          const offer = this.#offer(from, measure, mayMove, copies, stage)
-          await this.#shed(
-            from,
-            measure,
-            LOAD_RATIOS.stop * this.#fair[measure](from),
-            (each) => isWorthwhile(each) && mayMove(each),
-            offer,
-            copies,
-          )
-        }
+      for (const copies of measure === 'BytesOut' ? [false, true] : [true])
+        await this.#relieve(from, { measure, mayMove, copies }, STAGES, copies ? RELAYS.copies : RELAYS.leaders)
+    }
+  }
+
+  async #relieve(from: Host, task: Task, stages: typeof STAGES, relays: number): Promise<void> {
+    const { measure, mayMove, copies } = task
+    const level = LOAD_RATIOS.stop * this.#fair[measure](from)
+    for (const stage of stages) {
+      if (!this.isOverloaded(from, measure)) return
+      const isWorthwhile = this.#worthwhile(from, measure)
+      await this.#shed(
+        from,
+        measure,
+        level,
+        (each) => isWorthwhile(each) && mayMove(each),
+        this.#offer(from, task, stage),
+        copies,
+      )
+    }
+    if (relays > 0 && this.isOverloaded(from, measure)) await this.#relay(from, task, relays)
+  }
+
+  /** Gives a heavy partition to a broker that it overloads, if that broker can then be relieved in its turn. */
+  async #relay(from: Host, task: Task, relays: number): Promise<void> {
+    const [model, { measure, mayMove, copies }] = [this.#model, task]
+    const isWorthwhile = this.#worthwhile(from, measure)
+    const reliefOf = (partition: Partition): number => loadOn(from, partition, measure) / this.#fair[measure](from)
+    const isHeavy = (each: Partition): boolean =>
+      reliefOf(each) > LOAD_RATIOS.start - 1 && reliefOf(each) <= LOAD_RATIOS.start
+    const heavy = [...from.partitions].filter(
+      (each) => each.isMeasured && isHeavy(each) && isWorthwhile(each) && mayMove(each),
+    )
+    for (const partition of heavy.sort((a, b) => reliefOf(a) - reliefOf(b)).slice(0, RELAYS.tries)) {
+      const takers = this.#ascending(model.takers, measure).filter(
+        (to) =>
+          !this.isOverloaded(to, measure) &&
+          this.#canPass(partition, from, to, copies) &&
+          skewedBy(partition, from, to) === undefined,
+      )
+      for (const to of takers.slice(0, RELAYS.tries)) {
+        const [changeCount, before] = [model.changeCount, { ...to.load }]
+        model.assign(partition, exchanged(partition, from, to), measure)
+        await this.#relieve(
+          to,
+          { ...task, mayMove: (each) => each !== partition && mayMove(each) },
+          STAGES.slice(0, 1),
+          relays - 1,
+        )
+        if (MEASURES.every((each) => to.load[each] <= before[each] || !this.isOverloaded(to, each))) return
+        model.rollBack(changeCount)
       }
     }
+  }
+
+  #canPass(partition: Partition, from: Host, to: Host, copies: boolean): boolean {
+    return copies ? this.#model.canReplace(partition, from, to) : to.partitions.has(partition)
   }
 
   /** Beside one partition that overloads a broker by itself, moving the last small ones gains next to nothing. */
@@ -132,16 +183,11 @@ export class LoadBalancer {
     return (partition) => partition === largest || from.load[measure] > LOAD_RATIOS.start * load
   }
 
-  /** Without `copies`, only leaderships pass. */
   #offer(
     from: Host,
-    goal: Measure,
-    mayMove: MayMove,
-    copies: boolean,
+    { measure: goal, mayMove, copies }: Task,
     { mayTrade, mayOverload }: (typeof STAGES)[number],
   ): Offer {
-    const canPass = (partition: Partition, giver: Host, taker: Host): boolean =>
-      copies ? this.#model.canReplace(partition, giver, taker) : taker.partitions.has(partition)
     const fits = (step: readonly Partition[], host: Host, other: Host): boolean =>
       MEASURES.every((measure) => {
         const gain = sumOf(
@@ -154,7 +200,7 @@ export class LoadBalancer {
         return gain <= 0 || host.load[measure] + gain <= Math.max(near, below)
       })
     return (partition, to) => {
-      if (!canPass(partition, from, to)) return undefined
+      if (!this.#canPass(partition, from, to, copies)) return undefined
       const skewed = skewedBy(partition, from, to)
       if (skewed === undefined && fits([partition], to, from)) return [partition]
       if (!mayTrade) return undefined
@@ -167,7 +213,7 @@ export class LoadBalancer {
         .filter((each) => each.topic === partition.topic || skewedBy(each, to, from) !== each.topic)
         .filter(
           (each) =>
-            canPass(each, to, from) &&
+            this.#canPass(each, to, from, copies) &&
             mayMove(each) &&
             fits([partition, each], to, from) &&
             fits([partition, each], from, to),

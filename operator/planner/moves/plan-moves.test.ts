@@ -135,6 +135,13 @@ describe('a rebalance', () => {
     assert.deepEqual((await cluster.run(BALANCE)).after.skew, { disk: 1, bytesIn: 1, bytesOut: 1 })
   })
 
+  it('passes a leadership along a chain of equally busy brokers', async () => {
+    const assignments = ['345', '201', '210', '543', '034', '125'].map((text) => Array.from(text, Number))
+    const cluster = new PlannedCluster(inRacks(6), entriesOf(assignments))
+    for (const [key] of cluster.entries) cluster.loads.set(key, { sizeBytes: GB, bytesOutPerSecond: 5e7 })
+    assert.deepEqual([copiesIn(await cluster.run(BALANCE)), cluster.counts('leaders')], [0, [1, 1, 1, 1, 1, 1]])
+  })
+
   it('gives unequal volumes equal shares of their capacity', async () => {
     const cluster = singles(2, range(60).fill(1))
     cluster.capacities = [100 * GB, 200 * GB]
