@@ -37,7 +37,7 @@ export function balancedCondition(
   if (next === undefined) {
     return obstacles.length > 0
       ? finding('False', 'NoMovePossible', obstacles.slice(0, 3).join(' '))
-      : finding('True', 'Balanced', 'Topics are spread, and no broker is overloaded.')
+      : finding('True', 'Balanced', 'Topics that may move are spread, and no broker is overloaded.')
   }
   const sentences = [
     ...new Set(moves.flatMap(({ goal }) => PROBLEMS[goal] ?? [])),

@@ -55,6 +55,19 @@ describe('the balancer', () => {
     })
   }
 
+  it('restores the preferred leaders on a cancel after a failover', async () => {
+    const assignments = async () => (await layout()).map(([, replicas]) => replicas)
+    const before = await assignments()
+    world.isCopying = false
+    await world.request({ execute: 'e' })
+    await world.seconds(3)
+    world.running.delete(0)
+    await world.seconds(8)
+    await world.request({ cancel: true })
+    await world.seconds(4)
+    assert.deepEqual(await assignments(), before)
+  })
+
   it('shows and cancels copies that have outlived their status', async () => {
     world.isCopying = false
     await world.request({ execute: 'e' })

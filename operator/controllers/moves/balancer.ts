@@ -93,7 +93,7 @@ export class Balancer {
   /** Returns true once nothing is left to take back. */
   async #cancel(pass: MovePass, { rebalance }: Status): Promise<boolean> {
     const confirmed = await pass.confirmed()
-    const changes = cancellations(confirmed)
+    const changes = cancellations(confirmed, this.#run)
     // Copies outlive their rebalance's status in a restart of `ottla start`.
     if (changes.size > 0 && !isActive(rebalance))
       this.#run ??= new RebalanceRun({ id: this.#newId('earlier'), moveCount: changes.size })

@@ -15,6 +15,8 @@ export const REQUESTED_GOALS: MoveGoals = { balance: { floors: { diskShare: 0, b
  */
 export class RebalanceRun {
   readonly isRequested: boolean
+  /** By partition key: the replicas before its move, in their order. */
+  readonly origins = new Map<string, readonly number[]>()
   progress: RebalanceProgress
   #moves: readonly PartitionMove[] = []
   #running: readonly PartitionMove[] = []
@@ -42,6 +44,7 @@ export class RebalanceRun {
     const steps = await pass.advance(this.#moves, true)
     this.#moves = unfinished(steps)
     this.#running = steps.running
+    for (const { partition, from } of steps.starting) this.origins.set(partition, from)
     const isBlocked = steps.queued.length > 0 && steps.queued.length === this.#moves.length
     const isDone = this.#moves.length === 0 && !this.#needsPlan
     const obstacle =
@@ -88,12 +91,16 @@ export function isCopying({ entries, facts }: MovePass): boolean {
 }
 
 /** The changes that take back the unfinished moves of rebalances. A new replica that a partition needs by now stays. */
-export function cancellations({ entries, facts }: MovePass): Map<string, PartitionEntry> {
+export function cancellations(
+  { entries, facts }: MovePass,
+  run: RebalanceRun | undefined,
+): Map<string, PartitionEntry> {
   const changes = new Map<string, PartitionEntry>()
   for (const [key, entry] of entries) {
     if (entry.rebalancing !== true || !isReassigned(entry)) continue
-    // The leader of an unfinished move is still the one from before it.
-    const origin = originOf(entry).toSorted((a, b) => Number(b === entry.leader) - Number(a === entry.leader))
+    // Without the plan, the present leader is the best guess at the former preferred one.
+    const order = (run?.origins.get(key) ?? [entry.leader]).toReversed()
+    const origin = originOf(entry).toSorted((a, b) => order.indexOf(b) - order.indexOf(a))
     const next = retargetBy(facts, key, entry, origin)
     if (next !== entry) changes.set(key, next)
   }
