@@ -64,9 +64,9 @@ const CASES: readonly Case[] = [
   },
   {
     alert: 'OttlaUnbalanced',
-    series: { 'ottla_operator_balanced{namespace="kafka"}': '1x9 0x379 1x10' },
-    fires: [370, 389],
-    silent: [9, 369, 391],
+    series: { 'ottla_operator_balanced{namespace="kafka"}': '1x9 0x739 1x10' },
+    fires: [730, 749],
+    silent: [9, 729, 751],
   },
   raised('OttlaBrokerDown', 'kafka_controller_kafkacontroller_fencedbrokercount', 5),
   {

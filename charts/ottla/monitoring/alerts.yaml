@@ -478,10 +478,10 @@ groups:
         expr: >-
           max by (namespace) (ottla_operator_balanced) == 0
           unless on (namespace) ottla_operator_cluster_stopped == 1
-        for: 6h
+        for: 12h
         labels: { severity: info }
         annotations:
-          summary: 'The brokers in {{ $labels.namespace }} have been unevenly loaded for six hours'
+          summary: 'The brokers in {{ $labels.namespace }} have been unevenly loaded for 12 hours'
           description: >-
             One broker will reach its limits before the others. Preview the moves, and what prevents them: ottla rebalance
             -n {{ $labels.namespace }}.
