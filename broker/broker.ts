@@ -582,7 +582,8 @@ export class Broker {
     const { LoadReporter } = await import('./lifecycle/load-reporter.ts')
     const { replicas, logs, configs } = this
     const { brokerId } = this.#options
-    return new LoadReporter({ ...this.#dependencies, brokerId, incarnation, replicas, logs, configs })
+    const queues = (): Iterable<string> => this.#shares?.loadedTopics() ?? []
+    return new LoadReporter({ ...this.#dependencies, brokerId, incarnation, replicas, logs, configs, queues })
   }
 
   async #startTiering(incarnation: string): Promise<void> {

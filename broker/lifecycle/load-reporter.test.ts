@@ -40,6 +40,7 @@ describe('the load reporter', () => {
     }
     new LoadReporter({
       ...{ brokerId: 0, incarnation: 'a', configs, clock: time, timers: time },
+      queues: () => [],
       logs: { volume: { totalBytes: 10_000, freeBytes: 9000 } },
       logger: { ...silentLogger, warn: () => (warnings += 1) },
       store: { patch } as unknown as ResourceStore,

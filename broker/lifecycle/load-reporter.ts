@@ -8,6 +8,7 @@ import type { LiveConfig } from '../../config/live-config.ts'
 import { brokerObjectName } from '../../crds/types/broker.ts'
 import {
   AVERAGED_INTERVALS,
+  MAX_REPORTED_QUEUES,
   MAX_REPORTED_REPLICAS,
   type LoadReportSpec,
   type ReplicaLoad,
@@ -22,6 +23,8 @@ export interface LoadReporterOptions {
   readonly incarnation: string
   readonly replicas: Pick<ReplicaManager, 'partitions' | 'subscribe'>
   readonly logs: Pick<LogManager, 'volume'>
+  /** The topics that share groups are reading. */
+  readonly queues: () => Iterable<string>
   readonly configs: LiveConfig
   readonly store: Pick<ResourceStore, 'namespace' | 'create' | 'patch'>
   readonly clock: Clock
@@ -33,6 +36,7 @@ type Space = Pick<LoadReportSpec, 'capacityBytes' | 'otherBytes'>
 
 interface Totals extends ReplicaLoad, Space {
   readonly replicaCount: number
+  readonly queues: readonly string[]
   /** By the monotonic clock. */
   readonly sampledMs: number
 }
@@ -87,11 +91,25 @@ export class LoadReporter {
     const { brokerId, incarnation, replicas, clock, logger } = this.#options
     const measured = this.#meter.sample(replicas.partitions(), AVERAGED_INTERVALS * this.#intervalMs)
     const space = this.#space()
-    const totals = { ...sumOf(measured), ...space, replicaCount: measured.length, sampledMs: clock.monotonicMs() }
+    const queues = [...this.#options.queues()].sort().slice(0, MAX_REPORTED_QUEUES)
+    const totals = {
+      ...sumOf(measured),
+      ...space,
+      queues,
+      replicaCount: measured.length,
+      sampledMs: clock.monotonicMs(),
+    }
     if (!this.#isDue(totals)) return
     const measuredAt = new Date(clock.wallMs()).toISOString()
     try {
-      await this.#write({ brokerId, incarnation, measuredAt, ...space, ...listed(measured, totals) })
+      await this.#write({
+        brokerId,
+        incarnation,
+        measuredAt,
+        ...space,
+        ...listed(measured, totals),
+        ...(queues.length > 0 && { queues }),
+      })
       this.#reported = totals
       this.#failures = 0
     } catch (error) {
@@ -115,6 +133,7 @@ export class LoadReporter {
     const last = this.#reported
     return (
       now.replicaCount !== last?.replicaCount ||
+      now.queues.join() !== last.queues.join() ||
       now.sampledMs + this.#sampleMs > last.sampledMs + this.#intervalMs ||
       // A changed replica is reported at once, and again when it has been measured for a whole sample.
       this.#meter.changedMs + this.#sampleMs > last.sampledMs ||

@@ -84,6 +84,13 @@ export class ShareManager {
     return this.#sessions.size
   }
 
+  /** The topics in which members may hold locks. */
+  loadedTopics(): ReadonlySet<string> {
+    const topicNames = new Set<string>()
+    for (const { share, topicName } of this.#allCounted()) if (share !== undefined) topicNames.add(topicName)
+    return topicNames
+  }
+
   *views(): Generator<SharePartitionView, void> {
     for (const counted of this.#allCounted()) {
       const { share, topicId, ...view } = counted

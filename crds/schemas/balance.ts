@@ -11,7 +11,12 @@ import {
   type RebalanceProgress,
 } from '../types/cluster-balance.ts'
 import { BALANCING_MODES, type Balancing, type Healing } from '../types/cluster.ts'
-import { MAX_REPORTED_REPLICAS, type LoadReportSpec, type ReplicaLoad } from '../types/load-report.ts'
+import {
+  MAX_REPORTED_QUEUES,
+  MAX_REPORTED_REPLICAS,
+  type LoadReportSpec,
+  type ReplicaLoad,
+} from '../types/load-report.ts'
 import { brokerIds, conditions, MAX_INT } from './parts.ts'
 import { integer, list, map, number, object, oneOf, optional, text, truth, type Schema } from './schema.ts'
 
@@ -37,6 +42,9 @@ export const loadReportSchema = {
       isAtomic: true,
     }),
     unlisted: object<ReplicaLoad>('The average of the other in-sync replicas.', loadFields),
+    queues: optional(
+      list('Topics that share groups are reading.', text(), { maxSize: MAX_REPORTED_QUEUES, isAtomic: true }),
+    ),
   }),
 }
 

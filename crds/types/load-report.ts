@@ -26,9 +26,12 @@ export interface LoadReportSpec {
   readonly replicas: Readonly<Record<string, ReplicaLoad>>
   /** The average of the other in-sync replicas; zeros if there are none. */
   readonly unlisted: ReplicaLoad
+  /** Topics that share groups are reading from this broker. At most {@link MAX_REPORTED_QUEUES}. */
+  readonly queues?: readonly string[]
 }
 
 export type LoadReport = Resource<'LoadReport', LoadReportSpec, never>
 
 export const MAX_REPORTED_REPLICAS = 400
+export const MAX_REPORTED_QUEUES = 1000
 export const AVERAGED_INTERVALS = 12

@@ -13,6 +13,7 @@ const ACROSS_BROKERS: readonly ShareDrill[] = [
   'deposedDelivery',
   'removedFollower',
   'movedReplicas',
+  'reportedQueue',
   'orphanedDeadLetter',
   'heldFeatures',
   'uncleanElection',

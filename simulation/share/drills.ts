@@ -208,6 +208,17 @@ const DRILLS = {
     await cluster.failOver()
   },
 
+  /** The leader reports the topic, so that a rebalance leaves it the leadership. */
+  async reportedQueue(cluster) {
+    await holder(cluster, 1)
+    await cluster.client.sleep(16_000)
+    const reports = (await cluster.context.world.store.current?.list('LoadReport')) ?? []
+    assert.deepEqual(
+      reports.flatMap(({ spec }) => spec.queues ?? []),
+      ['queue'],
+    )
+  },
+
   /** Q17: locks outlast every move that keeps the leader. A move of the leader redelivers only what is still locked. */
   async movedReplicas(cluster) {
     const { leader, follower, coordinator, client, context, group } = cluster

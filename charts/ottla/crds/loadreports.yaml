@@ -5,7 +5,7 @@ metadata:
   name: loadreports.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 59341ea4db5c04e8
+    ottla.dev/definition: 69e53c103338acc9
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -127,6 +127,13 @@ spec:
                       format: int64
                       minimum: 0
                       maximum: 9007199254740991
+                queues:
+                  description: Topics that share groups are reading.
+                  type: array
+                  x-kubernetes-list-type: atomic
+                  maxItems: 1000
+                  items:
+                    type: string
       additionalPrinterColumns:
         - name: Measured
           type: string

@@ -1,7 +1,7 @@
 /** What users are shown of a cluster's load, and of what keeps it uneven. Pure. */
 import type { ClusterLoad } from '../../../crds/types/cluster-balance.ts'
 import { leastBy, type PlacementBroker } from '../placement.ts'
-import { loadOn, MEASURES, type ClusterModel, type Host, type Measure } from './cluster-model.ts'
+import { leads, loadOn, MEASURES, type ClusterModel, type Host, type Measure } from './cluster-model.ts'
 import { isOverDiskLimit, largestOn, LOAD_RATIOS, loadRatio, type LoadBalancer } from './load-balance.ts'
 import { DISK_LIMIT, sumOf } from './loads.ts'
 
@@ -52,7 +52,10 @@ export function balanceObstacles(model: ClusterModel, balancer: LoadBalancer): s
       .filter((host) => balancer.isOverloaded(host, measure))
       .map((host) => overloadText(model, host, measure)),
   )
-  return [...full, ...overloaded].slice(0, MAX_OBSTACLES)
+  const queues = [...model.topics]
+    .filter(([, { partitions, leaders }]) => partitions[0]?.keepsLeader === true && leaders.isSkewed)
+    .map(([name]) => `The leaders of ${name} stay uneven while share groups read it, so that they lose no lock.`)
+  return [...full, ...queues, ...overloaded].slice(0, MAX_OBSTACLES)
 }
 
 function overloadText(model: ClusterModel, host: Host, measure: Measure): string {
@@ -66,5 +69,7 @@ function overloadText(model: ClusterModel, host: Host, measure: Measure): string
   const part = largest === undefined ? 0 : loadOn(host, largest, measure) / host.load[measure]
   if (largest !== undefined && part * ratio > LOAD_RATIOS.start)
     return `${fact}: partition ${largest.key} alone has ${Math.round(100 * part)}% of it. More partitions would spread it.`
+  if (largest?.keepsLeader === true && leads(host, largest))
+    return `${fact}: it stays the leader of ${largest.key} while share groups read that.`
   return `${fact}: no move was found that keeps racks, nodes and topics spread, and overloads no other broker.`
 }

@@ -50,6 +50,8 @@ export interface Partition {
   /** A report lists it. Otherwise its load is an estimate. */
   readonly isMeasured: boolean
   readonly isPinned: boolean
+  /** Only its followers may move. */
+  readonly keepsLeader: boolean
   replicas: readonly number[]
 }
 
@@ -111,7 +113,7 @@ export class ClusterModel {
     this.pause = pause
   }
 
-  static async of(facts: ClusterFacts, pause: Pause): Promise<ClusterModel> {
+  static async of(facts: ClusterFacts, topicsKeepingLeaders: ReadonlySet<string>, pause: Pause): Promise<ClusterModel> {
     const model = new ClusterModel(facts, pause)
     const listed = listedLoads(facts.reports)
     const slices = new Map<string, Partition[]>()
@@ -131,6 +133,7 @@ export class ClusterModel {
         load: listed.get(key) ?? estimatedLoad(facts.reports, entry.isr),
         isMeasured: listed.has(key),
         isPinned: facts.isPinned(key, entry),
+        keepsLeader: topicsKeepingLeaders.has(topicName),
         replicas: targetOf(entry),
       }
       siblings.push(partition)
@@ -162,6 +165,7 @@ export class ClusterModel {
 
   /** Whether `to` can take the replica of `from` without crowding a rack or a node, or filling its volume. */
   canReplace(partition: Partition, from: Host, to: Host): boolean {
+    if (partition.keepsLeader && (leads(from, partition) || partition.entry.leader === from.brokerId)) return false
     if (partition.replicas.includes(to.brokerId) || !hasRoom(partition, from, to)) return false
     const [inRack, onNode] = this.domains.change(partition.replicas, from.brokerId, to.brokerId)
     return inRack <= 0 && onNode <= 0
@@ -243,4 +247,9 @@ export function partitionsOn({ partitions }: Host, group: Group): IteratorObject
 /** As the preferred leader. */
 export function leads({ brokerId }: Host, { replicas }: Partition): boolean {
   return replicas[0] === brokerId
+}
+
+/** Whether `from` can hand its leadership to `to`, which is a follower. */
+export function canHandOver(partition: Partition, from: Host, to: Host): boolean {
+  return !partition.keepsLeader && leads(from, partition) && partition.replicas.includes(to.brokerId, 1)
 }

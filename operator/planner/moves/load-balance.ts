@@ -7,6 +7,7 @@
  */
 import { leastBy } from '../placement.ts'
 import {
+  canHandOver,
   exchanged,
   leads,
   loadOn,
@@ -172,7 +173,7 @@ export class LoadBalancer {
   }
 
   #canPass(partition: Partition, from: Host, to: Host, copies: boolean): boolean {
-    return copies ? this.#model.canReplace(partition, from, to) : to.partitions.has(partition)
+    return copies ? this.#model.canReplace(partition, from, to) : canHandOver(partition, from, to)
   }
 
   /** Beside one partition that overloads a broker by itself, moving the last small ones gains next to nothing. */

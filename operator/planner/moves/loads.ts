@@ -54,6 +54,11 @@ export function estimatedLoad(reports: LoadReports, isr: readonly number[]): Rep
   }
 }
 
+/** The topics that share groups are reading. A change of leader would end their locks. */
+export function queuesOf(reports: LoadReports): ReadonlySet<string> {
+  return new Set(reports.values().flatMap(({ queues = [] }) => queues))
+}
+
 export function sumOf<T>(items: Iterable<T>, amountOf: (item: T) => number): number {
   let sum = 0
   for (const item of items) sum += amountOf(item)

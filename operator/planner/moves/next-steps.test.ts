@@ -45,6 +45,13 @@ describe('the next steps of a plan', () => {
     assert.equal(marked(), 0)
   })
 
+  it('of a rebalance change no leader from which share groups have begun to read', () => {
+    const cluster = clusterOf()
+    cluster.queues = ['t']
+    const started = (to: number[]): number => nextSteps(movesOf(GIB, to), cluster.facts, true).changes.size
+    assert.deepEqual([started([1, 3, 2]), started([3, 0, 2]), started([0, 1, 2])], [10, 0, 0])
+  })
+
   it('copy nothing to a full disk', () => {
     assert.equal(nextSteps(movesOf(1), { ...clusterOf().facts, isDiskFull: (id) => id === 3 }).queued.length, 300)
   })

@@ -9,10 +9,10 @@ import { copiesOf, isReassigned, targetOf } from '../../../crds/rules/replica-mo
 import type { PartitionMove } from '../../../crds/types/cluster-balance.ts'
 import { FENCED_EPOCH, NO_LEADER, type PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import { electFirst } from '../election.ts'
-import { add, count, type KeyedEntry, type MoveFacts } from '../placement.ts'
+import { add, count, topicOf, type KeyedEntry, type MoveFacts } from '../placement.ts'
 import { electPreferred } from '../preferred-leader.ts'
 import { isSame, retarget } from '../reassignment.ts'
-import type { LoadReports } from './loads.ts'
+import { queuesOf, type LoadReports } from './loads.ts'
 
 export const STEP_LIMITS = {
   /** Copies to or from one broker at once: as many as hold `maxBytes`, within these bounds. */
@@ -56,6 +56,7 @@ export function nextSteps(
     if (entry.addingReplicas !== undefined && (isRebalance || entry.rebalancing !== true))
       budget.take(entry, planned.get(key))
   }
+  const queues = isRebalance ? queuesOf(facts.reports) : undefined
   let elections = 0
   for (const move of moves) {
     const { partition: key, from, to } = move
@@ -68,6 +69,8 @@ export function nextSteps(
       if (led !== entry && elections++ < limits.maxElections) steps.changes.set(key, led)
       steps[led !== entry || isReassigned(entry) ? 'running' : 'done'].push(move)
     } else if (isSame(targetOf(entry), from)) {
+      // A share group may have begun to read since the plan.
+      if ((from[0] !== to[0] || !to.includes(entry.leader)) && queues?.has(topicOf(key)) === true) continue
       const isCopy = to.some((id) => !from.includes(id))
       const mayStart = isCopy ? budget.allows(entry, move) : elections++ < limits.maxElections
       const next = mayStart ? retargetBy(facts, key, entry, to) : entry

@@ -98,6 +98,24 @@ describe('a rebalance', () => {
     assert.equal(gapOf(cluster.counts('leaders', /^[a-e]/)), 1)
   })
 
+  it('moves only followers of a topic that share groups read, and says so', async () => {
+    const cluster = skewed()
+    cluster.queues = ['a']
+    const { obstacles } = await cluster.run(BALANCE)
+    assert.deepEqual(
+      [cluster.counts('replicas', /^a/), cluster.counts('leaders', /^a/)],
+      [
+        [3, 3, 3, 3, 3, 3],
+        [0, 0, 0, 2, 2, 2],
+      ],
+    )
+    assert.deepEqual(obstacles, [])
+    for (const index of range(6)) cluster.loads.set(`a-${index}`, { bytesOutPerSecond: 5e7 })
+    const hot = await cluster.run(BALANCE)
+    assert.deepEqual(hot.moves, [])
+    assert.match(hot.obstacles.join(), /stays the leader of a-\d while share groups read/)
+  })
+
   it('moves nothing while a broker is down or has no report', async () => {
     const { facts } = skewed()
     const blind = await planMoves({ ...facts, reports: new Map([...facts.reports].slice(1)) }, BALANCE)

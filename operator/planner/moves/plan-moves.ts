@@ -25,6 +25,7 @@ import {
 } from './cluster-model.ts'
 import { evacuate, type StuckReplica } from './evacuation.ts'
 import { isOverDiskLimit, LoadBalancer, type LoadFloors } from './load-balance.ts'
+import { queuesOf } from './loads.ts'
 import { separate } from './separation.ts'
 import { fill, mendSkew } from './spread.ts'
 
@@ -68,7 +69,7 @@ export async function planMoves(
   goals: MoveGoals,
   pause: Pause = () => Promise.resolve(),
 ): Promise<MovePlan> {
-  const model = await ClusterModel.of(facts, pause)
+  const model = await ClusterModel.of(facts, goals.balance ? queuesOf(facts.reports) : new Set(), pause)
   const before = clusterLoad(model)
   const nearlyFull = model.peers.filter(isOverDiskLimit).map(({ brokerId }) => brokerId)
   const stuck = await evacuate(model, goals.leaving ?? new Map())

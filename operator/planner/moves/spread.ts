@@ -8,6 +8,7 @@
 import { MAX_ENTRIES_PER_SLICE } from '../../../crds/types/partition-slice.ts'
 import { add, count, leastBy } from '../placement.ts'
 import {
+  canHandOver,
   exchanged,
   leaderBytesOut,
   leads,
@@ -189,7 +190,7 @@ class Spreader {
     if (!groups.includes(this.#group)) return false
     const isPossible =
       this.#role === 'leaders'
-        ? replicas[0] === from.brokerId && replicas.includes(to.brokerId, 1)
+        ? canHandOver(partition, from, to)
         : replicas.includes(from.brokerId) && this.#model.canReplace(partition, from, to)
     return isPossible && this.#mayMove(partition)
   }

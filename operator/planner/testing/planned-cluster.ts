@@ -51,6 +51,7 @@ export class PlannedCluster {
   entries: readonly KeyedEntry[]
   readonly pinned = new Set<string>()
   readonly loads = new Map<string, Partial<ReplicaLoad>>()
+  queues: readonly string[] = []
   capacities: readonly number[] = []
 
   constructor(brokers: readonly PlacementBroker[], entries: readonly KeyedEntry[]) {
@@ -131,7 +132,16 @@ export class PlannedCluster {
         replicas[key] = { ...IDLE, ...load, ...(leader !== brokerId && { bytesOutPerSecond: 0 }) }
     }
     const capacityBytes = this.capacities[brokerId] ?? 1e15
-    return { brokerId, incarnation: 'i', measuredAt: '', capacityBytes, otherBytes: 0, replicas, unlisted: IDLE }
+    return {
+      brokerId,
+      incarnation: 'i',
+      measuredAt: '',
+      capacityBytes,
+      otherBytes: 0,
+      replicas,
+      unlisted: IDLE,
+      queues: this.queues,
+    }
   }
 }
 
