@@ -5,9 +5,12 @@ import { evict, isPodReady, POD, type Pod } from '../api.ts'
 
 const FINALIZER = `${API_GROUP}/volume-replacement`
 
-/** Whether the pod is held, and runs no more. A pod that is being deleted is never scheduled. */
+/**
+ * Whether the pod is held, and has ended. One that was never scheduled ends within 20 s of its deletion, and until then the
+ * StatefulSet would recreate its PVC.
+ */
 export function isHeldDown(pod: Pod): boolean {
-  const hasEnded = pod.spec.nodeName === undefined || ['Succeeded', 'Failed'].includes(pod.status?.phase ?? '')
+  const hasEnded = ['Succeeded', 'Failed'].includes(pod.status?.phase ?? '')
   return hasFinalizer(pod) && pod.metadata.deletionTimestamp !== undefined && hasEnded
 }
 

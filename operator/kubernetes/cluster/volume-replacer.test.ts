@@ -61,6 +61,15 @@ describe('replacing volumes', () => {
       assert.deepEqual(world.evictions(), [])
     })
 
+    it('does not wait for a terminating PVC to lose its owner', async () => {
+      const claim = await world.claim(2)
+      const metadata = { ...claim?.metadata, deletionTimestamp: 'now', ownerReferences: [{ kind: 'StatefulSet' }] }
+      world.api.put(VOLUME_CLAIM, { ...claim, metadata })
+      await request({ replaceVolumes: false })
+      await world.rounds(1)
+      assert.equal(await world.api.get(STATEFUL_SET, ref('ottla')), undefined)
+    })
+
     it('recreates a PVC that an earlier class left unbound', async () => {
       await request({ replaceVolumes: false, storageClassName: 'broken' })
       await world.rounds(3)

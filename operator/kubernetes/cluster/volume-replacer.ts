@@ -248,7 +248,10 @@ export class VolumeReplacer {
     if (record.step === 'Reattaching') {
       const isAstray = isStaying(claim) && (!isUnbound(claim) || this.#isLate(record))
       if (isAstray) return this.#enter(subject, 'Reverting')
-      return { ...at(cluster, record), holdsPod: templateClass(view) !== record.former.storageClassName }
+      return {
+        ...at(cluster, record),
+        holdsPod: templateClass(view) !== record.former.storageClassName && !this.#isLate(record),
+      }
     }
     const pod = view.pods.get(record.brokerId)
     if (pod !== undefined && !isHeldDown(pod)) return await this.#holdDown(view, record)

@@ -146,7 +146,10 @@ export async function makeWay(
     spec: { ...cluster.spec, storage: { ...storageOf(claim, size), deletionPolicy: 'Retain' } },
   } as const
   if (await applyObject(api, cluster, statefulSetObject(free, image, replicas))) return true
-  if (await areClaimsOwned(api, cluster, replicas)) return true
+  // Kubernetes does not set the PVC of an ended pod free, and one that is being deleted has no need.
+  const claims = await readClaims(api, cluster, replicas)
+  if (claims.some((each) => each !== undefined && each.metadata.deletionTimestamp === undefined && isOwned(each)))
+    return true
   await api.delete(STATEFUL_SET, refOf(statefulSet), {
     preconditions: { uid: metadata.uid },
     propagationPolicy: 'Orphan',
