@@ -7,7 +7,7 @@ import { MAX_VIEW_AGE_MS, type BalanceView } from '../../broker/web/api/balance-
 import type { BalanceAction, BalanceRequest } from '../../broker/web/balance-requests.ts'
 import { asError } from '../../common/as-error.ts'
 import { sleep } from '../../common/timers.ts'
-import type { RebalancePreview, RebalanceProgress } from '../../crds/types/cluster-balance.ts'
+import { isActive, type RebalancePreview, type RebalanceProgress } from '../../crds/types/cluster-balance.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { POLL_INTERVAL_MS, StepPrinter, type PollContext } from '../shared/polling.ts'
 import type { BalanceTarget } from './balance-target.ts'
@@ -147,10 +147,6 @@ async function poll({ target, timers }: RebalanceContext, steps: StepPrinter): P
     steps.show('The status cannot be read', error.message)
     return undefined
   }
-}
-
-function isActive(progress: RebalanceProgress | undefined): boolean {
-  return progress?.state === 'Waiting' || progress?.state === 'Running'
 }
 
 function advice({ command }: RebalanceContext): string {

@@ -96,3 +96,7 @@ export const MAX_LISTED_MOVES = 200
 export function clusterBalanceRef(namespace: string): ObjectRef {
   return { namespace, name: 'ottla' }
 }
+
+export function isActive(progress: RebalanceProgress | undefined): boolean {
+  return progress?.state === 'Running' || progress?.state === 'Waiting'
+}

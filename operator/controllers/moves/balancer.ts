@@ -1,10 +1,10 @@
 /** Serves the ClusterBalance: checks the balance each report interval, answers previews, and runs one rebalance at a time. */
 import {
   clusterBalanceRef,
+  isActive,
   type ClusterBalance,
   type ClusterBalanceSpec,
   type ClusterBalanceStatus,
-  type RebalanceProgress,
 } from '../../../crds/types/cluster-balance.ts'
 import type { Balancing } from '../../../crds/types/cluster.ts'
 import { refOf } from '../../../crds/types/resource.ts'
@@ -171,8 +171,4 @@ export class Balancer {
     ])
     if (operations.length > 0) await store.patch('ClusterBalance', refOf(balance), operations)
   }
-}
-
-export function isActive(progress: RebalanceProgress | undefined): boolean {
-  return progress?.state === 'Running' || progress?.state === 'Waiting'
 }
