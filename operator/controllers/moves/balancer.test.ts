@@ -68,6 +68,14 @@ describe('the balancer', () => {
     assert.deepEqual(await assignments(), before)
   })
 
+  it('takes the copies back when their request is deleted', async () => {
+    world.isCopying = false
+    await world.request({ execute: 'e' })
+    await world.seconds(3)
+    await world.store.delete('ClusterBalance', ref('ottla'))
+    assert.deepEqual(await after(4), ['Skewed', 'Cancelled', SKEWED])
+  })
+
   it('shows and cancels copies that have outlived their status', async () => {
     world.isCopying = false
     await world.request({ execute: 'e' })

@@ -63,7 +63,8 @@ export class Balancer {
       (await store.create({ kind: 'ClusterBalance', metadata: ref, spec: {} }))
     const { spec } = balance
     const status: Status = { ...balance.status }
-    if (spec.cancel === true && !(await this.#cancel(pass, status))) return
+    const isWithdrawn = this.#run?.isRequested === true && spec.execute === undefined
+    if ((spec.cancel === true || isWithdrawn) && !(await this.#cancel(pass, status))) return
     await this.#advance(pass, spec, status, settings, hold)
     if (spec.preview !== undefined)
       status.preview = previewOf(spec.preview, await pass.plan(REQUESTED_GOALS), pass.entries, hold)
