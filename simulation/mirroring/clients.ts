@@ -147,8 +147,9 @@ export class LocalClients {
       const record = { timestamp: client.process.wallMs(), key: value, value }
       const records = encodeBatch({ ...producer, baseSequence: sequence, records: [record] })
       const topicData = [{ name: copy.sourceTopic.name, partitionData: [{ index: copy.partition, records }] }]
+      const brokerId = this.#leaderId(client)
       const found = await client.call(
-        this.#leaderId(client),
+        brokerId,
         apis.produce,
         { acks: -1, timeoutMs: 4000, topicData },
         ({ responses }) => responses[0]?.partitionResponses[0],
@@ -157,6 +158,8 @@ export class LocalClients {
         copy.sawAcknowledgement(found.baseOffset, value)
         sequence++
       } else if (LOST_STATE.includes(found?.errorCode ?? ErrorCode.NONE)) {
+        // A deposed leader that has not heard of its successor lacks the sequences that went there.
+        if (this.#cluster.probe.leader(copy.sourceTopic.name, copy.partition)?.entry.leader !== brokerId) continue
         this.#cluster.ledger.fail(LOCAL_RECORDS, `${value} was refused: ${found?.errorMessage ?? ''}`)
       }
     }
