@@ -45,10 +45,16 @@ export const FIFTH_RELEASE: Release = {
   reportedVersion: '0.5.0',
   transactionVersion: 2,
 }
-export const LATEST_RELEASE: Release = {
+const SIXTH_RELEASE: Release = {
   version: '0.6.0',
   commit: 'a0a1c2b83ab6bd56afb86580326c178ff7c88027',
   reportedVersion: '0.6.0',
+  transactionVersion: 2,
+}
+export const LATEST_RELEASE: Release = {
+  version: '0.7.0',
+  commit: 'ae077dd30ebf722c6fa39c0e2ae54703fb28aded',
+  reportedVersion: '0.7.0',
   transactionVersion: 2,
 }
 /** Oldest first. */
@@ -58,6 +64,7 @@ export const RELEASES: readonly Release[] = [
   THIRD_RELEASE,
   FOURTH_RELEASE,
   FIFTH_RELEASE,
+  SIXTH_RELEASE,
   LATEST_RELEASE,
 ]
 
