@@ -34,7 +34,8 @@ export function forward(
   onAnswer = (answer: IncomingMessage): void => relay(answer, response),
 ): void {
   const { method, url: path, headers } = request
-  const forwarded = httpRequest(endpoint, { method, path, headers }, onAnswer)
+  // No pool: MinIO closes the connection of a refused write without saying so.
+  const forwarded = httpRequest(endpoint, { method, path, headers, agent: false }, onAnswer)
   request.pipe(forwarded.on('error', () => response.destroy()))
   response.on('close', () => forwarded.destroy())
 }
