@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { crc32 } from 'node:zlib'
 import { silentLogger as logger } from '../../../common/logger.ts'
 import { loopbackCertificate } from '../../../common/testing/certificate.ts'
 import { ManualTime } from '../../../common/testing/manual-time.ts'
@@ -25,11 +26,13 @@ describe('a TLS listener', () => {
   let ca: string
   let failures: string[]
   let response: Buffer
+  let checksums: number[]
   let releaseCount: number
   const clients: RawClient[] = []
   const processor: RequestGate = {
     isReplicaFetch: () => false,
-    process: (_frame, _connection, _listener, respond) => {
+    process: (frame, _connection, _listener, respond) => {
+      checksums.push(crc32(frame))
       respond([response], [{ release: () => releaseCount++ }])
       return { isPipelined: false }
     },
@@ -57,6 +60,7 @@ describe('a TLS listener', () => {
     ca = pair.ca
     time = new ManualTime()
     failures = []
+    checksums = []
     response = framed(Buffer.from('hello'))
     releaseCount = 0
     const authenticator = { exchange: () => () => ({ reply: '', login: { user: 'a' } }) }
@@ -122,6 +126,18 @@ describe('a TLS listener', () => {
     await sleep(200)
     client.startReading()
     for (let count = 0; count < 3000; count++) assert.equal((await client.nextFrame())?.length, 10_000)
+  })
+
+  it('reads pipelined frames of any size intact', async () => {
+    const client = await connect('login')
+    const sizes = [20, 300_000, 16_380, 16_384, 49_152, 21, 400_001, 65_537, 22]
+    const frames = sizes.map((size) => Buffer.alloc(size, `a frame of ${size} bytes`))
+    await client.send(Buffer.concat(frames.map((frame) => framed(frame))))
+    await until('all frames', () => checksums.length === frames.length)
+    assert.deepEqual(
+      checksums,
+      frames.map((frame) => crc32(frame)),
+    )
   })
 
   it('closes only the logged-in client that sends garbage', async () => {

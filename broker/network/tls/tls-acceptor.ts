@@ -193,7 +193,7 @@ export class TlsAcceptor implements Acceptor {
     socket.allowHalfOpen = true
     if (socket instanceof TLSSocket) sliceWrites(socket)
     const connection = pending.open(socket, session === undefined ? gate : sessionGate(session, gate, end))
-    readTlsIntoBuffer(socket, (bytes, length) => connection.receive(bytes, length))
+    readTlsIntoBuffer(socket, connection)
     socket.resume()
     if (login?.isRevoked !== undefined) {
       this.#logins.set(connection, login)

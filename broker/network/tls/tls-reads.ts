@@ -3,27 +3,37 @@
  * record, so this sets the socket's internal fields as that option would. Without those fields, reads come as `data` events.
  */
 import type { Socket } from 'node:net'
+import type { Connection } from '../connection.ts'
 
 const TLS_RECORD_BYTES = 16 * 1024
 
 type WithHandle = { _handle?: { useUserBuffer?: (buffer: Buffer) => void } | null }
 
 /**
- * The first `length` bytes of the buffer are valid only during the call. Each socket has its own buffer: records that were already received are decrypted
- * into it even after the socket is paused or destroyed.
+ * Large frames are decrypted straight into their memory. For the rest, each socket has its own buffer: records that were already received are
+ * decrypted into it even after the socket is paused or destroyed.
  */
-export function readTlsIntoBuffer(socket: Socket, onBytes: (buffer: Buffer, length: number) => void): void {
+export function readTlsIntoBuffer(socket: Socket, connection: Connection): void {
   const { _handle: handle } = socket as unknown as WithHandle
   const symbols = Object.getOwnPropertySymbols(socket)
-  const [bufferField, callbackField] = ['kBuffer', 'kBufferCb'].map((name) =>
+  const [bufferField, callbackField, nextField] = ['kBuffer', 'kBufferCb', 'kBufferGen'].map((name) =>
     symbols.find(({ description }) => description === name),
   )
-  if (!bufferField || !callbackField || handle?.useUserBuffer === undefined || socket.readableLength > 0) {
-    socket.on('data', (bytes: Buffer) => onBytes(bytes, bytes.length))
+  if (
+    !bufferField ||
+    !callbackField ||
+    !nextField ||
+    handle?.useUserBuffer === undefined ||
+    socket.readableLength > 0
+  ) {
+    socket.on('data', (bytes: Buffer) => connection.receive(bytes))
     return
   }
   const buffer = Buffer.allocUnsafeSlow(TLS_RECORD_BYTES)
-  const callback = (bytesRead: number): void => onBytes(buffer, bytesRead)
-  Object.assign(socket, { [bufferField]: buffer, [callbackField]: callback })
+  Object.assign(socket, {
+    [bufferField]: buffer,
+    [callbackField]: (length: number, target: Buffer) => connection.receive(target, length),
+    [nextField]: () => connection.nextReadTarget(buffer),
+  })
   handle.useUserBuffer(buffer)
 }
