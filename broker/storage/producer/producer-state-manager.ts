@@ -70,7 +70,7 @@ export class ProducerStateManager {
   /** Open transactions by their first offset; ascending, since a transaction begins at the log's end. */
   readonly #ongoingTxns = new Map<number, TxnMetadata>()
   /** Ended transactions whose marker may be above the high watermark, by their first offset. */
-  readonly #unreplicatedTxns = new Map<number, TxnMetadata>()
+  #unreplicatedTxns: Map<number, TxnMetadata> | undefined
   /** Offsets of the snapshot files, ascending. */
   #snapshotOffsets: number[] = []
   #lacksSnapshot = false
@@ -117,7 +117,7 @@ export class ProducerStateManager {
   }
 
   get isEmpty(): boolean {
-    return this.#producers.size === 0 && this.#unreplicatedTxns.size === 0
+    return this.#producers.size === 0 && (this.#unreplicatedTxns?.size ?? 0) === 0
   }
 
   /** The state covers all records before this offset. */
@@ -197,6 +197,7 @@ export class ProducerStateManager {
   completeTxn(completedTxn: CompletedTxn): void {
     const { firstOffset, lastOffset, producerId } = completedTxn
     invariant(this.#ongoingTxns.delete(firstOffset), `no transaction starts at offset ${firstOffset}`)
+    this.#unreplicatedTxns ??= new Map()
     this.#unreplicatedTxns.set(firstOffset, { producerId, firstOffset, lastOffset })
   }
 
@@ -208,7 +209,7 @@ export class ProducerStateManager {
   /** Start of the earliest transaction that is open, or whose end is not replicated yet. */
   firstUnstableOffset(logStartOffset = 0): number | undefined {
     let first = this.firstUndecidedOffset(logStartOffset) ?? Infinity
-    for (const firstOffset of this.#unreplicatedTxns.keys()) first = Math.min(first, firstOffset)
+    for (const firstOffset of this.#unreplicatedTxns?.keys() ?? []) first = Math.min(first, firstOffset)
     return first === Infinity ? undefined : first
   }
 
@@ -382,7 +383,7 @@ export class ProducerStateManager {
   }
 
   #removeUnreplicatedTxns(offset: number): void {
-    if (this.#unreplicatedTxns.size === 0) return
+    if (this.#unreplicatedTxns === undefined) return
     for (const txn of this.#unreplicatedTxns.values()) {
       if (txn.lastOffset < offset) this.#unreplicatedTxns.delete(txn.firstOffset)
     }
@@ -392,7 +393,7 @@ export class ProducerStateManager {
   #clear(): void {
     this.#producers = new ProducerTable()
     this.#ongoingTxns.clear()
-    this.#unreplicatedTxns.clear()
+    this.#unreplicatedTxns = undefined
   }
 
   async #loadNewestSnapshot(logStartOffset: number): Promise<void> {

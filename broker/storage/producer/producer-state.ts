@@ -71,6 +71,10 @@ const SLOT_TIMESTAMP = 16
 const SLOT_BYTES = 24
 export const ROW_BYTES: number = RING + BATCHES_TO_RETAIN * SLOT_BYTES
 
+export function producerIdOfRow(rows: DataView, position: number): number {
+  return rows.getFloat64(position + PRODUCER_ID, true)
+}
+
 export interface ProducerIdentities {
   identityOf(producerId: number): object
 }
@@ -93,7 +97,7 @@ export class ProducerStateEntry {
   }
 
   get producerId(): number {
-    return this.#rows.getFloat64(this.#at + PRODUCER_ID, true)
+    return producerIdOfRow(this.#rows, this.#at)
   }
 
   get producerEpoch(): number {

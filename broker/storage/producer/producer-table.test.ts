@@ -1,8 +1,32 @@
 import assert from 'node:assert/strict'
+import { SeededRandom } from '../../../common/random.ts'
 import { ProducerTable } from './producer-table.ts'
 
 describe('a producer table', () => {
   const idOf = (i: number) => 2 ** 52 + i
+
+  it('finds and orders its producers as a Set does, through additions, deletions and returns', () => {
+    const random = new SeededRandom(1)
+    const below = (limit: number) => Math.floor(random.next() * limit)
+    const model = new Set<number>()
+    let table = new ProducerTable()
+    for (let step = 1; step <= 10_000; step++) {
+      const id = below(200) * 2 ** (16 * below(4))
+      assert.equal(table.get(id)?.producerId, model.has(id) ? id : undefined)
+      if (below(3) > 0) model.add(table.getOrAdd(id).producerId)
+      else {
+        table.delete(id)
+        model.delete(id)
+      }
+      assert.equal(table.size, model.size)
+      if (step % 500 > 0) continue
+      assert.deepEqual(
+        Array.from(table.values(), (entry) => entry.producerId),
+        [...model],
+      )
+      table = table.compacted()
+    }
+  })
 
   it('keeps each state and identity while it grows, and while other producers expire', () => {
     const table = new ProducerTable()
