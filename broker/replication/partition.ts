@@ -99,12 +99,13 @@ export class Partition {
   /** The log may be from an earlier assignment, and has been neither in sync nor emptied since (T12). */
   isLeftover: boolean
   readonly #dependencies: PartitionDependencies
-  readonly #committed = new OffsetWaiters()
-  readonly #written = new OffsetWaiters()
-  readonly #flushed = new OffsetWaiters()
+  /** Queues and sets are made at their first use: with thousands of partitions, looking into an empty one is a cache miss. */
+  #committed: OffsetWaiters | undefined
+  #written: OffsetWaiters | undefined
+  #flushed: OffsetWaiters | undefined
   readonly #deleted = new OffsetWaiters()
-  readonly #readers = new Set<ReadWaiter>()
-  readonly #followerReaders = new Set<ReadWaiter>()
+  #readers: Set<ReadWaiter> | undefined
+  #followerReaders: Set<ReadWaiter> | undefined
   #entry: PartitionEntry
   /** This broker's acknowledged epoch. */
   #brokerEpoch = -1
@@ -258,21 +259,21 @@ export class Partition {
     this.#isStopped = true
     this.log.isFullyReplicated = false
     this.#endLeadership(errorCode)
-    this.#flushed.failAll(errorCode)
+    this.#flushed?.failAll(errorCode)
     this.#wake(this.#readers)
     this.#wake(this.#followerReaders)
   }
 
   /** The log wrote or flushed more. */
   logProgressed(): void {
-    this.#flushed.advance(this.log.flushedOffset)
+    this.#flushed?.advance(this.log.flushedOffset)
     if (this.#leader !== undefined && this.#entry.replicas.length > 1) {
       this.#leader.endMoved(this.log.logEndOffset, this.#dependencies.clock.monotonicMs())
       this.#wake(this.#followerReaders)
     }
     this.#advanceHighWatermark()
     // Last, so that a request that is committed too need not wait a second time.
-    this.#written.advance(this.log.writtenOffset)
+    this.#written?.advance(this.log.writtenOffset)
   }
 
   /**
@@ -282,7 +283,7 @@ export class Partition {
   async truncate(offset: number, isFull: boolean, history?: RemoteHistory): Promise<void> {
     this.#isTruncating = true
     // What they wait for may be gone soon.
-    this.#flushed.failAll(ErrorCode.NOT_LEADER_OR_FOLLOWER)
+    this.#flushed?.failAll(ErrorCode.NOT_LEADER_OR_FOLLOWER)
     try {
       if (isFull) await this.log.truncateFullyAndStartAt(offset, history)
       else await this.log.truncateTo(offset)
@@ -416,19 +417,19 @@ export class Partition {
   /** Calls `waiter` once all before `offset` is committed: below the high watermark. */
   whenCommitted(offset: number, waiter: OffsetWaiter): void {
     if (this.log.highWatermark >= offset) waiter.offsetPassed()
-    else this.#committed.add(offset, waiter)
+    else (this.#committed ??= new OffsetWaiters()).add(offset, waiter)
   }
 
   /** Calls `waiter` once all before `offset` is written, flushed or not. */
   whenWritten(offset: number, waiter: OffsetWaiter): void {
     if (this.log.writtenOffset >= offset) waiter.offsetPassed()
-    else this.#written.add(offset, waiter)
+    else (this.#written ??= new OffsetWaiters()).add(offset, waiter)
   }
 
   /** Calls `waiter` once all before `offset` counts as durable. */
   whenFlushed(offset: number, waiter: OffsetWaiter): void {
     if (this.log.flushedOffset >= offset) waiter.offsetPassed()
-    else this.#flushed.add(offset, waiter)
+    else (this.#flushed ??= new OffsetWaiters()).add(offset, waiter)
   }
 
   /** Calls `waiter` once no live replica has anything before `offset`; fails when the leadership ends. */
@@ -455,12 +456,13 @@ export class Partition {
 
   /** `isFollower`: the reader wants all that is written, not only what is committed. */
   addReader(reader: ReadWaiter, isFollower: boolean): void {
-    ;(isFollower ? this.#followerReaders : this.#readers).add(reader)
+    if (isFollower) (this.#followerReaders ??= new Set()).add(reader)
+    else (this.#readers ??= new Set()).add(reader)
   }
 
   removeReader(reader: ReadWaiter): void {
-    this.#readers.delete(reader)
-    this.#followerReaders.delete(reader)
+    this.#readers?.delete(reader)
+    this.#followerReaders?.delete(reader)
   }
 
   /**
@@ -530,7 +532,7 @@ export class Partition {
     if (this.#leadership !== undefined) this.#leadership.end = { writtenOffset, highWatermark, errorCode }
     this.#leadership = undefined
     this.#leader = undefined
-    for (const waiters of [this.#committed, this.#written, this.#deleted]) waiters.failAll(errorCode)
+    for (const waiters of [this.#committed, this.#written, this.#deleted]) waiters?.failAll(errorCode)
   }
 
   #advanceLowWatermark(): void {
@@ -541,7 +543,7 @@ export class Partition {
     const leader = this.#leader
     if (leader === undefined || this.log.flushedOffset <= this.log.highWatermark || this.isUnderMinIsr) return
     if (!this.log.updateHighWatermark(leader.flushedByAll(this.log.flushedOffset))) return
-    this.#committed.advance(this.log.highWatermark)
+    this.#committed?.advance(this.log.highWatermark)
     this.#wake(this.#readers)
     this.#wake(this.#followerReaders)
   }
@@ -561,8 +563,8 @@ export class Partition {
     this.#dependencies.proposeIsrChange({ key: this.key, ...proposal, refused })
   }
 
-  #wake(readers: ReadonlySet<ReadWaiter>): void {
-    if (readers.size === 0) return
+  #wake(readers: ReadonlySet<ReadWaiter> | undefined): void {
+    if (readers === undefined || readers.size === 0) return
     // A reader that completes leaves the set while it is walked, which a Set allows.
     for (const reader of readers) reader.partitionChanged(this)
   }

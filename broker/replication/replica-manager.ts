@@ -20,7 +20,6 @@ import type { FetchParams } from './fetch/fetch-types.ts'
 import type { IsrChange } from './isr-changes.ts'
 import { logEnds } from './log-ends.ts'
 import { Partition, sumOfStats, type PartitionStats } from './partition.ts'
-import { PartitionMap } from './fetch/partition-map.ts'
 import { ReadBudget } from './fetch/read-budget.ts'
 import type { ReadPass } from './fetch/read-partitions.ts'
 import { UnassignedLogs, type UnassignedLogsDependencies } from './unassigned-logs.ts'
@@ -59,7 +58,8 @@ export class ReplicaManager {
   readonly #followerReadBudget: ReadBudget
   readonly #partitions = new Map<string, Partition>()
   /** The same by topic and index, so that the data path builds no key for each batch. */
-  readonly #partitionsByTopic = new PartitionMap<Partition>()
+  /** An array by partition index stays in the CPU's cache, where a `Map` of thousands does not. */
+  readonly #partitionsByTopic = new Map<string, (Partition | undefined)[]>()
   /** By topic: what replicas counted here that are gone, while the topic is there. */
   readonly #formerStats = new Map<string, PartitionStats>()
   /** Keys whose newest entry is not applied yet. */
@@ -155,7 +155,7 @@ export class ReplicaManager {
 
   /** The replica that this broker has of a partition. */
   partition(topicName: string, partition: number): Partition | undefined {
-    return this.#partitionsByTopic.get(topicName, partition)
+    return this.#partitionsByTopic.get(topicName)?.[partition]
   }
 
   /** As {@link partition}, by the key of its entry. */
@@ -217,6 +217,14 @@ export class ReplicaManager {
   fetch(source: FetchSource, params: FetchParams, done: (pass: ReadPass) => void): void {
     const budget = params.follower === undefined ? this.readBudget : this.#followerReadBudget
     new DelayedFetch(source, params, budget, this.#dependencies, done).start(!this.#isClosed)
+  }
+
+  #index(topicName: string, index: number, partition: Partition | undefined): void {
+    const partitions = this.#partitionsByTopic.get(topicName) ?? []
+    partitions[index] = partition
+    while (partitions.length > 0 && partitions.at(-1) === undefined) partitions.pop()
+    if (partitions.length === 0) this.#partitionsByTopic.delete(topicName)
+    else this.#partitionsByTopic.set(topicName, partitions)
   }
 
   /** A log wrote or flushed more. */
@@ -331,7 +339,7 @@ export class ReplicaManager {
         return true
       }
       this.#partitions.delete(key)
-      this.#partitionsByTopic.delete(existing.topicName, existing.log.partitionIndex)
+      this.#index(existing.topicName, existing.partition, undefined)
       this.#keepStats(existing)
       this.#unassigned.replicaStopped(key, existing.entry, entry)
       const isGone = entry === undefined
@@ -398,7 +406,7 @@ export class ReplicaManager {
     this.#failures.delete(key)
     this.#unassigned.replicaOpened(key)
     this.#partitions.set(key, partition)
-    this.#partitionsByTopic.add(topicName, index, partition)
+    this.#index(topicName, index, partition)
     this.#update(partition, entry)
   }
 

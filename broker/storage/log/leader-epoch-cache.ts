@@ -49,6 +49,10 @@ export class LeaderEpochFileCache {
   /** Counts changes, so that a flush knows whether it wrote the newest state. */
   #version = 0
   #flushedVersion = 0
+  /** The latest entry as of `#copiedVersion`, which spares each append three cache misses. */
+  #copiedEpoch = 0
+  #copiedStartOffset = 0
+  #copiedVersion = -1
   #running: Promise<void> | undefined
 
   /** An empty cache over `<folder>/leader-epoch-checkpoint`, which it overwrites at the first flush of a change. */
@@ -109,8 +113,12 @@ export class LeaderEpochFileCache {
    */
   assign(epoch: number, startOffset: number): boolean {
     invariant(epoch >= 0 && startOffset >= 0, "a leader epoch can't start with a negative epoch or offset")
-    const latest = this.latestEntry()
-    if (latest !== undefined && latest.epoch === epoch && latest.startOffset <= startOffset) return false
+    if (this.#copiedVersion !== this.#version) {
+      this.#copiedEpoch = this.latestEpoch() ?? UNDEFINED_EPOCH
+      this.#copiedStartOffset = this.latestEntry()?.startOffset ?? 0
+      this.#copiedVersion = this.#version
+    }
+    if (this.#copiedEpoch === epoch && this.#copiedStartOffset <= startOffset) return false
     this.#removeFromEnd((entry) => entry.epoch > epoch || entry.startOffset >= startOffset)
     if (this.latestEpoch() !== epoch) this.#entries.push({ epoch, startOffset })
     this.#version++

@@ -47,8 +47,6 @@ export class LogSegment {
   sizeBytes: number
   writtenBytes: number
   durableBytes: number
-  /** The largest timestamp of the segment; undefined until the time index of an old segment is read; -1: none. */
-  maxTimestamp: number | undefined
   offsetOfMaxTimestamp: number
   /** When the segment was begun, by the broker's clock. */
   createdMs: number
@@ -58,6 +56,8 @@ export class LogSegment {
   transactionIndex: TransactionIndex | undefined
   /** After a sendfile, socket buffers may still refer to the file's cached pages, and a truncation would zero some of them. */
   sharesPagesWithSockets = false
+  /** NaN stands for undefined, for the same reason as in `lastModifiedMs`. */
+  #maxTimestamp = -1
   #bytesSinceIndexEntry = 0
   #indexes: SegmentIndexes | undefined
   #loading: Promise<SegmentIndexes> | undefined
@@ -79,7 +79,6 @@ export class LogSegment {
     this.sizeBytes = 0
     this.writtenBytes = 0
     this.durableBytes = 0
-    this.maxTimestamp = -1
     this.offsetOfMaxTimestamp = baseOffset
     this.createdMs = nowMs
     this.lastModifiedMs = nowMs
@@ -123,6 +122,15 @@ export class LogSegment {
   /** There are no index files: nothing is to be read. */
   noteNoIndexFiles(): void {
     this.#hasIndexFiles = false
+  }
+
+  /** The largest timestamp of the segment; undefined until the time index of an old segment is read; -1: none. */
+  get maxTimestamp(): number | undefined {
+    return Number.isNaN(this.#maxTimestamp) ? undefined : this.#maxTimestamp
+  }
+
+  set maxTimestamp(timestamp: number | undefined) {
+    this.#maxTimestamp = timestamp ?? NaN
   }
 
   /** The indexes if they are in memory. */
@@ -309,8 +317,8 @@ export class LogSegment {
   #noteTimestamp(buffer: Buffer, position: number, lastOffset: number): void {
     const timestamp = recordBatch.maxTimestamp(buffer, position)
     // A batch that compaction has emptied still has the timestamp of a record that is gone.
-    if (timestamp <= (this.maxTimestamp ?? -1) || recordBatch.recordsCount(buffer, position) === 0) return
-    this.maxTimestamp = timestamp
+    if (timestamp < 0 || timestamp <= this.#maxTimestamp || recordBatch.recordsCount(buffer, position) === 0) return
+    this.#maxTimestamp = timestamp
     this.offsetOfMaxTimestamp = lastOffset
   }
 

@@ -5,11 +5,13 @@ import type { LogSegment } from './log-segment.ts'
 
 export class LogSegments {
   #segments: LogSegment[]
+  #active: LogSegment | undefined
   #removalCount = 0
 
   constructor(segments: readonly LogSegment[]) {
     invariant(segments.length > 0, 'a log has at least one segment')
     this.#segments = [...segments]
+    this.#active = segments.at(-1)
   }
 
   get count(): number {
@@ -22,7 +24,7 @@ export class LogSegments {
   }
 
   get active(): LogSegment {
-    const active = this.#segments.at(-1)
+    const active = this.#active
     invariant(active !== undefined, 'a log has at least one segment')
     return active
   }
@@ -66,6 +68,7 @@ export class LogSegments {
   push(segment: LogSegment): void {
     invariant(segment.baseOffset > this.active.baseOffset, 'segments are in offset order')
     this.#segments.push(segment)
+    this.#active = segment
   }
 
   prepend(segment: LogSegment): void {
@@ -77,6 +80,7 @@ export class LogSegments {
   removeActive(): void {
     invariant(this.#segments.length > 1, 'a log has at least one segment')
     this.#segments.pop()
+    this.#active = this.#segments.at(-1)
   }
 
   /** Takes out the first `count` segments. */
@@ -105,6 +109,7 @@ export class LogSegments {
 
   replaceAll(segment: LogSegment): void {
     this.#segments = [segment]
+    this.#active = segment
   }
 
   #floorIndex(offset: number): number {

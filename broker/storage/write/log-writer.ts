@@ -46,6 +46,7 @@ export class LogWriter implements JournaledLog, BufferingLog, EarlyLog {
   previous: BufferingLog | undefined = undefined
   next: BufferingLog | undefined = undefined
   bufferedSince = 0
+  isQueued = false
   readonly #events: LogWriterEvents
   readonly #journal: Journal
   readonly #cache: TailCache

@@ -21,6 +21,8 @@ import type { TailCache } from '../tail-cache.ts'
 /** A log's writer, as the journal sees it. Pending appends have gone neither into a frame nor to an fsync of their segment. */
 export interface JournaledLog extends LogFacts {
   readonly key: Buffer
+  /** Kept by the journal: the log is in its queue for a frame. */
+  isQueued: boolean
   /** Shows the appends to readers. */
   publish(): void
   addPendingTo(frame: FrameBuilder): void
@@ -68,7 +70,7 @@ const HEADROOM_BYTES = 64 * 1024 * 1024
 export class Journal implements JournalFacts {
   readonly bypasses = new Map(BYPASS_REASONS.map((reason) => [reason, 0]))
   readonly #options: JournalOptions
-  readonly #ready = new Set<JournaledLog>()
+  readonly #ready: JournaledLog[] = []
   readonly #revocations: Revocation[] = []
   #unpublished: JournaledLog[] = []
   /** The generations whose files are open, oldest first. */
@@ -120,7 +122,8 @@ export class Journal implements JournalFacts {
 
   /** Publishes and commits the log's pending appends, together with those of the other partitions of the request. */
   schedule(log: JournaledLog): void {
-    this.#ready.add(log)
+    if (!log.isQueued) this.#ready.push(log)
+    log.isQueued = true
     this.#unpublished.push(log)
     this.#scheduleTurn()
   }
@@ -205,14 +208,16 @@ export class Journal implements JournalFacts {
     if (this.#writing !== undefined) return
     if ((this.#current?.sizeBytes ?? 0) >= this.#fileBytes) this.rotate()
     const generation = this.#current
+    let kept = 0
     for (const log of this.#ready) {
       const isReady = log.readyBytes > 0
-      if (isReady && this.#decide('commit', log) === undefined) continue
-      this.#ready.delete(log)
-      if (isReady) log.bypassJournal()
+      log.isQueued = isReady && this.#decide('commit', log) === undefined
+      if (log.isQueued) this.#ready[kept++] = log
+      else if (isReady) log.bypassJournal()
     }
+    this.#ready.length = kept
     if (generation === undefined) for (const { done } of this.#revocations.splice(0)) done(false)
-    else if ((this.#ready.size > 0 && !this.isAheadOfRetirement) || this.hasRevocations) this.#writeFrame(generation)
+    else if ((kept > 0 && !this.isAheadOfRetirement) || this.hasRevocations) this.#writeFrame(generation)
   }
 
   /**
@@ -244,14 +249,15 @@ export class Journal implements JournalFacts {
       revocations.push(revocation)
     }
     this.#revocations.splice(0, revocations.length)
-    const logs: JournaledLog[] = []
+    let count = 0
     for (const log of this.#ready) {
       if (!frame.hasRoomFor(log.key, log.readyBytes)) break
-      this.#ready.delete(log)
+      log.isQueued = false
       log.addPendingTo(frame)
       generation.logs.add(log)
-      logs.push(log)
+      count++
     }
+    const logs = this.#ready.splice(0, count)
     const bytes = frame.finish(generation.id, this.#sequence++)
     this.#writing = writeFully(generation.file, [bytes], generation.sizeBytes).then(
       () => this.#frameEnded(logs, revocations, true),
