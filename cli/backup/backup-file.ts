@@ -1,12 +1,12 @@
 /** The backup file: JSON with a format name, a version and a checksum of its content. `-` names standard input or output. */
-import { createHash, randomUUID } from 'node:crypto'
+import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
-import { lstat, open, readFile, rename, rm } from 'node:fs/promises'
-import { dirname } from 'node:path'
+import { lstat, readFile } from 'node:fs/promises'
 import { asError } from '../../common/as-error.ts'
 import { canonicalText } from '../../operator/resources/hash.ts'
 import { decodeText } from '../shared/decode-text.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
+import { replaceFile } from '../shared/replace-file.ts'
 import { isMap } from '../shared/yaml-file.ts'
 import { SAVED_KINDS, type SavedObject } from './saved-object.ts'
 
@@ -129,7 +129,8 @@ export async function writeBackup(path: string, backup: Backup): Promise<void> {
   const text = formatBackup(backup)
   try {
     if (path === '-') parseBackup(NEW_BACKUP, Buffer.from(text))
-    await (path === '-' ? writeOutput(text) : replaceFile(path, text))
+    const verify = async (written: string): Promise<unknown> => parseBackup(NEW_BACKUP, await readFile(written))
+    await (path === '-' ? writeOutput(text) : replaceFile(path, text, { verify }))
   } catch (error) {
     throw new CommandFailure(`cannot write ${path}: ${asError(error).message}`, { cause: error })
   }
@@ -139,21 +140,6 @@ function writeOutput(text: string): Promise<void> {
   return new Promise((resolve, reject) => {
     process.stdout.once('error', reject).write(text, (error) => (error ? reject(error) : resolve()))
   })
-}
-
-async function replaceFile(path: string, text: string): Promise<void> {
-  const temporary = `${path}.${randomUUID()}.tmp`
-  try {
-    await using file = await open(temporary, 'wx', 0o600)
-    await file.writeFile(text)
-    await file.sync()
-    parseBackup(NEW_BACKUP, await readFile(temporary))
-    await rename(temporary, path)
-  } finally {
-    await rm(temporary, { force: true })
-  }
-  await using directory = await open(dirname(path))
-  await directory.sync()
 }
 
 /** Independent of white space and the order of fields. */

@@ -1,6 +1,7 @@
 /** The small files in `DATA_DIR/security`. */
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises'
+import { mkdir, readFile } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import { replaceFile } from '../../shared/replace-file.ts'
 
 export async function readIfExists(path: string): Promise<string | undefined> {
   try {
@@ -11,8 +12,7 @@ export async function readIfExists(path: string): Promise<string | undefined> {
   }
 }
 
-export async function replace(path: string, text: string, mode = 0o600): Promise<void> {
+export async function replace(path: string, text: string, mode?: number): Promise<void> {
   await mkdir(dirname(path), { recursive: true })
-  await writeFile(`${path}.tmp`, text, { mode, flush: true })
-  await rename(`${path}.tmp`, path)
+  await replaceFile(path, text, { mode })
 }
