@@ -8,6 +8,7 @@ import fs from 'node:fs'
 import path from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { alignedBuffer, ALIGNMENT_BYTES, contiguousBuffer } from './aligned-buffer.ts'
+import { Descriptors, retryOnShortage } from './descriptors.ts'
 import type { Disk, DiskEntry, DiskFile, DiskLock, FileStat, OpenMode } from './disk.ts'
 import { adviseSequential, readCached } from './page-cache.ts'
 import { sendfile } from './sendfile.ts'
@@ -19,10 +20,16 @@ const MAX_CACHED_FILES = 16_384
 
 type Sync = (fd: number, done: (error: Error | null) => void) => void
 
+interface Counts {
+  reads: number
+  readonly descriptors: Descriptors
+}
+
 export class NodeDisk implements Disk {
-  readonly #counts = { reads: 0, openFiles: 0 }
+  readonly #descriptors = new Descriptors()
+  readonly #counts: Counts = { reads: 0, descriptors: this.#descriptors }
   /** The other half is for sockets, and for bursts of writes. */
-  readonly #maxOpenFiles = descriptorLimit() / 2
+  readonly #maxOpenFiles = this.#descriptors.limit / 2
   readonly maxCachedFiles: number = Math.min(MAX_CACHED_FILES, Math.floor(this.#maxOpenFiles * 0.8))
 
   readonly #datasync: Sync
@@ -35,7 +42,7 @@ export class NodeDisk implements Disk {
   }
 
   get hasTooManyOpenFiles(): boolean {
-    return this.#counts.openFiles > this.#maxOpenFiles
+    return this.#descriptors.count > this.#maxOpenFiles
   }
 
   get readCount(): number {
@@ -43,11 +50,15 @@ export class NodeDisk implements Disk {
   }
 
   async open(file: string, mode: OpenMode): Promise<DiskFile> {
-    const fd = await promised<number>((done) => fs.open(file, flagsOf(mode), 0o644, done))
+    const fd = await this.#descriptors.open(file, flagsOf(mode))
     // Outside Linux, O_DSYNC is missing or leaves the bytes in the drive's cache.
     if (mode === 'create-durable' && process.platform !== 'linux')
       return new NodeFile(fd, this.#counts, this.#datasync, true)
-    return new NodeFile(mode === 'create-durable' ? await preferDirect(file, fd) : fd, this.#counts, this.#datasync)
+    return new NodeFile(
+      mode === 'create-durable' ? await preferDirect(this.#descriptors, file, fd) : fd,
+      this.#counts,
+      this.#datasync,
+    )
   }
 
   allocate(bytes: number): Buffer {
@@ -55,7 +66,7 @@ export class NodeDisk implements Disk {
   }
 
   async list(folder: string): Promise<DiskEntry[]> {
-    const entries = await promised<fs.Dirent[]>((done) => fs.readdir(folder, { withFileTypes: true }, done))
+    const entries = await retried<fs.Dirent[]>((done) => fs.readdir(folder, { withFileTypes: true }, done))
     return entries.map((entry) => ({ name: entry.name, isFolder: entry.isDirectory() }))
   }
 
@@ -78,34 +89,34 @@ export class NodeDisk implements Disk {
   }
 
   async removeFolder(folder: string): Promise<void> {
-    await promised((done) => fs.rm(folder, { recursive: true, force: true }, done))
+    await retried((done) => fs.rm(folder, { recursive: true, force: true }, done))
   }
 
   async syncFolder(folder: string): Promise<void> {
     if (!this.#syncs) return
-    const fd = await promised<number>((done) => fs.open(folder, 'r', done))
+    const fd = await this.#descriptors.open(folder, 'r')
     try {
       await promised((done) => fs.fsync(fd, done))
     } finally {
-      await promised((done) => fs.close(fd, done))
+      await this.#descriptors.close(fd)
     }
   }
 
   async readFile(file: string): Promise<Buffer | undefined> {
-    return await promised<Buffer | undefined>((done) =>
+    return await retried<Buffer | undefined>((done) =>
       fs.readFile(file, (error, content) => (isMissing(error) ? done(null, undefined) : done(error, content))),
     )
   }
 
   async replaceFile(file: string, content: string | Buffer): Promise<void> {
     const temporary = `${file}.tmp`
-    const fd = await promised<number>((done) => fs.open(temporary, 'w', 0o644, done))
+    const fd = await this.#descriptors.open(temporary, 'w')
     try {
       const bytes = typeof content === 'string' ? Buffer.from(content) : content
       await promised((done) => writeAll(fd, [bytes], 0, done))
       await promised((done) => this.#datasync(fd, done))
     } finally {
-      await promised((done) => fs.close(fd, done))
+      await this.#descriptors.close(fd)
     }
     await this.rename(temporary, file)
     await this.syncFolder(path.dirname(file))
@@ -153,25 +164,18 @@ export class NodeDisk implements Disk {
   }
 }
 
-/** RLIMIT_NOFILE. Where it cannot be read, this assumes macOS's OPEN_MAX. */
-function descriptorLimit(): number {
-  const limits = fs.existsSync('/proc/self/limits') ? fs.readFileSync('/proc/self/limits', 'utf8') : ''
-  return Number(/^Max open files +(\d+)/m.exec(limits)?.[1] ?? 10_240)
-}
-
 class NodeFile implements DiskFile {
   readonly #fd: number
   readonly #datasync: Sync
   readonly #syncsEachWrite: boolean
-  readonly #counts: { reads: number; openFiles: number }
+  readonly #counts: Counts
   #isStreamed = false
 
-  constructor(fd: number, counts: { reads: number; openFiles: number }, datasync: Sync, syncsEachWrite = false) {
+  constructor(fd: number, counts: Counts, datasync: Sync, syncsEachWrite = false) {
     this.#datasync = datasync
     this.#syncsEachWrite = syncsEachWrite
     this.#fd = fd
     this.#counts = counts
-    counts.openFiles++
   }
 
   writev(buffers: readonly Uint8Array[], position: number, done: (error: Error | null) => void): void {
@@ -208,8 +212,7 @@ class NodeFile implements DiskFile {
   }
 
   async close(): Promise<void> {
-    this.#counts.openFiles--
-    await promised((done) => fs.close(this.#fd, done))
+    await this.#counts.descriptors.close(this.#fd)
   }
 }
 
@@ -264,12 +267,12 @@ function readAll(
 }
 
 /** Swaps the descriptor of a new file for one with O_DIRECT, if the file system accepts such a write. */
-async function preferDirect(file: string, fd: number): Promise<number> {
+async function preferDirect(descriptors: Descriptors, file: string, fd: number): Promise<number> {
   const { O_RDWR, O_DSYNC, O_DIRECT } = fs.constants
   const opened = [fd]
   let chosen = -1
   try {
-    const direct = await promised<number>((done) => fs.open(file, O_RDWR | O_DSYNC | O_DIRECT, done))
+    const direct = await descriptors.open(file, O_RDWR | O_DSYNC | O_DIRECT)
     opened.push(direct)
     await promised((done) => writeAll(direct, [alignedBuffer(ALIGNMENT_BYTES)], 0, done))
     chosen = direct
@@ -277,7 +280,7 @@ async function preferDirect(file: string, fd: number): Promise<number> {
     if ((error as NodeJS.ErrnoException).code !== 'EINVAL') throw error
     chosen = fd
   } finally {
-    for (const each of opened) if (each !== chosen) await promised((done) => fs.close(each, done))
+    for (const each of opened) if (each !== chosen) await descriptors.close(each)
   }
   return chosen
 }
@@ -305,6 +308,9 @@ function promised<T = void>(start: (done: (error: Error | null, value?: T) => vo
     })
   })
 }
+
+/** For calls that open and close a descriptor themselves. */
+const retried: typeof promised = (start) => retryOnShortage(() => promised(start))
 
 function isMissing(error: NodeJS.ErrnoException | null): boolean {
   return error?.code === 'ENOENT'
