@@ -57,8 +57,7 @@ export class ReplicaManager {
   /** Separate, so that consumers can't slow replication. */
   readonly #followerReadBudget: ReadBudget
   readonly #partitions = new Map<string, Partition>()
-  /** The same by topic and index, so that the data path builds no key for each batch. */
-  /** An array by partition index stays in the CPU's cache, where a `Map` of thousands does not. */
+  /** The same by topic and index, so that the data path builds no key. An array stays in the CPU's cache, where a `Map` of thousands does not. */
   readonly #partitionsByTopic = new Map<string, (Partition | undefined)[]>()
   /** By topic: what replicas counted here that are gone, while the topic is there. */
   readonly #formerStats = new Map<string, PartitionStats>()

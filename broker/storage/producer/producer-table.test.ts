@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { mock } from 'node:test'
 import { SeededRandom } from '../../../common/random.ts'
 import { ProducerTable } from './producer-table.ts'
 
@@ -26,6 +27,14 @@ describe('a producer table', () => {
       )
       table = table.compacted()
     }
+  })
+
+  it('reads few rows to add ids that collide under a plain multiplication', () => {
+    const table = new ProducerTable()
+    const reads = mock.method(DataView.prototype, 'getFloat64').mock
+    for (let i = 0; i < 200; i++) table.getOrAdd(Math.imul(i, 0x144cbc89) >>> 0)
+    reads.restore()
+    assert.ok(reads.callCount() < 4000, `${reads.callCount()} reads`)
   })
 
   it('keeps each state and identity while it grows, and while other producers expire', () => {

@@ -2,6 +2,7 @@
  * The producers of one log, as rows in a few buffers: the garbage collector does not visit them, and an append allocates none.
  * Rows never move, so growth leaves no garbage either.
  */
+import { systemRandom } from '../../../common/random.ts'
 import { type ProducerIdentities, producerIdOfRow, ProducerStateEntry, ROW_BYTES } from './producer-state.ts'
 
 /** Most logs have few producers, so the first pages are small. */
@@ -11,7 +12,9 @@ const EMPTY = -1
 const DELETED = -2
 /** Shared, since the first producer replaces it. */
 const NO_SLOTS = new Int32Array(2).fill(EMPTY)
-/** 2^32 over the golden ratio, which spreads consecutive ids evenly. */
+/** Clients choose the ids, and must not be able to make them collide. No result depends on it. */
+const HASH_SEED = (systemRandom.next() * 2 ** 32) | 0
+/** 2^32 over the golden ratio. */
 const HASH_FACTOR = 0x9e3779b9
 
 export class ProducerTable implements ProducerIdentities {
@@ -84,7 +87,7 @@ export class ProducerTable implements ProducerIdentities {
   /** The producer's slot, or the empty one that it would get. */
   #slotOf(producerId: number): number {
     const mask = this.#slots.length - 1
-    const hash = Math.imul(producerId ^ Math.imul(producerId / 2 ** 32, HASH_FACTOR), HASH_FACTOR)
+    const hash = mix(mix(HASH_SEED ^ producerId) ^ (producerId / 2 ** 32))
     for (let slot = hash >>> Math.clz32(mask); ; slot = (slot + 1) & mask) {
       const address = this.#slots[slot] as number
       if (address === EMPTY || (address !== DELETED && this.#producerIdAt(address) === producerId)) return slot
@@ -114,6 +117,11 @@ export class ProducerTable implements ProducerIdentities {
     this.#slots = new Int32Array(2 * old.length).fill(EMPTY)
     for (const address of old) if (address >= 0) this.#slots[this.#slotOf(this.#producerIdAt(address))] = address
   }
+}
+
+function mix(bits: number): number {
+  const product = Math.imul(bits ^ (bits >>> 16), HASH_FACTOR)
+  return Math.imul(product ^ (product >>> 15), HASH_FACTOR)
 }
 
 function pageOf(address: number): number {
