@@ -65,6 +65,8 @@ import { shareFetchApi } from './messages/78-share-fetch.ts'
 import { shareAcknowledgeApi } from './messages/79-share-acknowledge.ts'
 import { readShareGroupStateApi } from './messages/84-read-share-group-state.ts'
 import { writeShareGroupStateApi } from './messages/85-write-share-group-state.ts'
+import { streamsGroupHeartbeatApi } from './messages/88-streams-group-heartbeat.ts'
+import { streamsGroupDescribeApi } from './messages/89-streams-group-describe.ts'
 import { describeShareGroupOffsetsApi } from './messages/90-describe-share-group-offsets.ts'
 import { alterShareGroupOffsetsApi } from './messages/91-alter-share-group-offsets.ts'
 import { deleteShareGroupOffsetsApi } from './messages/92-delete-share-group-offsets.ts'
@@ -134,6 +136,8 @@ const apis: ReadonlyMap<number, Api> = new Map(
     shareAcknowledgeApi,
     readShareGroupStateApi,
     writeShareGroupStateApi,
+    streamsGroupHeartbeatApi,
+    streamsGroupDescribeApi,
     describeShareGroupOffsetsApi,
     alterShareGroupOffsetsApi,
     deleteShareGroupOffsetsApi,
