@@ -12,6 +12,7 @@ import {
 } from './config-def.ts'
 import { BALANCING_BROKER_CONFIGS } from './balancing-configs.ts'
 import { SHARE_BROKER_CONFIGS } from './share-configs.ts'
+import { STREAMS_BROKER_CONFIGS } from './streams-configs.ts'
 import { isTopicConfigName, TOPIC_CONFIGS, topicConfigDef } from './topic-configs.ts'
 import { UNSUPPORTED_NAMES, unsupportedConfig } from './unsupported-configs.ts'
 
@@ -287,6 +288,7 @@ export const BROKER_CONFIGS = {
     documentation: 'The shortest session timeout that a member of a classic group may ask for.',
   },
   ...SHARE_BROKER_CONFIGS,
+  ...STREAMS_BROKER_CONFIGS,
   ...BALANCING_BROKER_CONFIGS,
   'leader.imbalance.check.interval.seconds': {
     type: 'long',

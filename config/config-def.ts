@@ -171,6 +171,22 @@ export const throttledReplicas: Validator = (value, name) => {
     : `${name} must be the literal '*' or a list of replicas in the following format: [partitionId]:[brokerId],[partitionId]:[brokerId],...`
 }
 
+interface FixedInt extends ConfigDef {
+  readonly type: 'int'
+  readonly defaultValue: string
+  readonly update: 'read-only'
+  readonly range: readonly [min: number, max: number]
+}
+
+/** A broker config that is read at the start. */
+export function fixedInt(defaultValue: number, range: FixedInt['range'], documentation: string): FixedInt {
+  const def = { type: 'int', importance: 'medium', update: 'read-only' } as const
+  return { ...def, defaultValue: String(defaultValue), range, validator: between(...range), documentation }
+}
+
+export const POSITIVE = [1, 2 ** 31 - 1] as const
+export const NON_NEGATIVE = [0, 2 ** 31 - 1] as const
+
 /** Of `names` the one that `name` is most likely a misspelling of; undefined when none is near. */
 export function closestName(name: string, names: Iterable<string>): string | undefined {
   let best: string | undefined

@@ -8,13 +8,10 @@ import {
   type ConfigDef,
   type ParsedConfig,
 } from './config-def.ts'
+import { NO_EFFECT_GROUP_CONFIGS } from './no-effect-group-configs.ts'
 import type { BrokerConfig, ConfigSynonym, DescribedConfig } from './resolve.ts'
-import {
-  parseOffsetReset,
-  SHARE_GROUP_CONFIGS,
-  type BoundedShareConfig,
-  type ShareOffsetReset,
-} from './share-configs.ts'
+import { parseOffsetReset, SHARE_GROUP_CONFIGS, type ShareOffsetReset } from './share-configs.ts'
+import { STREAMS_GROUP_CONFIGS } from './streams-configs.ts'
 
 /** A config of one group, with the broker config that gives it its default and those that bound it, if it has any. */
 export interface GroupConfigDef extends ConfigDef {
@@ -45,9 +42,16 @@ export const GROUP_CONFIGS = {
     max: 'group.consumer.max.session.timeout.ms',
   },
   ...SHARE_GROUP_CONFIGS,
+  ...STREAMS_GROUP_CONFIGS,
+  ...NO_EFFECT_GROUP_CONFIGS,
 } as const satisfies Record<string, GroupConfigDef>
 
 export type GroupConfigName = keyof typeof GROUP_CONFIGS
+
+/** The integers whose default and bounds are broker configs. */
+export type BoundedGroupConfigName = {
+  [Name in GroupConfigName]: (typeof GROUP_CONFIGS)[Name] extends { defaultFrom: string } ? Name : never
+}[GroupConfigName]
 
 export function isGroupConfigName(name: string): name is GroupConfigName {
   return Object.hasOwn(GROUP_CONFIGS, name)
@@ -78,13 +82,16 @@ function groupConfig(
 }
 
 /** The broker's bounds may have changed since the value was stored. Never throws, so that a coordinator always loads. */
-export function boundedShareConfig(
-  name: `share.${BoundedShareConfig}`,
+export function boundedGroupConfig(
+  name: BoundedGroupConfigName,
   config: Readonly<Record<string, string>>,
   broker: BrokerConfig,
 ): number {
-  const { defaultFrom, min, max } = GROUP_CONFIGS[name]
-  return Math.min(Math.max(Number(config[name]) || broker.get(defaultFrom), broker.get(min)), broker.get(max))
+  const { min, max, validator } = groupConfigDef(name)
+  const own = Number(config[name]?.trim() || Number.NaN)
+  const isUsable = Number.isInteger(own) && validator?.(own, name) === undefined
+  const value = isUsable ? own : broker.get(GROUP_CONFIGS[name].defaultFrom)
+  return Math.min(Math.max(value, min ? Number(broker.get(min)) : 0), max ? Number(broker.get(max)) : 2 ** 31 - 1)
 }
 
 export interface ShareGroupConfig {
@@ -102,8 +109,7 @@ export interface ShareGroupConfig {
 /** The configs in force for a share group's deliveries. Parses on each call, and throws {@link ConfigError}. */
 export function shareGroupConfig(config: Readonly<Record<string, string>>, broker: BrokerConfig): ShareGroupConfig {
   const text = (name: GroupConfigName): string => groupConfig(name, config, broker).text
-  const bounded = (name: `share.${BoundedShareConfig}`): number =>
-    boundedShareConfig(name, { [name]: text(name) }, broker)
+  const bounded = (name: BoundedGroupConfigName): number => boundedGroupConfig(name, { [name]: text(name) }, broker)
   return {
     autoOffsetReset: parseOffsetReset(text('share.auto.offset.reset')) ?? 'latest',
     isReadCommitted: text('share.isolation.level') === 'read_committed',
@@ -159,7 +165,7 @@ export function validateGroupConfig(config: Readonly<Record<string, string>>, br
     if (max && value > Number(broker.get(max)))
       throw new ConfigError(name, `${name} must be less than or equal to ${max}`)
   }
-  for (const type of ['consumer', 'share'] as const) {
+  for (const type of ['consumer', 'share', 'streams'] as const) {
     const [timeout, interval] = [`${type}.session.timeout.ms`, `${type}.heartbeat.interval.ms`] as const
     if (Number(groupConfig(timeout, config, broker).value) <= Number(groupConfig(interval, config, broker).value)) {
       throw new ConfigError(timeout, `${timeout} must be greater than ${interval}`)

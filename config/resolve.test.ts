@@ -67,7 +67,7 @@ describe('BrokerConfig', () => {
     assert.deepEqual([inherited.value, inherited.source], ['500', 'DYNAMIC_DEFAULT_BROKER_CONFIG'])
     const untouched = find(config.describeTopic({}), 'segment.jitter.ms')
     assert.deepEqual([untouched.value, untouched.source, untouched.isDefault], ['0', 'DEFAULT_CONFIG', true])
-    assert.equal(config.describeTopic({}).length, 34)
+    assert.equal(config.describeTopic({}).length, 37)
     assert.deepEqual(
       config.describeTopic({}, ['segment.ms', 'nothing']).map(({ name }) => name),
       ['segment.ms'],

@@ -1,13 +1,6 @@
 /** The broker configs and group configs of share groups (KIP-932) and their dead-letter topics (KIP-1191). */
-import { atLeast, between, oneOf, type ConfigDef, type Validator } from './config-def.ts'
+import { atLeast, fixedInt, oneOf, POSITIVE, type ConfigDef, type Validator } from './config-def.ts'
 
-/** A broker config that is read at the start. */
-function fixedInt(defaultValue: number, range: readonly [min: number, max: number], documentation: string) {
-  const def = { type: 'int', importance: 'medium', update: 'read-only' } as const
-  return { ...def, defaultValue: String(defaultValue), range, validator: between(...range), documentation }
-}
-
-const POSITIVE = [1, 2 ** 31 - 1] as const
 const LOWER = 'The lower bound of the matching share.* group config.'
 const UPPER = 'The upper bound of the matching share.* group config.'
 const DELIVERY_LIMIT = 'The most delivery attempts for a record of a share group.'
@@ -51,15 +44,12 @@ export const SHARE_BROKER_CONFIGS = {
   'group.share.session.timeout.ms': fixedInt(45_000, POSITIVE, SESSION_TIMEOUT),
 } as const
 
-export const BOUNDED_SHARE_CONFIGS = [
-  'delivery.count.limit',
-  'heartbeat.interval.ms',
-  'partition.max.record.locks',
-  'record.lock.duration.ms',
-  'session.timeout.ms',
-] as const
-
-export type BoundedShareConfig = (typeof BOUNDED_SHARE_CONFIGS)[number]
+type BoundedShareConfig =
+  | 'delivery.count.limit'
+  | 'heartbeat.interval.ms'
+  | 'partition.max.record.locks'
+  | 'record.lock.duration.ms'
+  | 'session.timeout.ms'
 
 /** A group config whose default and bounds are broker configs. */
 function bounded<Name extends BoundedShareConfig>(name: Name, least: number) {

@@ -1,7 +1,7 @@
 /** Checks the broker configs that users write in files, flags and Clusters, which may have been written for Kafka. Pure. */
 import { brokerConfigConflicts, brokerConfigDef, isBrokerConfigName, parseBrokerConfig } from './broker-configs.ts'
 import { ConfigError } from './config-def.ts'
-import { correctShareConfigs, isShareBrokerConfig } from './correct-share-configs.ts'
+import { correctGroupConfigs, isCorrectedConfig } from './correct-group-configs.ts'
 import { unsupportedConfig, type UnsupportedConfig } from './unsupported-configs.ts'
 
 export interface IgnoredConfig {
@@ -26,7 +26,7 @@ export const SUPERSEDED_CONFIGS: ReadonlyMap<string, readonly string[]> = new Ma
 ])
 
 const MAX_LISTED_PROBLEMS = 50
-/** Kafka refuses to alter `group.share.*`, but earlier releases accepted it. */
+/** Kafka refuses to alter most of `group.share.*` and `group.streams.*`, but earlier releases accepted it. */
 const STATIC_ONLY: UnsupportedConfig = {
   isRefused: false,
   isReadOnly: false,
@@ -35,7 +35,7 @@ const STATIC_ONLY: UnsupportedConfig = {
 
 export function checkStaticConfig(given: Readonly<Record<string, string>> = {}): StaticConfig {
   const config: Record<string, string> = {}
-  const { config: corrected, ignored } = correctShareConfigs(given)
+  const { config: corrected, ignored } = correctGroupConfigs(given)
   const problems: ConfigError[] = []
   for (const [name, text] of Object.entries(corrected)) {
     const unsupported = unsupportedSetting(name, text)
@@ -71,7 +71,7 @@ export function checkStaticConfig(given: Readonly<Record<string, string>> = {}):
 export function withoutIgnoredConfigs(given: Readonly<Record<string, string>>): Omit<StaticConfig, 'problems'> {
   const ignored: IgnoredConfig[] = []
   const kept = Object.entries(given).filter(([name, text]) => {
-    const unsupported = isShareBrokerConfig(name) ? STATIC_ONLY : unsupportedSetting(name, text)
+    const unsupported = isCorrectedConfig(name) ? STATIC_ONLY : unsupportedSetting(name, text)
     if (unsupported?.isReadOnly !== false) return true
     ignored.push({ name, reason: unsupported.reason })
     return false

@@ -13,7 +13,7 @@ import {
 } from './config-def.ts'
 
 /**
- * Every topic config of Kafka 4.3 and Ottla's own, with the broker configs that set its default. Names, types, bounds and defaults are
+ * Every topic config of Kafka 4.4 and Ottla's own, with the broker configs that set its default. Names, types, bounds and defaults are
  * Kafka's, but for one: `flush.messages` defaults to 1, since here an append counts once it is fsynced.
  */
 export interface TopicConfigDef extends ConfigDef {
@@ -165,6 +165,15 @@ export const TOPIC_CONFIGS = {
     documentation: 'The longest time that a record of a compacted topic may wait for compaction.',
     synonyms: [{ name: 'log.cleaner.max.compaction.lag.ms' }],
   },
+  'max.decompressed.message.bytes': {
+    type: 'int',
+    defaultValue: '2147483639',
+    importance: 'medium',
+    validator: between(1, 2_147_483_639),
+    documentation:
+      'The largest record that is accepted in a compressed batch, after decompression. Unlike in Kafka, larger records that are already stored do not stop compaction or timestamp lookups.',
+    synonyms: [],
+  },
   'max.message.bytes': {
     type: 'int',
     defaultValue: '1048588',
@@ -237,6 +246,22 @@ export const TOPIC_CONFIGS = {
     importance: 'medium',
     documentation: 'No effect: segment files always grow as records are appended.',
     synonyms: [{ name: 'log.preallocate' }],
+  },
+  'remote.copy.lag.bytes': {
+    type: 'long',
+    defaultValue: '-1',
+    importance: 'medium',
+    validator: atLeast(-1),
+    documentation: 'No effect: a topic cannot delay its uploads to tiered storage.',
+    synonyms: [],
+  },
+  'remote.copy.lag.ms': {
+    type: 'long',
+    defaultValue: '0',
+    importance: 'medium',
+    validator: atLeast(-1),
+    documentation: 'No effect: a topic cannot delay its uploads to tiered storage.',
+    synonyms: [],
   },
   'remote.log.copy.disable': {
     type: 'boolean',

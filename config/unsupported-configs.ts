@@ -69,6 +69,11 @@ export const REFUSED: readonly ConfigGroup[] = [
     harmlessValue: '2147483647',
   },
   {
+    reason: 'the limit would not be enforced; set the topic config of this name',
+    names: ['max.decompressed.message.bytes'],
+    harmlessValue: '2147483639',
+  },
+  {
     reason: 'tieredStorage alone turns tiered storage on, so remove this config (docs/use/tiered-storage.md)',
     names: ['remote.log.storage.system.enable'],
     harmlessValue: 'false',
@@ -141,8 +146,8 @@ export const IGNORED: readonly ConfigGroup[] = [
     isReadOnly: true,
   },
   {
-    reason: 'streams groups and two-phase commit are not supported',
-    names: ['group.streams.*', 'transaction.two.phase.commit.enable'],
+    reason: 'two-phase commit is not supported',
+    names: ['transaction.two.phase.commit.enable'],
   },
   {
     reason: 'share groups are always on, assign at once, and keep their state in __consumer_offsets',
@@ -160,12 +165,18 @@ export const IGNORED: readonly ConfigGroup[] = [
     ],
   },
   {
-    reason: 'share groups have no other broker configs',
-    names: ['group.share.*'],
+    reason: 'share groups and streams groups have no other broker configs',
+    names: ['group.share.*', 'group.streams.*'],
   },
   {
     reason: 'tiered storage is built in, and set under tieredStorage',
-    names: ['remote.*', 'rsm.config.*', 'rlmm.config.*', 'follower.fetch.last.tiered.offset.enable'],
+    names: [
+      'remote.*',
+      'log.remote.copy.lag.*',
+      'rsm.config.*',
+      'rlmm.config.*',
+      'follower.fetch.last.tiered.offset.enable',
+    ],
   },
   {
     reason: 'metrics are served at /metrics',
@@ -239,6 +250,7 @@ export const IGNORED: readonly ConfigGroup[] = [
       'controlled.shutdown.max.retries',
       'controlled.shutdown.retry.backoff.ms',
       'group.consumer.assignment.interval.ms',
+      'group.consumer.assignor.offload.enable',
       'group.consumer.max.assignment.interval.ms',
       'group.consumer.min.assignment.interval.ms',
       'group.coordinator.append.linger.ms',

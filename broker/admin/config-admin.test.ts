@@ -346,7 +346,7 @@ describe('configs of brokers and groups', () => {
     cluster = await TestCluster.start()
     const group = async (): Promise<unknown[]> =>
       (await described(GROUP, 'g')).map(({ name, value, source: from }) => [name, value, from])
-    assert.deepEqual((await group()).slice(0, 5), [
+    assert.partialDeepStrictEqual(await group(), [
       ['consumer.heartbeat.interval.ms', '5000', BUILT_IN],
       ['consumer.session.timeout.ms', '45000', BUILT_IN],
       ['errors.deadletterqueue.copy.record.enable', 'false', BUILT_IN],
@@ -355,7 +355,12 @@ describe('configs of brokers and groups', () => {
     ])
     const heartbeat = 'consumer.heartbeat.interval.ms'
     assert.deepEqual(await alter(GROUP, 'g', [[heartbeat, SET, '6000']]), [0, null])
-    assert.deepEqual((await group())[0], [heartbeat, '6000', FROM_GROUP])
+    const tags = 'streams.rack.aware.assignment.tags'
+    assert.deepEqual(await alter(GROUP, 'g', [[tags, APPEND, 'zone']]), [0, null])
+    assert.partialDeepStrictEqual(await group(), [
+      [heartbeat, '6000', FROM_GROUP],
+      [tags, 'zone', FROM_GROUP],
+    ])
     const { configResources } = await cluster.call(listConfigResourcesApi, 1, {
       resourceTypes: [GROUP, BROKER],
     })
@@ -380,7 +385,7 @@ describe('configs of brokers and groups', () => {
         /must be less than or equal to group\.consumer\.max\.heartbeat/,
       ],
       ['g', ['consumer.session.timeout.ms', SET, '1'], ErrorCode.INVALID_CONFIG, /group\.consumer\.min\.session/],
-      ['g', ['streams.session.timeout.ms', SET, '1'], ErrorCode.INVALID_CONFIG, /Unknown group config name/],
+      ['g', ['classic.session.timeout.ms', SET, '1'], ErrorCode.INVALID_CONFIG, /Unknown group config name/],
       ['g'.repeat(1001), [heartbeat, SET, '6000'], ErrorCode.INVALID_REQUEST, /at most 1000 characters/],
       ['', [heartbeat, SET, '6000'], ErrorCode.INVALID_REQUEST, /Default group resources are not allowed/],
     ] as const) {
@@ -388,7 +393,7 @@ describe('configs of brokers and groups', () => {
       assert.equal(errorCode, code)
       assert.match(errorMessage ?? '', message)
     }
-    assert.deepEqual(await alter(GROUP, 'g', [[heartbeat, DELETE]]), [0, null])
+    for (const name of [heartbeat, tags]) assert.deepEqual(await alter(GROUP, 'g', [[name, DELETE]]), [0, null])
     assert.deepEqual(cluster.broker.metadata.configuredGroups(), [])
     assert.deepEqual(await cluster.store.list('GroupConfig'), [])
   })

@@ -3,6 +3,7 @@
  * set: pure functions of the request and the settings before.
  */
 import { brokerConfigDef, isBrokerConfigName } from '../../config/broker-configs.ts'
+import { GROUP_CONFIGS, isGroupConfigName } from '../../config/group-configs.ts'
 import type { BrokerConfig } from '../../config/resolve.ts'
 import { isTopicConfigName, topicConfigDef } from '../../config/topic-configs.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
@@ -83,6 +84,9 @@ function defaultList(resourceType: number, name: string, isAppend: boolean, brok
   }
   if (resourceType === ConfigResourceType.Broker && isBrokerConfigName(name) && brokerConfigDef(name).type === 'list') {
     return brokerConfigDef(name).defaultValue ?? ''
+  }
+  if (resourceType === ConfigResourceType.Group && isGroupConfigName(name) && GROUP_CONFIGS[name].type === 'list') {
+    return GROUP_CONFIGS[name].defaultValue ?? ''
   }
   throw new KafkaError(
     ErrorCode.INVALID_CONFIG,

@@ -12,6 +12,8 @@ import { FIRST_RELEASE } from '../lib/released.ts'
 
 const NAME = 'ottla-topic-guard'
 const TOPIC = 'kept'
+/** Unknown to 0.1.0. */
+const NEWER_CONFIG = /^(ottla|max\.decompressed|remote\.copy\.lag)\./
 const REFUSAL = /is not a topic config, or its value is invalid/
 
 describe('a typo in a Topic during an upgrade from 0.1.0', () => {
@@ -64,7 +66,7 @@ describe('a typo in a Topic during an upgrade from 0.1.0', () => {
 
   it('does not concern valid configs', async () => {
     const defaults = Object.entries(TOPIC_CONFIGS).map(([name, { defaultValue }]) => [name, defaultValue] as const)
-    assert.equal(await apply(Object.fromEntries(defaults.filter(([name]) => !name.startsWith('ottla.')))), '')
+    assert.equal(await apply(Object.fromEntries(defaults.filter(([name]) => !NEWER_CONFIG.test(name)))), '')
     const unquoted = { 'retention.ms': 2 ** 63, 'retention.bytes': -1, 'min.cleanable.dirty.ratio': 0.1 }
     assert.equal(await apply({ ...unquoted, preallocate: true, 'cleanup.policy': 'compact, delete' }), '')
   })

@@ -23,7 +23,7 @@ export function configReference(): string {
       return isOfWholeCluster ? 'cluster' : 'yes'
     }),
     '## Group configs',
-    '`consumer.*` apply to groups that use the consumer protocol (KIP-848), and the others to share groups.',
+    '`consumer.*` apply to groups that use the consumer protocol (KIP-848), `streams.*` to streams groups, and the others to share groups.',
     configTable<GroupConfigDef>(
       GROUP_CONFIGS,
       'Broker configs: default, minimum, maximum',

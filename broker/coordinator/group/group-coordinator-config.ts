@@ -24,6 +24,7 @@ export interface GroupCoordinatorConfig {
   readonly consumerMigrationPolicy: MigrationPolicy
   readonly consumerRegexRefreshIntervalMs: number
   readonly shareMaxSize: number
+  readonly streamsMaxSize: number
 }
 
 const MINUTE_MS = 60_000
@@ -49,5 +50,6 @@ export function groupCoordinatorConfigOf(config: BrokerConfig): GroupCoordinator
     consumerMigrationPolicy: config.get('group.consumer.migration.policy') as MigrationPolicy,
     consumerRegexRefreshIntervalMs: config.get('group.consumer.regex.refresh.interval.ms'),
     shareMaxSize: config.get('group.share.max.size'),
+    streamsMaxSize: config.get('group.streams.max.size'),
   }
 }

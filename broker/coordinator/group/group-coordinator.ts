@@ -10,7 +10,7 @@ import type { Logger } from '../../../common/logger.ts'
 import { mapInTurns } from '../../../common/map-in-turns.ts'
 import type { Random } from '../../../common/random.ts'
 import type { Timers } from '../../../common/timers.ts'
-import { boundedShareConfig } from '../../../config/group-configs.ts'
+import { boundedGroupConfig } from '../../../config/group-configs.ts'
 import type { BrokerConfig } from '../../../config/resolve.ts'
 import { parsePartitionKey } from '../../../crds/types/partition-slice.ts'
 import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../../../crds/types/topic.ts'
@@ -128,8 +128,8 @@ export class GroupCoordinator implements GroupViews {
           topics,
           config: () => this.#currentConfig(),
           groupConfig: (groupId) => metadata.groupConfig(groupId),
-          shareConfig: (groupId, name) =>
-            boundedShareConfig(name, metadata.groupConfig(groupId), dependencies.config()),
+          boundedConfig: (groupId, name) =>
+            boundedGroupConfig(name, metadata.groupConfig(groupId), dependencies.config()),
           shareTotals: () => this.#shareTotals(),
           remindLeaders: dependencies.remindLeaders,
           groups: new Map(),

@@ -2,6 +2,7 @@
 import type { Clock } from '../../../common/clock.ts'
 import type { Logger } from '../../../common/logger.ts'
 import type { Random } from '../../../common/random.ts'
+import type { BoundedGroupConfigName } from '../../../config/group-configs.ts'
 import type { CoordinatorTimer } from '../runtime/coordinator-shard.ts'
 import type { Group } from './group.ts'
 import type { GroupStats } from './group-stats.ts'
@@ -34,7 +35,7 @@ export interface GroupShardContext {
   readonly config: () => GroupCoordinatorConfig
   /** What was set for one group (KIP-848 group configs): dotted key to text. */
   readonly groupConfig: (groupId: string) => Readonly<Record<string, string>>
-  readonly shareConfig: (groupId: string, name: 'share.heartbeat.interval.ms' | 'share.session.timeout.ms') => number
+  readonly boundedConfig: (groupId: string, name: BoundedGroupConfigName) => number
   /** The share groups and their partitions' states, in all shards of this broker. */
   readonly shareTotals: () => { readonly groupCount: number; readonly stateCount: number }
   /** Asks the leaders of these partitions to write the share group's pending dead letters. It may have no effect. */

@@ -72,6 +72,7 @@ export function logConfigFrom(resolve: (key: string) => string): LogConfig {
     retentionBytes: integer('retention.bytes'),
     cleanupPolicy: { delete: policies.includes('delete'), compact: policies.includes('compact') },
     maxMessageBytes: integer('max.message.bytes'),
+    maxDecompressedMessageBytes: integer('max.decompressed.message.bytes'),
     flushMessages: integer('flush.messages'),
     flushMs: integer('flush.ms'),
     messageTimestampType: timestampType,

@@ -74,6 +74,15 @@ function changed(batch: Buffer, change: (batch: Buffer) => void): Buffer {
 }
 
 describe('validateAndAssignOffsets', () => {
+  it('limits each record of a compressed batch to max.decompressed.message.bytes', () => {
+    // The fields around such a value take 7 bytes.
+    const records = [100, 100, 200].map((size) => ({ timestamp: NOW, key: null, value: 'x'.repeat(size) }))
+    const compressed = batchOf({ records, compression: 'gzip' })
+    assert.match(refused('INVALID_RECORD', compressed, { maxDecompressedMessageBytes: 206 }).message, /has 207 bytes/)
+    validate(compressed, { maxDecompressedMessageBytes: 207 })
+    validate(batchOf({ records }), { maxDecompressedMessageBytes: 1 })
+  })
+
   it('assigns offsets and leader epoch in place', () => {
     const batch = batchOf({ producerId: 5, producerEpoch: 2, baseSequence: 40, isTransactional: true })
     const appended = validate(batch)

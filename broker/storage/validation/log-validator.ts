@@ -23,6 +23,7 @@ import { RecordsError } from '../../protocol/records/records-error.ts'
 import { RecordCursor } from '../../protocol/records/record.ts'
 import type { RecordsSummary } from '../../protocol/records/scan-records.ts'
 import { emptySummary, renumberRecords, scanRecords } from '../../protocol/records/scan-records.ts'
+import { readVarint, varintEnd } from '../../protocol/records/varint.ts'
 
 export type { RecordError } from '../../protocol/records/records-error.ts'
 import { INT64_MAX, type Int64 } from '../../protocol/wire/int64.ts'
@@ -37,6 +38,8 @@ export interface CompressionConfig {
 /** What the validator needs of a topic's configuration. */
 export interface ValidatorConfig {
   readonly maxMessageBytes: number
+  /** Bound of one record in a compressed batch, without its length prefix. */
+  readonly maxDecompressedMessageBytes?: number
   readonly messageTimestampType: 'CreateTime' | 'LogAppendTime'
   readonly messageTimestampBeforeMaxMs: number
   readonly messageTimestampAfterMaxMs: number
@@ -151,6 +154,7 @@ function validateRecords(
   const target = targetCompression(config.compression, source, isControl)
   const count = recordBatch.recordsCount(batch, 0)
   scanRecords(buffer, start, buffer.length, count, recordBatch.baseTimestamp(batch, 0), summary)
+  if (source !== 'none' && append.origin === 'client') checkRecordSizes(buffer, config, append)
   // No topic config may refuse a marker: its transaction would never end.
   if (!isControl && isDoubtful(batch, config, append))
     refuseSingleRecords(batch, buffer.subarray(start), config, append)
@@ -223,6 +227,21 @@ function checkSize(batch: Buffer, config: ValidatorConfig, append: BatchContext)
     `a record batch for ${append.topicPartition} has ${batch.length} bytes, the limit (max.message.bytes) is ` +
       `${config.maxMessageBytes}`,
   )
+}
+
+/** `plain`: decompressed records that have passed the scan. */
+function checkRecordSizes(plain: Buffer, config: ValidatorConfig, append: BatchContext): void {
+  const limit = config.maxDecompressedMessageBytes ?? Infinity
+  for (let position = 0; plain.length - position > limit;) {
+    const size = readVarint(plain, position)
+    if (size > limit) {
+      throw new RecordsError(
+        'INVALID_RECORD',
+        `a record for ${append.topicPartition} has ${size} bytes, the limit (max.decompressed.message.bytes) is ${limit}`,
+      )
+    }
+    position = varintEnd + size
+  }
 }
 
 function checkCounts(batch: Buffer, topicPartition: string): void {

@@ -21,7 +21,7 @@ const MAX_BOOTSTRAP_SERVERS = 16
 const MAX_BATCH_MIB = 64
 const MAX_PARTITIONS = 70_000
 const MAX_REPLICAS_PER_BROKER = 10_000
-const LOCAL_TOPIC_CONFIG = /^(min\.insync\.replicas$|unclean\.|flush\.|remote\.|local\.retention\.)/
+const LOCAL_TOPIC_CONFIG = /^(min\.insync\.replicas$|max\.decompressed\.|unclean\.|flush\.|remote\.|local\.retention\.)/
 /** A Mirror converts these. */
 const OLD_TOPIC_CONFIG = /^(message\.(format\.version|timestamp\.difference\.max\.ms)|segment\.bytes)$/
 

@@ -101,7 +101,7 @@ export class ShareGroupManager {
       reply: {
         memberId,
         memberEpoch: epoch,
-        heartbeatIntervalMs: this.#context.shareConfig(groupId, 'share.heartbeat.interval.ms'),
+        heartbeatIntervalMs: this.#context.boundedConfig(groupId, 'share.heartbeat.interval.ms'),
         assignment: isTold ? { topicPartitions: listed(target) } : null,
       },
     }
@@ -188,7 +188,7 @@ export class ShareGroupManager {
   }
 
   #startSession(groupId: string, memberId: string): void {
-    this.#timers.start('session', groupId, memberId, this.#context.shareConfig(groupId, 'share.session.timeout.ms'))
+    this.#timers.start('session', groupId, memberId, this.#context.boundedConfig(groupId, 'share.session.timeout.ms'))
   }
 
   #expire(groupId: string, memberId: string): Result<undefined> {

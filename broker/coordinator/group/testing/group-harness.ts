@@ -4,7 +4,7 @@
  */
 import { silentLogger } from '../../../../common/logger.ts'
 import { SeededRandom } from '../../../../common/random.ts'
-import { boundedShareConfig } from '../../../../config/group-configs.ts'
+import { boundedGroupConfig } from '../../../../config/group-configs.ts'
 import { BrokerConfig } from '../../../../config/resolve.ts'
 import { ErrorCode } from '../../../protocol/error-codes.ts'
 import type { CoordinatorResult, CoordinatorTimer } from '../../runtime/coordinator-shard.ts'
@@ -92,8 +92,8 @@ export class GroupHarness {
       topics: this.topics,
       config: () => this.config,
       groupConfig: () => this.groupConfig,
-      shareConfig: (_groupId, name) =>
-        boundedShareConfig(name, this.groupConfig, new BrokerConfig({ staticBroker: configs })),
+      boundedConfig: (_groupId, name) =>
+        boundedGroupConfig(name, this.groupConfig, new BrokerConfig({ staticBroker: configs })),
       shareTotals: () => this.shareTotals,
       remindLeaders: (groupId, partitions) => void this.reminders.push({ groupId, partitions }),
       stats: newGroupStats(),
