@@ -332,6 +332,7 @@ export class Broker {
         space: () => disk.space(options.folder),
       },
       validation: this.#validation,
+      storeContactAgeMs: () => this.storeContactAgeMs,
       hasSpaceForProducers: () => !logs.isBelowFloor,
       clock,
       timers,

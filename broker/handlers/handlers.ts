@@ -49,6 +49,7 @@ import { describeClientQuotasHandler } from './48-describe-client-quotas.ts'
 import { alterClientQuotasHandler } from './49-alter-client-quotas.ts'
 import { describeUserScramCredentialsHandler } from './50-describe-user-scram-credentials.ts'
 import { alterUserScramCredentialsHandler } from './51-alter-user-scram-credentials.ts'
+import { describeQuorumHandler } from './55-describe-quorum.ts'
 import { describeClusterHandler } from './60-describe-cluster.ts'
 import { describeProducersHandler } from './61-describe-producers.ts'
 import { unregisterBrokerHandler } from './64-unregister-broker.ts'
@@ -126,6 +127,7 @@ export function createHandlers(broker: BrokerContext): readonly ApiHandler[] {
     [alterClientQuotasHandler(broker), clusterRules.needs('AlterConfigs')],
     [describeUserScramCredentialsHandler(broker), clusterRules.needs('Describe')],
     [alterUserScramCredentialsHandler(broker), clusterRules.securityChange],
+    [describeQuorumHandler(broker), clusterRules.needs('Describe')],
     [describeClusterHandler(broker), clusterRules.describeCluster],
     [describeProducersHandler(broker), recordRules.describeProducers],
     [unregisterBrokerHandler(broker), clusterRules.needs('Alter')],

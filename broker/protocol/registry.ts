@@ -50,6 +50,7 @@ import { describeClientQuotasApi } from './messages/48-describe-client-quotas.ts
 import { alterClientQuotasApi } from './messages/49-alter-client-quotas.ts'
 import { describeUserScramCredentialsApi } from './messages/50-describe-user-scram-credentials.ts'
 import { alterUserScramCredentialsApi } from './messages/51-alter-user-scram-credentials.ts'
+import { describeQuorumApi } from './messages/55-describe-quorum.ts'
 import { describeClusterApi } from './messages/60-describe-cluster.ts'
 import { describeProducersApi } from './messages/61-describe-producers.ts'
 import { unregisterBrokerApi } from './messages/64-unregister-broker.ts'
@@ -121,6 +122,7 @@ const apis: ReadonlyMap<number, Api> = new Map(
     alterClientQuotasApi,
     describeUserScramCredentialsApi,
     alterUserScramCredentialsApi,
+    describeQuorumApi,
     describeClusterApi,
     describeProducersApi,
     unregisterBrokerApi,

@@ -321,6 +321,7 @@ describe('every advertised version', () => {
         groupId,
         topics: [{ name: 'there', partitions: [{ partitionIndex: 0 }, { partitionIndex: 9 }] }],
       })),
+    55: () => ['__cluster_metadata', 'there'].map((topicName) => ({ topics: [{ topicName, partitions: [{}] }] })),
     60: (version) => [{}, ...(version >= 1 ? [{ endpointType: 2 }, { endpointType: 9 }] : [])],
     61: () => [{ topics: [{ name: 'there', partitionIndexes: [0, 9] }] }],
     64: () => [{ brokerId: 0 }, { brokerId: 99 }],

@@ -1,3 +1,7 @@
+/** Fields that describe Kafka's metadata log and its controller listener. */
+export const QUORUM_STATE =
+  /^DescribeQuorum .*\.(leaderEpoch|highWatermark|logEndOffset|last\w+Timestamp|listeners\.(name|port)): /
+
 /**
  * The deliberate differences, under the names that docs/reference/compatibility.md explains. A pattern matches
  * `API[/variant] vN mutation path: ottla != kafka`.
@@ -9,10 +13,11 @@ export const DELIBERATE: Readonly<Record<string, readonly RegExp[]>> = {
     /^ApiVersions .* \w+Features\.metadata\.version\.\w+: 25 /,
     /^ListConfigResources v1 resourceTypes=empty configResources\.length: 4 != 5$/,
   ],
+  DescribeQuorum: [QUORUM_STATE],
   'Config sets': [
     /^DescribeConfigs\/(broker|default|group) .*configurationKeys=(null|empty) results\.configs\./,
     /\.configs\.(flush\.messages\.value|min\.insync\.replicas\.configSource): /,
-    /\.configs\.errors\.deadletterqueue\.group\.enable: .* != absent$/,
+    /\.configs\.(errors\.deadletterqueue\.group\.enable|max\.decompressed\.message\.bytes|remote\.copy\.lag\.\w+): .* != absent$/,
     /^DescribeConfigs.* includeSynonyms=true .*\.synonyms\.length: 2 != 1$/,
     /^AlterConfigs\/(broker .*resourceName|default .*configs)=empty error: NONE != INVALID_CONFIG$/,
   ],

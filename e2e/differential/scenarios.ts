@@ -73,6 +73,7 @@ const reads: Scenario[] = [
   fixed('Metadata', { topics: [{ name }] }),
   fixed('DescribeTopicPartitions', { topics: [{ name }] }),
   fixed('DescribeCluster', {}),
+  fixed('DescribeQuorum', { topics: [{ topicName: '__cluster_metadata', partitions: [{}] }] }),
   fixed('DescribeLogDirs', { topics: partitionZero }),
   fixed('DescribeProducers', { topics: partitionZero }),
   fixed('ListPartitionReassignments', { topics: partitionZero }),

@@ -136,6 +136,13 @@ describe("Kafka's tools", () => {
     })
   })
 
+  it('kafka-metadata-quorum', async () => {
+    const status = await run('kafka-metadata-quorum', 'describe', '--status')
+    assert.match(status, /LeaderId: +\d+\n.*MaxFollowerLag: +0\n.*"endpoints": \["\w+:\/\//s)
+    const replication = await run('kafka-metadata-quorum', 'describe', '--replication', '--human-readable')
+    assert.match(replication, /\d+ ms ago\s+Leader/)
+  })
+
   it('kafka-broker-api-versions', async () => {
     const versions = await run('kafka-broker-api-versions')
     const required: [name: string, min: number, max: number][] = [

@@ -10,6 +10,7 @@ import { RawClient } from '../../broker/testing/raw-client.ts'
 import { brokerConfig } from '../differential/broker-config.ts'
 import { onBoth, startBrokerPair, type Both, type BrokerPair } from '../differential/broker-pair.ts'
 import { differences, normalize } from '../differential/compare.ts'
+import { QUORUM_STATE } from '../differential/deliberate.ts'
 import type { Scenario } from '../differential/scenario.ts'
 import { createSharedState } from '../differential/scenarios.ts'
 import { apiNamed, Session } from '../differential/session.ts'
@@ -26,6 +27,8 @@ const PASSWORD = 'test-password'
 const EXPECTED: readonly RegExp[] = [
   // Broker-to-broker requests are refused by listener, before any topic is looked at.
   /^Fetch replica .* error: CLUSTER_AUTHORIZATION_FAILED != TOPIC_AUTHORIZATION_FAILED$/,
+  // Offsets and times move between two requests.
+  QUORUM_STATE,
   // Kafka reveals the id of a forbidden topic.
   /^AlterShareGroupOffsets .* responses.topicId: "A+" != "set"$/,
   // Kafka's refusal does not repeat the names that the client sent.

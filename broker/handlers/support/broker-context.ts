@@ -55,6 +55,8 @@ export interface BrokerContext {
   readonly mirroring: () => Pick<Mirroring, 'refreshOffsets'> | undefined
   readonly features: FinalizedFeatures
   readonly store: ResourceStore
+  /** Time since the store last accepted a write of this broker's Lease. */
+  readonly storeContactAgeMs: () => number
   readonly topics: TopicAdmin
   readonly commander: TopicCommander
   readonly configAdmin: ConfigAdmin
