@@ -74,7 +74,7 @@ export const JOURNAL_BUILD = 'b5837143cede3c133085e028eee41981c941428e'
 
 /** A directory with the released sources and their dependencies, extracted from git history once. Do not modify it. */
 export function releasedCheckout(commit = FIRST_RELEASE.commit): Promise<string> {
-  return cachedDirectory('released', commit, async (directory) => {
+  const install = async (directory: string): Promise<void> => {
     const archive = join(directory, 'sources.tar')
     const { status, stderr } = await runProgram('git', ['archive', '-o', archive, commit], { cwd: rootFolder })
     if (status !== 0) {
@@ -87,5 +87,7 @@ export function releasedCheckout(commit = FIRST_RELEASE.commit): Promise<string>
     await runProgramOk('tar', ['-xf', archive], { cwd: directory })
     rmSync(archive)
     await runProgramOk('npm', ['ci', '--ignore-scripts', '--prefer-offline'], { cwd: directory, timeoutMs: 600_000 })
-  })
+  }
+  // The suites go through all releases in turn, so any limit would evict the one that they need next.
+  return cachedDirectory('released', commit, install, Infinity)
 }

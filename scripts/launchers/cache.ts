@@ -26,6 +26,7 @@ export async function cachedDirectory(
   kind: string,
   key: string,
   build: (directory: string) => Promise<unknown>,
+  maxEntries: number = MAX_ENTRIES,
 ): Promise<string> {
   const parent = join(cacheFolder(), kind)
   const directory = join(parent, key)
@@ -43,6 +44,6 @@ export async function cachedDirectory(
   const newestFirst = readdirSync(parent)
     .map((name) => join(parent, name))
     .sort((a, b) => statSync(b).mtimeMs - statSync(a).mtimeMs)
-  for (const old of newestFirst.slice(MAX_ENTRIES)) rmSync(old, { recursive: true, force: true })
+  for (const old of newestFirst.slice(maxEntries)) rmSync(old, { recursive: true, force: true })
   return directory
 }
