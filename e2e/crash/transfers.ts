@@ -11,7 +11,8 @@ export const transfersTopic: CrashTopic = {
   config: { 'segment.bytes': '1048576' },
 }
 
-const TIMEOUT_MS = 90_000
+/** Above the writers' `max.block.ms`: a Java producer that is fenced during a call may notice only when that call times out. */
+const TIMEOUT_MS = 150_000
 
 interface Writer {
   readonly name: string
