@@ -76,3 +76,21 @@ export interface Group {
 export function groupIdNotFound(groupId: string): KafkaError {
   return new KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} not found.`)
 }
+
+/** For a request that needs a group of `type`, and finds none or another. */
+export function notOfType(type: GroupType, groupId: string, found: Group | undefined): KafkaError {
+  if (found === undefined) return groupIdNotFound(groupId)
+  return new KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${groupId} is not a ${type} group.`)
+}
+
+export function limitReached(type: GroupType, what: string): KafkaError {
+  return new KafkaError(
+    ErrorCode.GROUP_MAX_SIZE_REACHED,
+    `A broker coordinates at most ${what}. Delete ${type} groups that are not in use.`,
+  )
+}
+
+/** Throws INVALID_REQUEST. */
+export function requireValid(condition: boolean, message: string): void {
+  if (!condition) throw new KafkaError(ErrorCode.INVALID_REQUEST, message)
+}

@@ -15,7 +15,7 @@ import type { LeaveGroupRequest, LeaveGroupResponseInput } from '../../../protoc
 import type { SyncGroupRequest } from '../../../protocol/messages/14-sync-group.ts'
 import type { DescribeGroupsResponseInput } from '../../../protocol/messages/15-describe-groups.ts'
 import { noRecords, type CoordinatorResult } from '../../runtime/coordinator-shard.ts'
-import type { GroupClient } from '../group.ts'
+import type { Group, GroupClient } from '../group.ts'
 import type { GroupShardContext } from '../group-shard-context.ts'
 import type { GroupRecord, GroupRecordOf } from '../records/group-record.ts'
 import { ClassicGroup } from './classic-group.ts'
@@ -85,7 +85,7 @@ export class ClassicGroupManager {
     if (!hasAllowedSessionTimeout(request, config)) return refuse(ErrorCode.INVALID_SESSION_TIMEOUT)
     let group = this.#find(groupId)
     if (group === undefined) {
-      if (this.#context.groups.get(groupId)?.type === 'share') return refuse(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, '')
+      if (this.#context.groups.has(groupId)) return refuse(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, '')
       if (memberId !== '') return refuse(ErrorCode.UNKNOWN_MEMBER_ID)
       group = new ClassicGroup(groupId, this.#nowMs())
     }
@@ -103,6 +103,22 @@ export class ClassicGroupManager {
     if (!group.supports(request.protocolType, join.protocols)) return refuse(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
     this.#context.groups.set(groupId, group)
     return memberId === '' ? this.#joinNew(group, join) : this.#joinAgain(group, join)
+  }
+
+  /** A join to an empty group of another type, which becomes a classic one and keeps its offsets. */
+  joinInPlaceOf(
+    group: Group,
+    request: JoinGroupRequest,
+    client: GroupClient,
+    respond: JoinResponder,
+  ): Result<undefined> {
+    const { groups } = this.#context
+    groups.delete(group.groupId)
+    const result = this.join(request, client, respond)
+    if (groups.has(group.groupId)) return { ...result, records: [...group.tombstones(), ...result.records] }
+    // It was refused.
+    groups.set(group.groupId, group)
+    return result
   }
 
   /** `respond` is called once: at once, or when the leader's assignment is committed. */

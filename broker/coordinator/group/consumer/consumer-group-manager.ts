@@ -26,13 +26,13 @@ import { noRecords, type CoordinatorResult } from '../../runtime/coordinator-sha
 import { ClassicGroup } from '../classic/classic-group.ts'
 import type { ClassicGroupManager } from '../classic/classic-group-manager.ts'
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/consumer-protocol.ts'
-import { groupIdNotFound, type GroupClient } from '../group.ts'
+import { notOfType, type GroupClient } from '../group.ts'
 import type { GroupShardContext } from '../group-shard-context.ts'
 import {
   hasSamePartitions,
+  isRevoking,
   JOIN_EPOCH,
   LEAVE_EPOCH,
-  MemberState,
   NOTHING_OWNED,
   STATIC_LEAVE_EPOCH,
   type OwnedPartitions,
@@ -95,7 +95,7 @@ export class ConsumerGroupManager {
   ): Result<undefined> {
     const group = this.#requireGroup(request.groupId)
     return group.memberCount === 0
-      ? this.#joinEmpty(group, request, client, respond)
+      ? this.#classic.joinInPlaceOf(group, request, client, respond)
       : this.#classicMembers.join(group, request, client, respond)
   }
 
@@ -159,8 +159,7 @@ export class ConsumerGroupManager {
     for (const group of this.#consumerGroups()) {
       for (const member of group.allMembers) {
         this.#startSession(group, member)
-        if (isRevoking(member))
-          this.#timers.start('rebalance', group.groupId, member.memberId, member.rebalanceTimeoutMs)
+        if (member.classic === null) this.#timers.watchRevocation(group.groupId, member)
       }
       if (group.classicMemberCount > 0 && group.classicMemberCount === group.memberCount)
         this.#updater.downgradeSoon(group.groupId)
@@ -176,7 +175,7 @@ export class ConsumerGroupManager {
     const { member: before, isNew } = isJoining
       ? change.join(newMember(memberId), request.instanceId, (old) => old.classic !== null)
       : { member: group.requireMemberOf(memberId, request.instanceId), isNew: false }
-    if (!isJoining) checkEpoch(before, request.memberEpoch, request.topicPartitions)
+    if (!isJoining) checkEpoch(group.type, before, request.memberEpoch, request.topicPartitions)
 
     const after = this.#toldBy(before, request, client)
     if (client.topicAccess !== undefined) this.#regexes.restrict(group, after, client.topicAccess)
@@ -229,15 +228,13 @@ export class ConsumerGroupManager {
     const { groups, topics, clock } = this.#context
     const known = groups.get(groupId)
     if (known instanceof ConsumerGroup) return { group: known, records: [], migrated: undefined }
-    if (!isJoining || known?.type === 'share') {
-      const message = known === undefined ? `Consumer group ${groupId} not found.` : notConsumerGroup(groupId)
-      throw new KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, message)
-    }
+    if (known !== undefined && (!isJoining || known.type !== 'classic')) throw notOfType('consumer', groupId, known)
+    if (!isJoining) throw new KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, `Consumer group ${groupId} not found.`)
     const group = new ConsumerGroup(groupId, topics)
     if (!(known instanceof ClassicGroup)) return { group, records: [], migrated: undefined }
     if (known.memberCount === 0) return { group, records: known.tombstones(), migrated: known }
     const records = this.#canUpgrade(known) ? upgradeRecords(known, topics, clock.wallMs()) : undefined
-    if (records === undefined) throw new KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, notConsumerGroup(groupId))
+    if (records === undefined) throw notOfType('consumer', groupId, known)
     for (const record of records) if (isConsumerRecord(record)) group.replay(record)
     return { group, records, migrated: known }
   }
@@ -261,22 +258,6 @@ export class ConsumerGroupManager {
   /** What was to migrate did not: its members have sessions again. */
   #takeBack(classic: ClassicGroup): void {
     if (this.#context.groups.get(classic.groupId) === classic) this.#classic.adopt(classic)
-  }
-
-  /** An empty group has no protocol: it becomes what its first member speaks. */
-  #joinEmpty(
-    group: ConsumerGroup,
-    request: JoinGroupRequest,
-    client: GroupClient,
-    respond: (response: JoinGroupResponseInput) => void,
-  ): Result<undefined> {
-    const { groups } = this.#context
-    groups.delete(group.groupId)
-    const joined = this.#classic.join(request, client, respond)
-    if (groups.has(group.groupId)) return { ...joined, records: [...group.tombstones(), ...joined.records] }
-    // It was refused.
-    groups.set(group.groupId, group)
-    return joined
   }
 
   #toldBy(
@@ -322,7 +303,7 @@ export class ConsumerGroupManager {
     const group = this.#context.groups.get(groupId)
     const member = group instanceof ConsumerGroup ? group.member(memberId) : undefined
     if (!(group instanceof ConsumerGroup) || member === undefined) return noRecords(undefined)
-    if (kind === 'rebalance' && !isRevoking(member)) return noRecords(undefined)
+    if (kind === 'rebalance' && (member.classic !== null || !isRevoking(member))) return noRecords(undefined)
     if ((kind === 'join' || kind === 'sync') && member.classic === null) return noRecords(undefined)
     this.#context.logger.info({ groupId, memberId, timer: kind }, 'fenced a member of a consumer group')
     return this.#updater.remove(group, [member], undefined)
@@ -331,18 +312,12 @@ export class ConsumerGroupManager {
   #requireGroup(groupId: string): ConsumerGroup {
     const group = this.#context.groups.get(groupId)
     if (group instanceof ConsumerGroup) return group
-    if (group === undefined) throw groupIdNotFound(groupId)
-    throw new KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, notConsumerGroup(groupId))
+    throw notOfType('consumer', groupId, group)
   }
 
   *#consumerGroups(): Generator<ConsumerGroup, void> {
     for (const group of this.#context.groups.values()) if (group instanceof ConsumerGroup) yield group
   }
-}
-
-/** Whether partitions are to be given up within the rebalance timeout: one that left for a while has given up its own. */
-function isRevoking({ classic, state, memberEpoch }: ConsumerGroupMember): boolean {
-  return classic === null && state === MemberState.UNREVOKED_PARTITIONS && memberEpoch !== STATIC_LEAVE_EPOCH
 }
 
 function tellsSubscription(request: ConsumerGroupHeartbeatRequest): boolean {
@@ -363,8 +338,4 @@ function told(owned: OwnedPartitions) {
 
 function clamp(value: number, min: number, max: number): number {
   return Number.isFinite(value) ? Math.min(Math.max(value, min), max) : min
-}
-
-function notConsumerGroup(groupId: string): string {
-  return `Group ${groupId} is not a consumer group.`
 }

@@ -1,7 +1,7 @@
 /** A member of a consumer group (KIP-848): its subscription, and its protocol. */
 import { compareText } from '../assignor/partition-assignor.ts'
 import type { ClassicProtocol } from '../classic/classic-member.ts'
-import { blankMember, isSameClient, MemberState, NOTHING_OWNED, type OwningMember } from '../membership/member.ts'
+import { blankOwner, isSameClient, type OwningMember } from '../membership/member.ts'
 import type { GroupRecordOf } from '../records/group-record.ts'
 
 /** What a member wants. The topic names are sorted, each once. `key` is the same for, and only for, equal subscriptions. */
@@ -19,7 +19,6 @@ export interface ClassicMetadata {
 }
 
 export interface ConsumerGroupMember extends OwningMember {
-  readonly rebalanceTimeoutMs: number
   readonly serverAssignor: string | null
   readonly subscription: Subscription
   /** Null: it speaks the consumer protocol. */
@@ -35,16 +34,7 @@ export function subscriptionOf(topicNames: Iterable<string>, regex: string | nul
 const NO_SUBSCRIPTION = subscriptionOf([], null)
 
 export function newMember(memberId: string): ConsumerGroupMember {
-  return {
-    ...blankMember(memberId),
-    rebalanceTimeoutMs: -1,
-    serverAssignor: null,
-    subscription: NO_SUBSCRIPTION,
-    classic: null,
-    state: MemberState.STABLE,
-    assigned: NOTHING_OWNED,
-    pendingRevocation: NOTHING_OWNED,
-  }
+  return { ...blankOwner(memberId), serverAssignor: null, subscription: NO_SUBSCRIPTION, classic: null }
 }
 
 /** Whether two states of a member differ in what ConsumerGroupMemberMetadata says. */

@@ -3,19 +3,13 @@
  * what is replicated. The soft state beside it says what has to be looked at again at the next heartbeat.
  */
 import { lastIndexWhere } from '../../../../common/binary-search.ts'
-import { ErrorCode, KafkaError } from '../../../protocol/error-codes.ts'
 import { compareText } from '../assignor/partition-assignor.ts'
 import { CONSUMER_PROTOCOL_TYPE } from '../classic/consumer-protocol.ts'
-import type { CommittedPartition, Group, GroupMemberView, OffsetCommitIdentity } from '../group.ts'
-import {
-  hasOwnedSince,
-  LEAVE_EPOCH,
-  NOTHING_OWNED,
-  ownedPartitions,
-  withCurrentAssignment,
-} from '../membership/member.ts'
+import type { Group, GroupMemberView } from '../group.ts'
+import { LEAVE_EPOCH, NOTHING_OWNED, ownedPartitions, withCurrentAssignment } from '../membership/member.ts'
 import { targetFrom } from '../membership/membership-records.ts'
-import { ModernGroup, stateOf, type GroupState } from '../membership/modern-group.ts'
+import { stateOf, type GroupState } from '../membership/modern-group.ts'
+import { OwningGroup } from '../membership/owning-group.ts'
 import { PartitionOwners } from '../membership/partition-owners.ts'
 import type { GroupRecord, GroupRecordOf } from '../records/group-record.ts'
 import { newMember, withMetadata, type ConsumerGroupMember, type Subscription } from './consumer-group-member.ts'
@@ -27,10 +21,7 @@ export function isConsumerRecord(record: GroupRecord): record is ConsumerGroupRe
   return record.type.startsWith('ConsumerGroup')
 }
 
-/** From this version of OffsetCommit on, the field of the generation may be a member epoch. */
-const FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH = 9
-
-export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements Group {
+export class ConsumerGroup extends OwningGroup<ConsumerGroupMember> implements Group {
   readonly type = 'consumer'
   readonly protocolType = CONSUMER_PROTOCOL_TYPE
   readonly records = CONSUMER_RECORDS
@@ -84,43 +75,16 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
     return this.#owners.ownerOf(topicId, partition)
   }
 
-  validateOffsetCommit(identity: OffsetCommitIdentity, partitions: Iterable<CommittedPartition>): void {
-    const { memberId, generationIdOrMemberEpoch: epoch, apiVersion } = identity
-    // From a tool, or a consumer that assigns itself: only while nobody is there whom it could disturb.
-    if (epoch < 0 && this.memberCount === 0) return
-    const member = this.requireMember(memberId)
-    if (
-      member.classic === null &&
-      identity.isTransactional !== true &&
-      apiVersion < FIRST_COMMIT_VERSION_WITH_MEMBER_EPOCH
-    ) {
-      throw new KafkaError(
-        ErrorCode.UNSUPPORTED_VERSION,
-        'OffsetCommit version 9 or above must be used by members using the consumer group protocol',
-      )
-    }
-    if (epoch === member.memberEpoch) return
-    // The member has not heard of its new epoch. What it has had since its old one is its own all the same (KIP-1251).
-    if (epoch > member.memberEpoch) throw staleEpoch(member, epoch)
-    for (const { topicName, partition } of partitions) {
-      const topicId = this.topics.topic(topicName)?.topicId ?? ''
-      if (!hasOwnedSince(member, epoch, topicId, partition)) throw staleEpoch(member, epoch)
-    }
+  isFree({ memberId }: ConsumerGroupMember, topicId: string, partition: number): boolean {
+    return (this.ownerOf(topicId, partition) ?? memberId) === memberId
   }
 
-  validateOffsetFetch(memberId: string | null, memberEpoch: number): void {
-    if (memberId === null && memberEpoch < 0) return
-    const member = this.requireMember(memberId ?? '')
-    if (memberEpoch !== member.memberEpoch) throw staleEpoch(member, memberEpoch)
+  protected keyOf(topicName: string): string | undefined {
+    return this.topics.topic(topicName)?.topicId
   }
 
-  validateOffsetDelete(): void {
-    // Subscribed topics are refused one by one.
-  }
-
-  validateDelete(): void {
-    if (this.#isDead) throw new KafkaError(ErrorCode.GROUP_ID_NOT_FOUND, `Group ${this.groupId} is in dead state.`)
-    if (this.memberCount > 0) throw new KafkaError(ErrorCode.NON_EMPTY_GROUP)
+  protected override isClassic({ classic }: ConsumerGroupMember): boolean {
+    return classic !== null
   }
 
   isSubscribedTo(topicName: string): boolean {
@@ -130,10 +94,6 @@ export class ConsumerGroup extends ModernGroup<ConsumerGroupMember> implements G
       if (includesSorted(topicNames, topicName)) return true
     }
     return false
-  }
-
-  offsetExpirationBase(): 'commit' {
-    return 'commit'
   }
 
   tombstones(): GroupRecord[] {
@@ -255,18 +215,6 @@ export function isWaitingForOthers(group: ConsumerGroup, { memberId, assigned }:
     }
   }
   return false
-}
-
-function staleEpoch({ memberEpoch, classic }: ConsumerGroupMember, received: number): KafkaError {
-  return classic === null
-    ? new KafkaError(
-        ErrorCode.STALE_MEMBER_EPOCH,
-        `The received member epoch ${received} does not match the expected member epoch ${memberEpoch}.`,
-      )
-    : new KafkaError(
-        ErrorCode.ILLEGAL_GENERATION,
-        `The received generation id ${received} does not match the expected member epoch ${memberEpoch}.`,
-      )
 }
 
 function includesSorted(sorted: readonly string[], wanted: string): boolean {

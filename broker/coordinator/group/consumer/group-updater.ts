@@ -9,7 +9,6 @@ import { configuredAssignors } from '../assignor/assignors.ts'
 import type { ClassicGroupManager } from '../classic/classic-group-manager.ts'
 import { ClassicGroup } from '../classic/classic-group.ts'
 import type { GroupShardContext } from '../group-shard-context.ts'
-import { MemberState } from '../membership/member.ts'
 import type { MemberTimers } from '../membership/member-timers.ts'
 import { reconcile, type ReportedPartitions } from '../membership/reconcile.ts'
 import type { GroupRecord } from '../records/group-record.ts'
@@ -47,34 +46,16 @@ export class GroupUpdater {
 
   /** Adds to the change what becomes of a member. Returns the member with its next step. */
   update(change: GroupChange, { before, after, isNew, reported }: MemberUpdate): ConsumerGroupMember {
-    const { group } = change
-    const { memberId } = after
     if (isNew || !hasSameMetadata(before, after)) change.putMember(after)
     const hasOtherSubscription = isNew || before.subscription.key !== after.subscription.key
     if (hasOtherSubscription) change.dropUnwantedRegexes()
     this.#refresh(change, hasOtherSubscription)
     if (change.groupEpoch > change.targetEpoch) this.#assign(change)
 
-    const reconciled = reconcile({
-      member: after,
-      targetEpoch: change.targetEpoch,
-      target: change.targetOf(memberId),
-      isFree: (topicId, partition) => {
-        const owner = group.ownerOf(topicId, partition)
-        return owner === undefined || owner === memberId
-      },
-      reported,
-    })
-    if (reconciled === after) return after
-    change.putAssignment(reconciled)
+    const reconciled = reconcile(change, after, reported)
     // Classic members have their own timers: for joining again, and for fetching the assignment.
-    if (reconciled.classic === null) {
-      if (reconciled.state === MemberState.UNREVOKED_PARTITIONS) {
-        this.#timers.start('rebalance', group.groupId, memberId, reconciled.rebalanceTimeoutMs)
-      } else {
-        this.#timers.stop('rebalance', group.groupId, memberId)
-      }
-    }
+    if (reconciled !== after && reconciled.classic === null)
+      this.#timers.watchRevocation(change.group.groupId, reconciled)
     return reconciled
   }
 

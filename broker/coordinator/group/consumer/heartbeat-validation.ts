@@ -1,6 +1,7 @@
 /** What is wrong with a ConsumerGroupHeartbeat, whatever the group. */
 import { ErrorCode, KafkaError } from '../../../protocol/error-codes.ts'
 import type { ConsumerGroupHeartbeatRequest } from '../../../protocol/messages/68-consumer-group-heartbeat.ts'
+import { requireValid } from '../group.ts'
 import { JOIN_EPOCH, LEAVE_EPOCH, STATIC_LEAVE_EPOCH } from '../membership/member.ts'
 
 /** From here on members make their own ids (KIP-1082). */
@@ -14,20 +15,21 @@ export function validateHeartbeat(
 ): void {
   const { memberEpoch, instanceId, serverAssignor } = request
   if (apiVersion >= FIRST_VERSION_WITH_OWN_MEMBER_ID || memberEpoch > JOIN_EPOCH || memberEpoch === LEAVE_EPOCH)
-    require(request.memberId !== '', "MemberId can't be empty.")
-  require(request.groupId !== '', "GroupId can't be empty.")
-  require(instanceId !== '', "InstanceId can't be empty.")
-  require(request.rackId !== '', "RackId can't be empty.")
+    requireValid(request.memberId !== '', "MemberId can't be empty.")
+  requireValid(request.groupId !== '', "GroupId can't be empty.")
+  requireValid(instanceId !== '', "InstanceId can't be empty.")
+  requireValid(request.rackId !== '', "RackId can't be empty.")
   if (memberEpoch === JOIN_EPOCH) {
-    require(request.rebalanceTimeoutMs !== -1, 'RebalanceTimeoutMs must be provided in first request.')
-    require(request.topicPartitions?.length === 0, 'TopicPartitions must be empty when (re-)joining.')
-    require(request.subscribedTopicNames !== null ||
-      request.subscribedTopicRegex !==
-        null, 'Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.')
+    requireValid(request.rebalanceTimeoutMs !== -1, 'RebalanceTimeoutMs must be provided in first request.')
+    requireValid(request.topicPartitions?.length === 0, 'TopicPartitions must be empty when (re-)joining.')
+    requireValid(
+      request.subscribedTopicNames !== null || request.subscribedTopicRegex !== null,
+      'Either SubscribedTopicNames or SubscribedTopicRegex must be non-null when (re-)joining.',
+    )
   } else if (memberEpoch === STATIC_LEAVE_EPOCH) {
-    require(instanceId !== null, "InstanceId can't be null.")
+    requireValid(instanceId !== null, "InstanceId can't be null.")
   } else {
-    require(memberEpoch >= LEAVE_EPOCH, 'MemberEpoch is invalid.')
+    requireValid(memberEpoch >= LEAVE_EPOCH, 'MemberEpoch is invalid.')
   }
   if (serverAssignor !== null && !assignorNames.includes(serverAssignor)) {
     throw new KafkaError(
@@ -35,8 +37,4 @@ export function validateHeartbeat(
       `ServerAssignor ${serverAssignor} is not supported. Supported assignors: ${assignorNames.join(', ')}.`,
     )
   }
-}
-
-function require(condition: boolean, message: string): void {
-  if (!condition) throw new KafkaError(ErrorCode.INVALID_REQUEST, message)
 }

@@ -2,6 +2,7 @@
 import type { CoordinatorResult } from '../../runtime/coordinator-shard.ts'
 import type { GroupShardContext } from '../group-shard-context.ts'
 import type { GroupRecord } from '../records/group-record.ts'
+import { isRevoking, type OwningMember } from './member.ts'
 
 /**
  * - session: heard nothing of it;
@@ -34,6 +35,12 @@ export class MemberTimers {
 
   startUnlessRunning(kind: MemberTimerKind, groupId: string, memberId: string, timeoutMs: number): void {
     if (!this.#timer.isScheduled(keyOf(kind, groupId, memberId))) this.start(kind, groupId, memberId, timeoutMs)
+  }
+
+  /** Starts or stops the rebalance timer, for a member whose assignment has changed or was loaded. */
+  watchRevocation(groupId: string, member: OwningMember): void {
+    if (isRevoking(member)) this.start('rebalance', groupId, member.memberId, member.rebalanceTimeoutMs)
+    else this.stop('rebalance', groupId, member.memberId)
   }
 
   stop(kind: MemberTimerKind, groupId: string, memberId: string): void {

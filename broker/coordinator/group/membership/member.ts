@@ -34,6 +34,7 @@ export interface Member {
 
 /** A member that shares its partitions with no other. */
 export interface OwningMember extends Member {
+  readonly rebalanceTimeoutMs: number
   readonly state: MemberState
   readonly assigned: OwnedPartitions
   readonly pendingRevocation: OwnedPartitions
@@ -42,6 +43,16 @@ export interface OwningMember extends Member {
 export function blankMember(memberId: string): Member {
   const client = { instanceId: null, rackId: null, clientId: '', clientHost: '' }
   return { memberId, ...client, memberEpoch: JOIN_EPOCH, previousMemberEpoch: JOIN_EPOCH }
+}
+
+export function blankOwner(memberId: string): OwningMember {
+  const owned = { assigned: NOTHING_OWNED, pendingRevocation: NOTHING_OWNED }
+  return { ...blankMember(memberId), rebalanceTimeoutMs: -1, state: MemberState.STABLE, ...owned }
+}
+
+/** Whether partitions are to be given up within the rebalance timeout: one that left for a while has given up its own. */
+export function isRevoking({ state, memberEpoch }: OwningMember): boolean {
+  return state === MemberState.UNREVOKED_PARTITIONS && memberEpoch !== STATIC_LEAVE_EPOCH
 }
 
 export function isSameClient(a: Member, b: Member): boolean {

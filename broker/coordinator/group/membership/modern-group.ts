@@ -81,6 +81,10 @@ export abstract class ModernGroup<M extends Member> {
     return member
   }
 
+  validateDelete(): void {
+    if (this.memberCount > 0) throw new KafkaError(ErrorCode.NON_EMPTY_GROUP)
+  }
+
   targetOf(memberId: string): TargetAssignment {
     return this.targets.get(memberId) ?? NO_PARTITIONS
   }

@@ -1,5 +1,5 @@
 /**
- * One step of a member towards its target (KIP-848). Pure.
+ * One step of a member towards its target (KIP-848).
  *
  * 1. What it has and should not have, it is asked to give up: it stays at its epoch, UNREVOKED_PARTITIONS, until it says by
  *    the partitions that it owns that it has.
@@ -8,7 +8,7 @@
  * A partition therefore has one owner at a time, whatever gets lost on the way.
  */
 import { ErrorCode, KafkaError } from '../../../protocol/error-codes.ts'
-import type { TargetAssignment } from '../assignor/partition-assignor.ts'
+import type { GroupType } from '../group.ts'
 import {
   hasSamePartitions,
   isReconciledTo,
@@ -17,49 +17,57 @@ import {
   type OwnedPartitions,
   type OwningMember,
 } from './member.ts'
+import type { MembershipChange } from './membership-change.ts'
+import type { OwningGroup } from './owning-group.ts'
 
 /** What a member says that it owns; null: it did not say. */
 export type ReportedPartitions = readonly { readonly topicId: string; readonly partitions: readonly number[] }[] | null
 
-export interface ReconcileInput<M> {
-  readonly member: M
-  readonly targetEpoch: number
-  readonly target: TargetAssignment
-  /** Whether nobody else owns a partition. */
-  readonly isFree: (topicId: string, partition: number) => boolean
-  readonly reported: ReportedPartitions
+type Change<M extends OwningMember> = MembershipChange<M, OwningGroup<M>>
+
+/**
+ * Adds the member's next step to the change. Returns the same member if there is none. Throws FENCED_MEMBER_EPOCH where it
+ * can't go on with what it has.
+ */
+export function reconcile<M extends OwningMember>(change: Change<M>, member: M, reported: ReportedPartitions): M {
+  const next = canStep(change, member, reported) ? nextStep(change, member, reported) : member
+  if (next !== member) change.putAssignment(next)
+  return next
 }
 
-/** The same member if nothing changes. Throws FENCED_MEMBER_EPOCH where it can't go on with what it has. */
-export function reconcile<M extends OwningMember>(input: ReconcileInput<M>): M {
-  const { member, targetEpoch, reported } = input
+function canStep<M extends OwningMember>(change: Change<M>, member: M, reported: ReportedPartitions): boolean {
   switch (member.state) {
     case MemberState.STABLE:
-      return isReconciledTo(member, targetEpoch) ? member : nextStep(input)
+      return !isReconciledTo(member, change.targetEpoch)
     case MemberState.UNREVOKED_PARTITIONS:
-      return reportsAnyOf(reported, member.pendingRevocation) ? member : nextStep(input)
+      return !reportsAnyOf(reported, member.pendingRevocation)
     case MemberState.UNRELEASED_PARTITIONS:
-      return nextStep(input)
+      return true
     case MemberState.UNKNOWN:
       // A newer program wrote it.
       if (reported?.length !== 0) {
         throw new KafkaError(
           ErrorCode.FENCED_MEMBER_EPOCH,
-          'The consumer group member is in an unknown state. It must abandon all its partitions and rejoin.',
+          `The ${change.group.type} group member is in an unknown state. It must abandon all its partitions and rejoin.`,
         )
       }
-      return nextStep(input)
+      return true
   }
 }
 
 /** Throws FENCED_MEMBER_EPOCH, unless the epoch is the member's own or, its last answer being lost, the one before. */
-export function checkEpoch(member: OwningMember, received: number, reported: ReportedPartitions): void {
+export function checkEpoch(
+  type: GroupType,
+  member: OwningMember,
+  received: number,
+  reported: ReportedPartitions,
+): void {
   const { memberEpoch, previousMemberEpoch, assigned } = member
   if (received === memberEpoch) return
   if (received < memberEpoch && received === previousMemberEpoch && isSubset(reported, assigned)) return
   throw new KafkaError(
     ErrorCode.FENCED_MEMBER_EPOCH,
-    `The consumer group member has a ${received < memberEpoch ? 'smaller' : 'greater'} member epoch (${received}) than the one known by the group coordinator (${memberEpoch}). The member must abandon all its partitions and rejoin.`,
+    `The ${type} group member has a ${received < memberEpoch ? 'smaller' : 'greater'} member epoch (${received}) than the one known by the group coordinator (${memberEpoch}). The member must abandon all its partitions and rejoin.`,
   )
 }
 
@@ -72,7 +80,9 @@ function isSubset(reported: ReportedPartitions, owned: OwnedPartitions): boolean
   )
 }
 
-function nextStep<M extends OwningMember>({ member, targetEpoch, target, isFree, reported }: ReconcileInput<M>): M {
+function nextStep<M extends OwningMember>(change: Change<M>, member: M, reported: ReportedPartitions): M {
+  const { group, targetEpoch } = change
+  const target = change.targetOf(member.memberId)
   const kept = new Map<string, Map<number, number>>()
   const revoked = new Map<string, Map<number, number>>()
   for (const [topicId, partitions] of member.assigned) {
@@ -87,7 +97,7 @@ function nextStep<M extends OwningMember>({ member, targetEpoch, target, isFree,
   for (const [topicId, partitions] of target) {
     for (const partition of partitions) {
       if (kept.get(topicId)?.has(partition) === true) continue
-      if (isFree(topicId, partition)) put(kept, topicId, partition, targetEpoch)
+      if (group.isFree(member, topicId, partition)) put(kept, topicId, partition, targetEpoch)
       else isWaiting = true
     }
   }

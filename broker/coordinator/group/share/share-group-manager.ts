@@ -12,7 +12,7 @@ import type { ShareGroupDescribeResponseInput } from '../../../protocol/messages
 import { noRecords, type CoordinatorResult } from '../../runtime/coordinator-shard.ts'
 import { compareText, isSameTarget } from '../assignor/partition-assignor.ts'
 import { simpleAssignor } from '../assignor/simple-assignor.ts'
-import type { GroupClient } from '../group.ts'
+import { requireValid, type GroupClient } from '../group.ts'
 import type { GroupShardContext } from '../group-shard-context.ts'
 import { isSameClient, JOIN_EPOCH, LEAVE_EPOCH } from '../membership/member.ts'
 import { MemberTimers } from '../membership/member-timers.ts'
@@ -261,17 +261,16 @@ export function validateHeartbeat({
   rackId,
   subscribedTopicNames,
 }: ShareGroupHeartbeatRequest): void {
-  const require = (condition: boolean, message: string): void => {
-    if (!condition) throw new KafkaError(ErrorCode.INVALID_REQUEST, message)
-  }
-  require(memberId !== '' &&
-    memberId.length <= MAX_MEMBER_ID_LENGTH, `The member id must have 1 to ${MAX_MEMBER_ID_LENGTH} characters.`)
-  require(memberId.trim() !== '', "MemberId can't be empty.")
-  require(groupId.trim() !== '', "GroupId can't be empty.")
-  require(rackId?.trim() !== '', "RackId can't be empty.")
-  require(memberEpoch >= LEAVE_EPOCH, 'MemberEpoch is invalid.')
+  requireValid(
+    memberId !== '' && memberId.length <= MAX_MEMBER_ID_LENGTH,
+    `The member id must have 1 to ${MAX_MEMBER_ID_LENGTH} characters.`,
+  )
+  requireValid(memberId.trim() !== '', "MemberId can't be empty.")
+  requireValid(groupId.trim() !== '', "GroupId can't be empty.")
+  requireValid(rackId?.trim() !== '', "RackId can't be empty.")
+  requireValid(memberEpoch >= LEAVE_EPOCH, 'MemberEpoch is invalid.')
   if (memberEpoch === JOIN_EPOCH)
-    require(Boolean(subscribedTopicNames?.length), 'SubscribedTopicNames must be set in first request.')
+    requireValid(Boolean(subscribedTopicNames?.length), 'SubscribedTopicNames must be set in first request.')
 }
 
 /** The previous epoch passes too: the response with the current one may have been lost. */

@@ -4,7 +4,7 @@
  */
 import { ErrorCode, KafkaError } from '../../../protocol/error-codes.ts'
 import { NO_PARTITIONS, type TargetAssignment } from '../assignor/partition-assignor.ts'
-import type { Group, GroupMemberView } from '../group.ts'
+import { limitReached, notOfType, type Group, type GroupMemberView } from '../group.ts'
 import type { GroupShardContext } from '../group-shard-context.ts'
 import type { CommittedOffsetView } from '../group-view.ts'
 import { blankMember, type Member } from '../membership/member.ts'
@@ -78,10 +78,6 @@ export class ShareGroup extends ModernGroup<ShareMember> implements Group {
 
   validateOffsetDelete(): never {
     this.validateOffsetCommit()
-  }
-
-  validateDelete(): void {
-    if (this.memberCount > 0) throw new KafkaError(ErrorCode.NON_EMPTY_GROUP)
   }
 
   isSubscribedTo(topicName: string): boolean {
@@ -179,10 +175,7 @@ export class ShareGroup extends ModernGroup<ShareMember> implements Group {
 export function requireShareGroup({ groups }: GroupShardContext, groupId: string): ShareGroup {
   const group = groups.get(groupId)
   if (group instanceof ShareGroup) return group
-  throw new KafkaError(
-    ErrorCode.GROUP_ID_NOT_FOUND,
-    `Group ${groupId} ${group === undefined ? 'not found' : 'is not a share group'}.`,
-  )
+  throw notOfType('share', groupId, group)
 }
 
 /** On one coordinator. Share groups never expire, so these bound its memory. */
@@ -203,13 +196,7 @@ export function checkShareGroupId(groupId: string): void {
 export function shareGroupOrNew(context: GroupShardContext, groupId: string): ShareGroup {
   checkShareGroupId(groupId)
   if (context.groups.has(groupId)) return requireShareGroup(context, groupId)
-  if (context.shareTotals().groupCount >= MAX_SHARE_GROUPS) throw limitReached(`${MAX_SHARE_GROUPS} share groups`)
+  if (context.shareTotals().groupCount >= MAX_SHARE_GROUPS)
+    throw limitReached('share', `${MAX_SHARE_GROUPS} share groups`)
   return new ShareGroup(groupId, context)
-}
-
-export function limitReached(what: string): KafkaError {
-  return new KafkaError(
-    ErrorCode.GROUP_MAX_SIZE_REACHED,
-    `A broker coordinates at most ${what}. Delete share groups that are not in use.`,
-  )
 }

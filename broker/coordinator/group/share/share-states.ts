@@ -6,12 +6,13 @@ import { ErrorCode, KafkaError } from '../../../protocol/error-codes.ts'
 import type { ReadShareGroupStateRequest } from '../../../protocol/messages/84-read-share-group-state.ts'
 import type { WriteShareGroupStateRequest } from '../../../protocol/messages/85-write-share-group-state.ts'
 import type { CoordinatorResult } from '../../runtime/coordinator-shard.ts'
+import { limitReached } from '../group.ts'
 import type { GroupShardContext } from '../group-shard-context.ts'
 import type { MirroredCommit, MirroredTopicOffsets } from '../offsets/mirrored-offsets.ts'
 import type { GroupRecord } from '../records/group-record.ts'
 import type { SharePartitionState } from '../records/share-schemas.ts'
 import type { NamedTopic } from '../topic-directory.ts'
-import { limitReached, MAX_SHARE_STATES, requireShareGroup, ShareGroup, shareGroupOrNew } from './share-group.ts'
+import { MAX_SHARE_STATES, requireShareGroup, ShareGroup, shareGroupOrNew } from './share-group.ts'
 import {
   isWellFormed,
   merged,
@@ -263,5 +264,5 @@ function removable(group: ShareGroup, isRemoved: (topicId: string, anyState: Sha
 }
 
 function tooManyStates(): KafkaError {
-  return limitReached(`${MAX_SHARE_STATES} partitions of share groups`)
+  return limitReached('share', `${MAX_SHARE_STATES} partitions of share groups`)
 }
