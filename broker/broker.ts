@@ -70,7 +70,6 @@ import {
   isMirroringFinalized,
   KNOWN_FEATURES,
   SECURITY_VERSION,
-  SHARE_VERSION,
   TIERED_STORAGE_VERSION,
   TRANSACTION_VERSION,
 } from '../crds/rules/features.ts'
@@ -254,7 +253,7 @@ export class Broker {
       isLeaseExpired: () => this.storeContactAgeMs > configs.current.get('broker.session.timeout.ms'),
     })
     this.groups = new GroupCoordinator({
-      enableShares: () => SHARE_VERSION in this.features.levels || this.features.request(SHARE_VERSION),
+      enableFeature: (feature) => feature in this.features.levels || this.features.request(feature),
       remindLeaders: (...pending) =>
         void this.loadShares().then((shares) => shares.remindLeaders(...pending), throwUncaught),
       metadata,

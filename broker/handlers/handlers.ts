@@ -65,6 +65,8 @@ import { shareFetchHandler } from './78-share-fetch.ts'
 import { shareAcknowledgeHandler } from './79-share-acknowledge.ts'
 import { readShareGroupStateHandler } from './84-read-share-group-state.ts'
 import { writeShareGroupStateHandler } from './85-write-share-group-state.ts'
+import { streamsGroupHeartbeatHandler } from './88-streams-group-heartbeat.ts'
+import { streamsGroupDescribeHandler } from './89-streams-group-describe.ts'
 import { describeShareGroupOffsetsHandler } from './90-describe-share-group-offsets.ts'
 import { alterShareGroupOffsetsHandler } from './91-alter-share-group-offsets.ts'
 import { deleteShareGroupOffsetsHandler } from './92-delete-share-group-offsets.ts'
@@ -143,6 +145,8 @@ export function createHandlers(broker: BrokerContext): readonly ApiHandler[] {
     [shareAcknowledgeHandler(broker), recordRules.shareAcknowledge],
     [readShareGroupStateHandler(broker), clusterRules.brokersOnly],
     [writeShareGroupStateHandler(broker), clusterRules.brokersOnly],
+    [streamsGroupHeartbeatHandler(broker), groupRules.streamsGroupHeartbeat],
+    [streamsGroupDescribeHandler(broker), groupRules.streamsGroupDescribe],
     [describeShareGroupOffsetsHandler(broker), shareGroupRules.describeOffsets],
     [alterShareGroupOffsetsHandler(broker), shareGroupRules.alterOffsets],
     [deleteShareGroupOffsetsHandler(broker), shareGroupRules.deleteOffsets],

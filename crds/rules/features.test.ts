@@ -8,6 +8,7 @@ describe('the feature table', () => {
       'mirror.version': 1,
       'topic.backup.version': 1,
       'share.version': 2,
+      'streams.version': 1,
       'tiered.storage.version': 1,
       'transaction.version': 2,
     }
@@ -22,6 +23,7 @@ describe('the feature table', () => {
       'topic.backup.version': 1,
       'transaction.version': 2,
       'share.version': 2,
+      'streams.version': 1,
       'tiered.storage.version': 1,
     })
   })

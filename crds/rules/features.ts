@@ -13,6 +13,7 @@ import type { ClusterState, FeatureLevels } from '../types/cluster-state.ts'
 
 export const TRANSACTION_VERSION = 'transaction.version'
 export const SHARE_VERSION = 'share.version'
+export const STREAMS_VERSION = 'streams.version'
 export const SECURITY_VERSION = 'security.version'
 export const JOURNAL_VERSION = 'journal.version'
 export const TIERED_STORAGE_VERSION = 'tiered.storage.version'
@@ -36,6 +37,12 @@ export const FEATURES = {
     gate: 'finalized',
     level: 2,
     isConfigured: ({ state }: FeatureFacts) => isRequested(state, SHARE_VERSION),
+  },
+  /** Streams groups and their records in `__consumer_offsets`. */
+  [STREAMS_VERSION]: {
+    gate: 'finalized',
+    level: 1,
+    isConfigured: ({ state }: FeatureFacts) => isRequested(state, STREAMS_VERSION),
   },
   /** A log may start before its first local segment. */
   [TIERED_STORAGE_VERSION]: {

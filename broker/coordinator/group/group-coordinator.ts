@@ -12,6 +12,7 @@ import type { Random } from '../../../common/random.ts'
 import type { Timers } from '../../../common/timers.ts'
 import { boundedGroupConfig } from '../../../config/group-configs.ts'
 import type { BrokerConfig } from '../../../config/resolve.ts'
+import { SHARE_VERSION, STREAMS_VERSION } from '../../../crds/rules/features.ts'
 import { parsePartitionKey } from '../../../crds/types/partition-slice.ts'
 import { GROUP_METADATA_TOPIC, TRANSACTION_STATE_TOPIC } from '../../../crds/types/topic.ts'
 import type { MetadataCache, MetadataDelta } from '../../metadata/metadata-cache.ts'
@@ -43,6 +44,7 @@ import type {
   WriteShareGroupStateRequest,
   WriteShareGroupStateResponseInput,
 } from '../../protocol/messages/85-write-share-group-state.ts'
+import type { StreamsGroupHeartbeatRequest } from '../../protocol/messages/88-streams-group-heartbeat.ts'
 import type { DescribeShareGroupOffsetsRequest } from '../../protocol/messages/90-describe-share-group-offsets.ts'
 import type {
   AlterShareGroupOffsetsRequest,
@@ -69,6 +71,9 @@ import type { GroupRecord } from './records/group-record.ts'
 import { validateHeartbeat, type DescribedShareGroup } from './share/share-group-manager.ts'
 import { isShareRecord } from './share/share-group.ts'
 import * as shareOffsets from './share/share-offsets.ts'
+import type { DescribedStreamsGroup } from './streams/describe-group.ts'
+import type { StreamsHeartbeatReply } from './streams/heartbeat.ts'
+import type * as StreamsRequests from './streams/requests.ts'
 import { topicDirectory } from './topic-directory.ts'
 
 export interface GroupCoordinatorDependencies {
@@ -76,8 +81,8 @@ export interface GroupCoordinatorDependencies {
   /** Whether the topic id was deleted and its name reused (docs/design/recovery.md, V15). */
   readonly isSuperseded: (topicName: string, topicId: string) => boolean
   readonly replicas: ReplicaManager
-  /** Has `share.version` finalized, if it can be. Until then, a broker that skips the records of share groups could take over. */
-  readonly enableShares: () => true | Promise<boolean>
+  /** Has a group type's feature finalized, if it can be. Until then, a broker that skips its records could take over. */
+  readonly enableFeature: (feature: string) => true | Promise<boolean>
   readonly remindLeaders: GroupShardContext['remindLeaders']
   /** The broker's configs as of now. */
   readonly config: () => BrokerConfig
@@ -104,6 +109,7 @@ export class GroupCoordinator implements GroupViews {
   /** Of the topic in which groups are kept. */
   #partitionCount: number | undefined
   #config: { readonly of: BrokerConfig; readonly value: GroupCoordinatorConfig } | undefined
+  #streams: Promise<typeof StreamsRequests> | undefined
   #unsubscribe: (() => void) | undefined
 
   constructor(dependencies: GroupCoordinatorDependencies) {
@@ -132,6 +138,7 @@ export class GroupCoordinator implements GroupViews {
             boundedGroupConfig(name, metadata.groupConfig(groupId), dependencies.config()),
           shareTotals: () => this.#shareTotals(),
           remindLeaders: dependencies.remindLeaders,
+          streamsGroups: () => [...this.#runtime.shards()].flatMap(([, shard]) => shard.streams.groups()),
           groups: new Map(),
           stats: this.stats,
         }),
@@ -145,7 +152,7 @@ export class GroupCoordinator implements GroupViews {
         (async (...load) => {
           const records = await initialRecords(...load)
           // The restored metadata may be older than the first share group.
-          if (records.some(isShareRecord)) await this.#dependencies.enableShares()
+          if (records.some(isShareRecord)) await this.#dependencies.enableFeature(SHARE_VERSION)
           return records
         }),
     )
@@ -211,6 +218,29 @@ export class GroupCoordinator implements GroupViews {
     validateHeartbeat(request)
     const beat = () => this.#beat(request.groupId, (shard) => shard.share.heartbeat(request, client))
     return request.memberEpoch === JOIN_EPOCH ? this.withShares(beat) : beat()
+  }
+
+  loadStreams(): Promise<typeof StreamsRequests> {
+    return (this.#streams ??= import('./streams/requests.ts'))
+  }
+
+  async streamsGroupHeartbeat(
+    request: StreamsGroupHeartbeatRequest,
+    client: GroupClient,
+  ): Promise<StreamsHeartbeatReply> {
+    const requests = await this.loadStreams()
+    requests.validateHeartbeat(request)
+    const beat = () => this.#beat(request.groupId, ({ streams }) => requests.heartbeat(streams, request, client))
+    return request.memberEpoch === JOIN_EPOCH ? this.#withFeature(STREAMS_VERSION, 'Streams', beat) : beat()
+  }
+
+  /** In order. A repeated id is answered once, since a topology can be large. */
+  async describeStreamsGroups(groupIds: readonly string[]): Promise<DescribedStreamsGroup[]> {
+    const { describeGroup } = await this.loadStreams()
+    return this.#describe([...new Set(groupIds)], ({ streams }, groupId) => {
+      checkGroupId(groupId)
+      return describeGroup(streams.requireGroup(groupId))
+    })
   }
 
   /** Errors are in the response. */
@@ -375,10 +405,14 @@ export class GroupCoordinator implements GroupViews {
   }
 
   /** For operations that may create a share group. Once they are enabled, it runs `operation` before it returns. */
-  async withShares<T>(operation: () => Promise<T>): Promise<T> {
-    const isEnabled = this.#dependencies.enableShares()
+  withShares<T>(operation: () => Promise<T>): Promise<T> {
+    return this.#withFeature(SHARE_VERSION, 'Share', operation)
+  }
+
+  async #withFeature<T>(feature: string, typeName: string, operation: () => Promise<T>): Promise<T> {
+    const isEnabled = this.#dependencies.enableFeature(feature)
     if (isEnabled === true || (await isEnabled)) return operation()
-    const message = 'Share groups are off until all brokers are upgraded and share.version is finalized.'
+    const message = `${typeName} groups are off until all brokers are upgraded and ${feature} is finalized.`
     throw new KafkaError(ErrorCode.COORDINATOR_NOT_AVAILABLE, message)
   }
 

@@ -18,6 +18,8 @@ export interface TopicDescription {
 /** The topics of the cluster, as they are now. */
 export interface TopicDirectory {
   topic(name: string): TopicDescription | undefined
+  /** Whether some of its partitions are still to arrive: they come in several slices. */
+  isPartial(name: string): boolean
   topicNameById(topicId: string): string | undefined
   /** Whether its deletion was seen. That a topic is absent proves nothing: what we know of topics may be late. */
   wasDeleted(topicId: string): boolean
@@ -38,6 +40,8 @@ export interface GroupShardContext {
   readonly boundedConfig: (groupId: string, name: BoundedGroupConfigName) => number
   /** The share groups and their partitions' states, in all shards of this broker. */
   readonly shareTotals: () => { readonly groupCount: number; readonly stateCount: number }
+  /** The streams groups in all shards of this broker. */
+  readonly streamsGroups: () => readonly { readonly topologyBytes: number; readonly taskCount: number }[]
   /** Asks the leaders of these partitions to write the share group's pending dead letters. It may have no effect. */
   readonly remindLeaders: (groupId: string, partitions: readonly { topicId: string; partition: number }[]) => void
   /** All groups of the shard, of all types. An entry is replaced when a group migrates. */

@@ -1,6 +1,6 @@
 /**
  * The group coordinator's state machine for one partition of `__consumer_offsets`: offsets, classic groups, consumer
- * groups and share groups, over one map of groups.
+ * groups, share groups and streams groups, over one map of groups.
  *
  * Each request goes to the part that its group belongs to. A group has one type at a time; it changes it by migration
  * (KIP-848), which is the consumer groups' business.
@@ -28,6 +28,8 @@ import { OffsetManager, type OffsetFetchGroup, type OffsetFetchGroupResponse } f
 import type { GroupRecord } from './records/group-record.ts'
 import { ShareGroupManager } from './share/share-group-manager.ts'
 import { isShareRecord, ShareGroup } from './share/share-group.ts'
+import { StreamsGroupManager } from './streams/streams-group-manager.ts'
+import { isStreamsRecord } from './streams/streams-records.ts'
 
 type Result<Reply> = CoordinatorResult<GroupRecord, Reply>
 export type ListedGroup = NonNullable<ListGroupsResponseInput['groups']>[number]
@@ -41,13 +43,20 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   readonly #groups: Map<string, Group>
   readonly #classic: ClassicGroupManager
   readonly #consumer: ConsumerGroupManager
+  readonly #context: GroupShardContext
+  #streams: StreamsGroupManager | undefined
 
   constructor(context: GroupShardContext) {
+    this.#context = context
     this.#groups = context.groups
     this.#classic = new ClassicGroupManager(context)
     this.#consumer = new ConsumerGroupManager(context, this.#classic)
     this.share = new ShareGroupManager(context)
     this.offsets = new OffsetManager(context, (groupId) => this.#classic.createSimpleGroup(groupId))
+  }
+
+  get streams(): StreamsGroupManager {
+    return (this.#streams ??= new StreamsGroupManager(this.#context))
   }
 
   get groupCount(): number {
@@ -70,6 +79,9 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     respond: (response: JoinGroupResponseInput) => void,
   ): Result<undefined> {
     if (this.#isConsumer(request.groupId)) return this.#consumer.classicJoin(request, client, respond)
+    const group = this.#groups.get(request.groupId)
+    if (group?.type === 'streams' && group.memberCount === 0)
+      return this.#classic.joinInPlaceOf(group, request, client, respond)
     return this.#classic.join(request, client, respond)
   }
 
@@ -156,6 +168,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
   onTopicsChanged(topicNames: ReadonlySet<string>): Result<boolean> {
     this.#consumer.onTopicsChanged(topicNames)
     this.share.onTopicsChanged()
+    this.#streams?.onTopicsChanged(topicNames)
     const lost = this.offsets.removeLost(topicNames)
     return { records: lost.records, reply: !lost.isFull }
   }
@@ -165,6 +178,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     else if (record.type === 'GroupMetadata') this.#classic.replay(record)
     else if (record.type === 'OffsetsRestored') this.isRestored = true
     else if (isShareRecord(record)) this.share.replay(record)
+    else if (isStreamsRecord(record)) this.streams.replay(record)
     else this.#consumer.replay(record)
   }
 
@@ -176,6 +190,7 @@ export class GroupShard implements CoordinatorShard<GroupRecord> {
     this.#classic.onLoaded()
     this.#consumer.onLoaded()
     this.share.onLoaded()
+    this.#streams?.onLoaded()
     this.offsets.onLoaded()
   }
 

@@ -2,7 +2,7 @@
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
 import type { GroupRecord } from './records/group-record.ts'
 
-export type GroupType = 'classic' | 'consumer' | 'share'
+export type GroupType = 'classic' | 'consumer' | 'share' | 'streams'
 
 /** Who asks, as the connection tells it. */
 export interface GroupClient {
@@ -30,6 +30,12 @@ export interface OffsetCommitIdentity {
   readonly apiVersion: number
 }
 
+/** Tasks of one subtopology of a streams group. */
+export interface TaskIds {
+  readonly subtopologyId: string
+  readonly partitions: readonly number[]
+}
+
 export interface GroupMemberView {
   readonly memberId: string
   readonly groupInstanceId: string | null
@@ -37,6 +43,12 @@ export interface GroupMemberView {
   readonly clientHost: string
   /** What it owns now; empty where the assignment is not of the consumer protocol. */
   readonly assignment: readonly { readonly topicName: string; readonly partitions: readonly number[] }[]
+  /** Of a streams group's member, whose `assignment` is what its active tasks consume. */
+  readonly tasks?: {
+    readonly processId: string
+    readonly active: readonly TaskIds[]
+    readonly standby: readonly TaskIds[]
+  }
 }
 
 /** A partition of a commit that a member sends. */

@@ -15,6 +15,12 @@ export function topicDirectory(
       if (topic === undefined || isSuperseded(name, topic.topicId)) return undefined
       return { topicId: topic.topicId, partitionCount: topic.partitions.size }
     },
+    // Stricter than `isBeingMade`: the Topic's status may arrive before or after its slices.
+    isPartial(name) {
+      const { spec, status } = metadata.topicResource(name) ?? {}
+      const placedCount = status?.summary?.partitions ?? 0
+      return (metadata.topic(name)?.partitions.size ?? 0) < (placedCount > 0 ? placedCount : (spec?.partitions ?? 0))
+    },
     topicNameById: (topicId) => metadata.topicNameById(topicId),
     topicNames: () => metadata.topicNames(),
     wasDeleted: (topicId) => metadata.wasDeleted(topicId),

@@ -1,5 +1,6 @@
 /** Authorization of the group coordinator's APIs. */
 import { mergeBy } from '../../../common/duplicates.ts'
+import type { DescribedStreamsGroup } from '../../coordinator/group/streams/describe-group.ts'
 import type { Reply } from '../../network/api-handler.ts'
 import type { ErrorCode } from '../../protocol/error-codes.ts'
 import { offsetCommitApi } from '../../protocol/messages/08-offset-commit.ts'
@@ -22,6 +23,8 @@ import {
   type ConsumerGroupDescribeRequest,
   type ConsumerGroupDescribeResponseInput,
 } from '../../protocol/messages/69-consumer-group-describe.ts'
+import { streamsGroupHeartbeatApi } from '../../protocol/messages/88-streams-group-heartbeat.ts'
+import { streamsGroupDescribeApi } from '../../protocol/messages/89-streams-group-describe.ts'
 import { isUnknownTopicId } from '../support/topic-ids.ts'
 import { defineRule, denial, DENIED, handleEach, handleUnless, mapReply, narrowOperations, type Call } from './rule.ts'
 
@@ -63,9 +66,22 @@ export function authorizeHeartbeat<
   Request extends Pick<ConsumerGroupHeartbeatRequest, 'groupId' | 'subscribedTopicNames'>,
   Response,
 >(request: Request, call: Call<Request, Response>): Reply<Response> {
-  let errorCode = denial(call, 'Read', 'Group', request.groupId)
-  for (const name of request.subscribedTopicNames ?? []) errorCode ??= denial(call, 'Describe', 'Topic', name)
-  return handleUnless(request, call, errorCode)
+  return handleUnless(request, call, memberDenial(call, request.groupId, request.subscribedTopicNames ?? []))
+}
+
+/** The handler checks the right to create internal topics, once it knows which are missing. */
+export const streamsGroupHeartbeat = defineRule(streamsGroupHeartbeatApi, (request, call) =>
+  handleUnless(request, call, memberDenial(call, request.groupId, namedTopics(request.topology))),
+)
+
+function memberDenial(
+  call: Pick<Call<unknown, unknown>, 'access'>,
+  groupId: string,
+  topicNames: Iterable<string>,
+): ErrorCode | undefined {
+  let errorCode = denial(call, 'Read', 'Group', groupId)
+  for (const name of topicNames) errorCode ??= denial(call, 'Describe', 'Topic', name)
+  return errorCode
 }
 
 export const offsetCommit = defineRule(offsetCommitApi, (request, call) => {
@@ -147,17 +163,48 @@ export function authorizeDescribe(
   request: ConsumerGroupDescribeRequest,
   call: Call<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponseInput>,
 ): Reply<ConsumerGroupDescribeResponseInput> {
+  return describeVisible(request, call, ({ members = [] }) =>
+    members
+      .flatMap(({ assignment, targetAssignment }) => [assignment, targetAssignment])
+      .flatMap((assignment) => assignment?.topicPartitions ?? [])
+      .map(({ topicName = '' }) => topicName),
+  )
+}
+
+export const streamsGroupDescribe = defineRule(streamsGroupDescribeApi, (request, call) =>
+  describeVisible(request, call, ({ topology }) => namedTopics(topology)),
+)
+
+/** Of a topology in a request or a response. */
+function namedTopics(topology: DescribedStreamsGroup['topology']): string[] {
+  return (topology?.subtopologies ?? []).flatMap((each) => {
+    const {
+      sourceTopics = [],
+      repartitionSinkTopics = [],
+      repartitionSourceTopics = [],
+      stateChangelogTopics = [],
+    } = each
+    const internal = [...repartitionSourceTopics, ...stateChangelogTopics].map(({ name = '' }) => name)
+    return [...sourceTopics, ...repartitionSinkTopics, ...internal]
+  })
+}
+
+type DescribedGroup = Pick<DescribedStreamsGroup, 'groupId' | 'authorizedOperations'>
+
+/** A group is described to clients that may describe it and all its topics. */
+function describeVisible<Response extends { readonly groups?: readonly DescribedGroup[] | undefined }>(
+  request: ConsumerGroupDescribeRequest,
+  call: Call<ConsumerGroupDescribeRequest, Response>,
+  topicsOf: (group: NonNullable<Response['groups']>[number]) => string[],
+): Reply<Response> {
   const reply = handleEach(request, call, ['groupIds', 'groups'], (groupId) =>
     denial(call, 'Describe', 'Group', groupId),
   )
   return mapReply(reply, (response) => ({
     ...response,
     groups: response.groups?.map((group) => {
-      const { groupId, members = [], authorizedOperations } = group
-      const assigned = members
-        .flatMap(({ assignment, targetAssignment }) => [assignment, targetAssignment])
-        .flatMap((assignment) => assignment?.topicPartitions ?? [])
-      if (assigned.every(({ topicName = '' }) => call.access.allows('Describe', 'Topic', topicName))) {
+      const { groupId, authorizedOperations } = group
+      if (topicsOf(group).every((name) => call.access.allows('Describe', 'Topic', name))) {
         return { ...group, authorizedOperations: narrowOperations(call, authorizedOperations, 'Group', groupId) }
       }
       return {

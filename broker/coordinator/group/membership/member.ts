@@ -65,6 +65,10 @@ export function hasOwnedSince(member: OwningMember, epoch: number, topicId: stri
   return since !== undefined && since <= epoch
 }
 
+export function owns(member: OwningMember, topicId: string, partition: number): boolean {
+  return hasOwnedSince(member, Infinity, topicId, partition)
+}
+
 /** Whether the member has reached the target of an epoch. */
 export function isReconciledTo(member: OwningMember, targetEpoch: number): boolean {
   return member.state === MemberState.STABLE && member.memberEpoch === targetEpoch

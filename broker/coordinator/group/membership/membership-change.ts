@@ -6,6 +6,7 @@ import { ErrorCode, KafkaError } from '../../../protocol/error-codes.ts'
 import { isSameTarget, type TargetAssignment } from '../assignor/partition-assignor.ts'
 import type { GroupRecord } from '../records/group-record.ts'
 import { JOIN_EPOCH, STATIC_LEAVE_EPOCH, type Member } from './member.ts'
+import type { CommonRecords } from './membership-records.ts'
 import type { ModernGroup } from './modern-group.ts'
 
 export class MembershipChange<M extends Member, G extends ModernGroup<M>> {
@@ -81,10 +82,10 @@ export class MembershipChange<M extends Member, G extends ModernGroup<M>> {
   }
 
   /** Begins a new epoch if the topics' hash has changed, or `isForced`. Returns whether it did. */
-  refreshEpoch(metadataHash: number, isForced: boolean): boolean {
+  refreshEpoch(metadataHash: number, isForced: boolean, records: CommonRecords = this.group.records): boolean {
     if (!isForced && metadataHash === this.group.metadataHash) return false
     this.#groupEpoch = this.group.groupEpoch + 1
-    this.records.push(this.group.records.group(this.group.groupId, this.#groupEpoch, metadataHash))
+    this.records.push(records.group(this.group.groupId, this.#groupEpoch, metadataHash))
     return true
   }
 

@@ -21,10 +21,8 @@ export interface MembershipRecords<M> extends CommonRecords {
 const MEMBER_RECORDS = ['CurrentMemberAssignment', 'TargetAssignmentMember', 'MemberMetadata'] as const
 
 export function commonRecords(prefix: 'ConsumerGroup' | 'ShareGroup'): CommonRecords {
-  const tombstone = (name: (typeof MEMBER_RECORDS)[number], groupId: string, memberId: string): GroupRecord => {
-    return { type: `${prefix}${name}`, key: { groupId, memberId }, value: null }
-  }
   return {
+    ...lifecycleRecords(prefix),
     group(groupId, epoch, metadataHash) {
       return { type: `${prefix}Metadata`, key: { groupId }, value: { epoch, metadataHash } }
     },
@@ -32,6 +30,17 @@ export function commonRecords(prefix: 'ConsumerGroup' | 'ShareGroup'): CommonRec
       const value = { topicPartitions: listed(target) }
       return { type: `${prefix}TargetAssignmentMember`, key: { groupId, memberId }, value }
     },
+  }
+}
+
+/** Those that streams groups write alike too. */
+export function lifecycleRecords(
+  prefix: 'ConsumerGroup' | 'ShareGroup' | 'StreamsGroup',
+): Omit<CommonRecords, 'group' | 'target'> {
+  const tombstone = (name: (typeof MEMBER_RECORDS)[number], groupId: string, memberId: string): GroupRecord => {
+    return { type: `${prefix}${name}`, key: { groupId, memberId }, value: null }
+  }
+  return {
     targetEpoch(groupId, assignmentEpoch, assignmentTimestamp) {
       const value = { assignmentEpoch, assignmentTimestamp }
       return { type: `${prefix}TargetAssignmentMetadata`, key: { groupId }, value }

@@ -246,7 +246,7 @@ describe('group record serde', () => {
   }
 
   it('skips types that it does not know, and records without a key', () => {
-    assert.equal(decode(Buffer.from('0011000567726f7570', 'hex'), Buffer.from('0000', 'hex')), undefined)
+    assert.equal(decode(Buffer.from('0063000567726f7570', 'hex'), Buffer.from('0000', 'hex')), undefined)
     assert.equal(decode(Buffer.from('ffff', 'hex'), null), undefined)
     assert.equal(decode(null, Buffer.from('0000', 'hex')), undefined)
   })

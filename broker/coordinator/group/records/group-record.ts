@@ -2,6 +2,7 @@
 import type { Decoded, Message } from '../../../protocol/schema.ts'
 import * as schemas from './schemas.ts'
 import * as share from './share-schemas.ts'
+import { STREAMS_RECORD_TYPES } from './streams-schemas.ts'
 
 /** Number and schemas by type. The number is the version in front of the key; `valueVersion` is the one that is written. */
 export const GROUP_RECORD_TYPES = {
@@ -63,6 +64,7 @@ export const GROUP_RECORD_TYPES = {
     value: share.currentMemberAssignmentValue,
     valueVersion: 0,
   },
+  ...STREAMS_RECORD_TYPES,
   SharePartitionState: { id: 10_000, key: share.partitionStateKey, value: share.partitionStateValue, valueVersion: 0 },
   OffsetsRestored: {
     id: 20_000,

@@ -14,6 +14,7 @@ import { newGroupStats } from '../group-stats.ts'
 import type { GroupRecord } from '../records/group-record.ts'
 
 export class FakeTopics implements TopicDirectory {
+  readonly partial = new Set<string>()
   readonly #topics = new Map<string, TopicDescription>()
   readonly #deleted = new Set<string>()
   #created = 0
@@ -38,6 +39,10 @@ export class FakeTopics implements TopicDirectory {
 
   topic(name: string): TopicDescription | undefined {
     return this.#topics.get(name)
+  }
+
+  isPartial(name: string): boolean {
+    return this.partial.has(name)
   }
 
   topicNameById(topicId: string): string | undefined {
@@ -70,6 +75,7 @@ export class GroupHarness {
   groupConfig: Readonly<Record<string, string>> = {}
   readonly reminders: unknown[] = []
   shareTotals = { groupCount: 0, stateCount: 0 }
+  streamsGroups: ReturnType<GroupShardContext['streamsGroups']> = []
   #nowMs = 1_000_000
   readonly #timers = new Map<string, Scheduled>()
   readonly #replay: (record: GroupRecord) => void
@@ -96,6 +102,7 @@ export class GroupHarness {
         boundedGroupConfig(name, this.groupConfig, new BrokerConfig({ staticBroker: configs })),
       shareTotals: () => this.shareTotals,
       remindLeaders: (groupId, partitions) => void this.reminders.push({ groupId, partitions }),
+      streamsGroups: () => this.streamsGroups,
       stats: newGroupStats(),
       groups: new Map(),
     }
