@@ -10,6 +10,9 @@ const MAX_QUEUED_MS = 5000
 const RETRY_MS = 100
 const MAX_RETRIES = 300
 
+const open = promisify(fs.open)
+const close = promisify(fs.close)
+
 export class Descriptors {
   readonly limit: number = descriptorLimit()
   readonly #queue = new Set<() => void>()
@@ -24,7 +27,7 @@ export class Descriptors {
     if (this.#isFull) await this.#takeInTurn()
     else this.#count++
     try {
-      return await retryOnShortage(() => promisify(fs.open)(path, flags, 0o644))
+      return await retryOnShortage(() => open(path, flags, 0o644))
     } catch (error) {
       this.#release()
       throw error
@@ -33,7 +36,7 @@ export class Descriptors {
 
   close(fd: number): Promise<void> {
     this.#release()
-    return promisify(fs.close)(fd)
+    return close(fd)
   }
 
   get #isFull(): boolean {
