@@ -378,6 +378,13 @@ describe('every advertised version', () => {
       })),
     84: () => [{ groupId: 'queue', topics: [{ partitions: [{ partition: 0 }] }] }],
     85: () => [{ groupId: 'queue', topics: [{ partitions: [{ partition: 0 }] }] }],
+    88: () => {
+      const member = { groupId: 'app', memberId: 'm', rebalanceTimeoutMs: 1000 }
+      const topology = { subtopologies: [{ subtopologyId: '0', sourceTopics: ['there'] }] }
+      const join = { ...member, topology, activeTasks: [], standbyTasks: [], warmupTasks: [] }
+      return [join, ...[0, 99, -1].map((memberEpoch) => ({ ...member, memberEpoch })), join]
+    },
+    89: () => [{ groupIds: ['app', 'modern', 'nobody', ''], includeAuthorizedOperations: true }],
     90: () => [
       {
         groups: [
