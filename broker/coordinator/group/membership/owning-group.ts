@@ -51,7 +51,7 @@ export abstract class OwningGroup<M extends OwningMember> extends ModernGroup<M>
     // Subscribed topics are refused one by one.
   }
 
-  offsetExpirationBase(): 'commit' {
+  offsetExpirationBase(): number | 'commit' {
     return 'commit'
   }
 

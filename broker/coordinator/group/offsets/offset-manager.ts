@@ -352,7 +352,7 @@ export class OffsetManager {
           continue
         }
         for (const [partition, offset] of partitions) {
-          if (isExpired(offset, base, nowMs, retentionMs) && !this.#isPending(groupId, topicName, partition))
+          if (isExpired(group, offset, base, nowMs, retentionMs) && !this.#isPending(groupId, topicName, partition))
             batch.add(groupId, topicName, partition)
           else hasOthers = true
         }
@@ -378,11 +378,17 @@ function hasPartitions({ partitions }: { readonly partitions: readonly unknown[]
   return partitions.length > 0
 }
 
-function isExpired(offset: CommittedOffset, base: number | 'commit', nowMs: number, retentionMs: number): boolean {
+function isExpired(
+  group: Group,
+  offset: CommittedOffset,
+  base: number | 'commit',
+  nowMs: number,
+  retentionMs: number,
+): boolean {
   if (offset.expireTimestamp >= 0) return nowMs >= offset.expireTimestamp
-  // A Mirror renews its offsets, however long the group has been empty.
-  const baseMs =
-    base === 'commit' || (offset.isMirrored && offset.commitTimestamp > base) ? offset.commitTimestamp : base
+  // As in Kafka, a commit to an empty classic group renews nothing. A Mirror's does, however long the group has been empty.
+  const renewedMs = offset.isMirrored || group.type !== 'classic' ? offset.commitTimestamp : -Infinity
+  const baseMs = base === 'commit' ? offset.commitTimestamp : Math.max(base, renewedMs)
   return nowMs - baseMs >= retentionMs
 }
 

@@ -1,40 +1,69 @@
 /**
- * Which member serves which partitions, for interactive queries (G11). Their epoch is a hash of them, so it means the same
+ * Which process serves which partitions, for interactive queries (G11). Their epoch is a hash of them, so it means the same
  * on every coordinator and needs no record.
  */
 import { createHash } from 'node:crypto'
+import { mergeBy } from '../../../../common/duplicates.ts'
 import type { StreamsGroupHeartbeatResponseInput } from '../../../protocol/messages/88-streams-group-heartbeat.ts'
-import type { TaskIds } from '../group.ts'
+import { ownedPartitions } from '../membership/member.ts'
+import type { StreamsGroup } from './streams-group.ts'
 import type { StreamsChange } from './streams-group-manager.ts'
 import type { StreamsMember } from './streams-records.ts'
 import { configurationOf } from './targets.ts'
-import { taskLists, withoutEpochs } from './tasks.ts'
+import { taskLists } from './tasks.ts'
 
-/** Members are immutable. */
-const hashes = new WeakMap<StreamsMember, number>()
-
-/** The epoch, and the endpoints unless `knownEpoch` is that one. Without endpoints it is 0. */
-export function endpointsOf(change: StreamsChange, knownEpoch: number): StreamsGroupHeartbeatResponseInput {
-  const { group } = change
-  let sum = 0
-  for (const member of change.currentMembers()) if (member.userEndpoint !== null) sum += hashOf(member)
-  const endpointInformationEpoch = sum === 0 ? 0 : 1 + ((sum + configurationOf(group).metadataHash) % (2 ** 31 - 1))
-  if (endpointInformationEpoch === knownEpoch) return { endpointInformationEpoch }
-  const served = (tasks: readonly TaskIds[]) =>
-    group.partitionsOf(tasks).map(({ topicName, partitions }) => ({ topic: topicName, partitions }))
-  const partitionsByUserEndpoint = [...change.currentMembers()].flatMap(({ userEndpoint, assigned }) => {
-    if (userEndpoint === null) return []
-    const { activeTasks, standbyTasks } = taskLists(withoutEpochs(assigned))
-    return { userEndpoint, activePartitions: served(activeTasks), standbyPartitions: served(standbyTasks) }
-  })
-  return { endpointInformationEpoch, partitionsByUserEndpoint }
+interface Summary {
+  readonly hash: number
+  readonly activeCount: number
 }
 
-function hashOf(member: StreamsMember): number {
-  let hash = hashes.get(member)
-  if (hash === undefined) {
-    const text = JSON.stringify([member.userEndpoint, taskLists(withoutEpochs(member.assigned))])
-    hashes.set(member, (hash = createHash('sha1').update(text).digest().readUInt32BE()))
+/** Members are immutable. */
+const summaries = new WeakMap<StreamsMember, Summary>()
+
+/** The epoch, and the endpoints unless the member is to keep those of `knownEpoch`. Without endpoints it is 0. */
+export function endpointsOf(change: StreamsChange, knownEpoch: number): StreamsGroupHeartbeatResponseInput {
+  const members = [...change.currentMembers()]
+  const serving = members.filter(({ userEndpoint }) => userEndpoint !== null)
+  const endpointInformationEpoch = serving.length === 0 ? 0 : (epochOf(change.group, members) ?? knownEpoch)
+  if (endpointInformationEpoch === knownEpoch) return { endpointInformationEpoch }
+  // Clients keep only the last entry of an endpoint.
+  const processes = Map.groupBy(serving, ({ userEndpoint }) => JSON.stringify(userEndpoint))
+  return {
+    endpointInformationEpoch,
+    partitionsByUserEndpoint: [...processes.values()].map((threads) => entryOf(change.group, threads)),
   }
-  return hash
+}
+
+/** Undefined while an active task has no owner: clients hash keys by the number of partitions that are listed. */
+function epochOf(group: StreamsGroup, members: readonly StreamsMember[]): number | undefined {
+  const { subtopologies, metadataHash } = configurationOf(group)
+  const taskCount = subtopologies?.values().reduce((sum, each) => sum + each.taskCount, 0) ?? 0
+  const total = (field: keyof Summary): number => members.reduce((sum, member) => sum + summaryOf(member)[field], 0)
+  return total('activeCount') < taskCount ? undefined : 1 + ((total('hash') + metadataHash) % (2 ** 31 - 1))
+}
+
+function entryOf(group: StreamsGroup, threads: readonly StreamsMember[]) {
+  const lists = threads.map((member) => taskLists(ownedPartitions(member)))
+  const served = (role: 'activeTasks' | 'standbyTasks') => {
+    const consumed = group.partitionsOf(lists.flatMap((each) => each[role]))
+    const byTopic = mergeBy(consumed, ({ topicName, partitions }) => [topicName, partitions])
+    return [...byTopic].map(([topic, partitions]) => ({ topic, partitions: [...partitions].sort((a, b) => a - b) }))
+  }
+  return {
+    userEndpoint: threads[0]?.userEndpoint ?? {},
+    activePartitions: served('activeTasks'),
+    standbyPartitions: served('standbyTasks'),
+  }
+}
+
+function summaryOf(member: StreamsMember): Summary {
+  let summary = summaries.get(member)
+  if (summary === undefined) {
+    const tasks = taskLists(ownedPartitions(member))
+    const text = JSON.stringify([member.userEndpoint, tasks])
+    const hash = member.userEndpoint === null ? 0 : createHash('sha1').update(text).digest().readUInt32BE()
+    const activeCount = tasks.activeTasks.reduce((sum, { partitions }) => sum + partitions.length, 0)
+    summaries.set(member, (summary = { hash, activeCount }))
+  }
+  return summary
 }

@@ -217,12 +217,40 @@ describe('a streams group', () => {
     ])
     reload()
     assert.equal(join('b', { endpointInformationEpoch }).partitionsByUserEndpoint, undefined)
-    const { active } = beat('a')
+    const { active } = beat('a', holding([]))
     reload()
     const endpoints = () => beat('b', { endpointInformationEpoch }).partitionsByUserEndpoint
     assert.deepEqual(endpoints()?.[0]?.activePartitions, [{ topic: 'in', partitions: active }])
     leave('a')
     assert.deepEqual(endpoints(), [])
+  })
+
+  it('lists each endpoint once, and no endpoints while a task is between owners (G11)', () => {
+    const userEndpoint = { host: 'a', port: 1 }
+    const whole = [{ userEndpoint, activePartitions: [{ topic: 'in', partitions: ALL }], standbyPartitions: [] }]
+    join('a', { userEndpoint })
+    join('b', { userEndpoint })
+    const { active = [], partitionsByUserEndpoint } = beat('a')
+    assert.deepEqual(partitionsByUserEndpoint, whole)
+    const between = beat('a', { ...holding(active), endpointInformationEpoch: 5 })
+    assert.deepEqual([between.endpointInformationEpoch, between.partitionsByUserEndpoint], [5, undefined])
+    assert.deepEqual(beat('b').partitionsByUserEndpoint, whole)
+  })
+
+  it('keeps an offset for the retention time after its commit, and after the last member left (G17)', () => {
+    world.config = { ...world.config, offsetsRetentionMs: 10_000, offsetsRetentionCheckIntervalMs: 1000 }
+    const partitionsAfter = (ms: number) => {
+      reload()
+      world.advance(ms)
+      return [...shard.offsets.views('g')].map(({ partition }) => partition)
+    }
+    join('a')
+    commit('a', 2, 0)
+    assert.deepEqual(partitionsAfter(20_000), [0])
+    leave('a')
+    assert.deepEqual(partitionsAfter(9000), [0])
+    commit('', -1, 1)
+    assert.deepEqual([partitionsAfter(9000), partitionsAfter(1000), shard.groupCount], [[1], [], 0])
   })
 
   it('passes on a shutdown until it is empty (G12)', () => {

@@ -15,7 +15,7 @@ import type { GroupRecord } from '../records/group-record.ts'
 import { endpointsOf } from './endpoints.ts'
 import { MAX_MEMBERS, requireRoomForGroup } from './limits.ts'
 import { StreamsGroup } from './streams-group.ts'
-import { removal, type StreamsChange, type StreamsGroupManager } from './streams-group-manager.ts'
+import type { StreamsChange, StreamsGroupManager } from './streams-group-manager.ts'
 import { metadataOf, type StreamsMember } from './streams-records.ts'
 import { configurationOf, refreshTargets } from './targets.ts'
 import { keyed, subtopologyOf, taskLists, withoutEpochs } from './tasks.ts'
@@ -36,7 +36,7 @@ export function heartbeat(
   client: GroupClient,
 ): Result {
   const { groupId, memberId, memberEpoch, topology, activeTasks, standbyTasks } = request
-  if (memberEpoch === LEAVE_EPOCH) return leave(manager.requireGroup(groupId), request)
+  if (memberEpoch === LEAVE_EPOCH) return leave(manager, request)
   const { context } = manager
   const isJoining = topology !== null
   const change: StreamsChange = isJoining
@@ -73,14 +73,13 @@ export function heartbeat(
   return { records: change.records, reply: { response, topicsToCreate: configurationOf(group).topicsToCreate } }
 }
 
-function leave(
-  group: StreamsGroup,
-  { memberId, memberEpoch, shutdownApplication }: StreamsGroupHeartbeatRequest,
-): Result {
+function leave(manager: StreamsGroupManager, request: StreamsGroupHeartbeatRequest): Result {
+  const { groupId, memberId, memberEpoch, shutdownApplication } = request
+  const group = manager.requireGroup(groupId)
   group.requireMember(memberId)
   if (shutdownApplication) group.shutdownMemberId ??= memberId
   const response = { memberId, memberEpoch, status: [] }
-  return { records: removal(group, memberId), reply: { response, topicsToCreate: [] } }
+  return { records: manager.removal(group, memberId), reply: { response, topicsToCreate: [] } }
 }
 
 /** G1 and G13. A new group joins the shard with its first record. */
@@ -103,7 +102,7 @@ function beginJoin(
   group.requireRoom(Math.min(context.config().streamsMaxSize, MAX_MEMBERS), memberId, null)
   requireValid(
     topology.epoch < group.topology.epoch || isSameTopology(topology, group.topology),
-    `Group ${groupId} has another topology, which cannot be updated. Use a new application.id, or set group.protocol=classic.`,
+    `Group ${groupId} has another topology. To replace it and keep the offsets, stop all instances and run the application once with group.protocol=classic.`,
   )
   return new MembershipChange(group)
 }

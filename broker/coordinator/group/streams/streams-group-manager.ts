@@ -38,6 +38,16 @@ export class StreamsGroupManager {
     this.timers.start('session', groupId, memberId, this.context.boundedConfig(groupId, 'streams.session.timeout.ms'))
   }
 
+  /** The next heartbeat of another member computes the new epoch's target. */
+  removal(group: StreamsGroup, memberId: string): GroupRecord[] {
+    const change: StreamsChange = new MembershipChange(group)
+    change.removeMember(memberId)
+    change.refreshEpoch(group.metadataHash, true)
+    if (group.memberCount === 1)
+      change.records.push(group.records.targetEpoch(group.groupId, group.targetEpoch, this.context.clock.wallMs()))
+    return change.records
+  }
+
   onTopicsChanged(topicNames: ReadonlySet<string>): void {
     for (const group of this.groups()) group.isMetadataStale ||= !group.topicNames.isDisjointFrom(topicNames)
   }
@@ -71,14 +81,6 @@ export class StreamsGroupManager {
     const member = group.member(memberId)
     if (member === undefined || (kind === 'rebalance' && !isRevoking(member))) return noRecords(undefined)
     this.context.logger.info({ groupId, memberId, timer: kind }, 'fenced a member of a streams group')
-    return { records: removal(group, memberId), reply: undefined }
+    return { records: this.removal(group, memberId), reply: undefined }
   }
-}
-
-/** The next heartbeat of another member computes the new epoch's target. */
-export function removal(group: StreamsGroup, memberId: string): GroupRecord[] {
-  const change: StreamsChange = new MembershipChange(group)
-  change.removeMember(memberId)
-  change.refreshEpoch(group.metadataHash, true)
-  return change.records
 }

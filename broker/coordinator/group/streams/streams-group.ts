@@ -33,7 +33,7 @@ export class StreamsGroup extends OwningGroup<StreamsMember> implements Group {
   /** As in Kafka, members wait at epoch 1 for the first target, which has epoch 2 or more. */
   override groupEpoch = 1
   override targetEpoch = 1
-  /** When the target was computed, in milliseconds since 1970. */
+  /** When the target was computed or the last member left, in milliseconds since 1970. */
   targetTimestampMs = 0
   basis: EpochBasis = { validatedTopologyEpoch: NOT_VALIDATED, lastAssignmentConfigs: null }
   topology: Topology = { epoch: 0, subtopologies: [] }
@@ -80,6 +80,11 @@ export class StreamsGroup extends OwningGroup<StreamsMember> implements Group {
 
   isSubscribedTo(topicName: string): boolean {
     return this.memberCount > 0 && this.#keysByTopic.has(topicName)
+  }
+
+  /** G17. */
+  override offsetExpirationBase(): number | 'commit' {
+    return this.memberCount === 0 ? this.targetTimestampMs : 'commit'
   }
 
   /** The partitions that these tasks consume. A subtopology's narrower topics have none for its last tasks. */

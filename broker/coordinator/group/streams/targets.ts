@@ -52,7 +52,7 @@ export function refreshTargets(
   const nowMs = context.clock.wallMs()
   // The last coordinator's clock may have been ahead. Targets for other topics may name tasks that are gone, so they never stay.
   const isRecent = Math.abs(nowMs - group.targetTimestampMs) < context.boundedConfig(groupId, INTERVAL)
-  if (isRecent && hash === group.metadataHash) return INTERVAL
+  if (isRecent && group.memberCount > 0 && hash === group.metadataHash) return INTERVAL
 
   const members = [...change.currentMembers()].map(({ memberId, processId }) => {
     const tasks = (role: Role) => new Map(ofRole(role, group.targetOf(memberId)))
