@@ -25,14 +25,14 @@ describe("a streams group's coordinator", () => {
     while (isEnabled && !(await cluster.broker.features.request('streams.version'))) continue
   }
 
-  const join = (caller?: TestConnection, source = 't') => {
+  const join = (caller?: TestConnection, source = 't', groupId = 'g') => {
     const topology = {
       subtopologies: [{ subtopologyId: '0', sourceTopics: [source], stateChangelogTopics: [CHANGELOG] }],
     }
     return cluster.call(
       streamsGroupHeartbeatApi,
       0,
-      { ...MEMBER, topology, activeTasks: [], standbyTasks: [], warmupTasks: [] },
+      { ...MEMBER, groupId, topology, activeTasks: [], standbyTasks: [], warmupTasks: [] },
       caller,
     )
   }
@@ -47,13 +47,15 @@ describe("a streams group's coordinator", () => {
     await use(await TestCluster.start({ config: CONFIG }), false)
     assert.deepEqual(await described(), [GROUP_ID_NOT_FOUND])
     assert.equal((await join(undefined, 'no name')).errorCode, ErrorCode.STREAMS_INVALID_TOPOLOGY)
+    const consumer = { ...MEMBER, subscribedTopicNames: ['t'], topicPartitions: [] }
+    await cluster.call(consumerGroupHeartbeatApi, 1, { ...consumer, groupId: 'taken' })
+    assert.equal((await join(undefined, 't', 'taken')).errorCode, GROUP_ID_NOT_FOUND)
     assert.equal(cluster.broker.metadata.cluster?.metadata.annotations, undefined)
     while ((await join()).errorCode === ErrorCode.COORDINATOR_NOT_AVAILABLE) continue
     assert.equal(cluster.broker.features.levels['streams.version'], 1)
     while ((await details()).includes('missing')) await nextTurn()
     assert.deepEqual(changelog()?.spec.config, { 'cleanup.policy': 'compact' })
     assert.deepEqual(changelog()?.metadata.labels, cluster.broker.metadata.topicResource('t')?.metadata.labels)
-    const consumer = { ...MEMBER, subscribedTopicNames: ['t'], topicPartitions: [] }
     assert.equal((await cluster.call(consumerGroupHeartbeatApi, 1, consumer)).errorCode, GROUP_ID_NOT_FOUND)
   })
 

@@ -231,7 +231,11 @@ export class GroupCoordinator implements GroupViews {
     const requests = await this.loadStreams()
     requests.validateHeartbeat(request)
     const beat = () => this.#beat(request.groupId, ({ streams }) => requests.heartbeat(streams, request, client))
-    return request.memberEpoch === JOIN_EPOCH ? this.#withFeature(STREAMS_VERSION, 'Streams', beat) : beat()
+    if (request.memberEpoch !== JOIN_EPOCH) return beat()
+    // The feature rules out a rollback, so a join that will be refused must not request it.
+    if (this.#dependencies.metadata.cluster?.spec.features?.[STREAMS_VERSION] === undefined)
+      await this.#read(request.groupId, ({ streams }) => streams.groupToJoin(request.groupId))
+    return this.#withFeature(STREAMS_VERSION, 'Streams', beat)
   }
 
   /** In order. A repeated id is answered once, since a topology can be large. */

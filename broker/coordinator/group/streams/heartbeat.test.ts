@@ -289,6 +289,10 @@ describe('a streams group', () => {
     check('classic')
     assert.deepEqual(join('a').active, ALL)
     check('streams')
+    leave('a')
+    classicJoin()
+    reload(world.log)
+    assert.equal(shard.view('g')?.type, 'classic')
   })
 
   it('protects the offsets of its sources while it has members, and leaves no record when deleted', () => {

@@ -89,16 +89,15 @@ function beginJoin(
   topology: Topology,
 ): StreamsChange {
   const { context } = manager
-  const known = context.groups.get(groupId)
-  if (known === undefined || (known.type === 'classic' && known.memberCount === 0)) {
+  const group = manager.groupToJoin(groupId)
+  if (group === undefined) {
     requireRoomForGroup(context)
     const change: StreamsChange = new MembershipChange(new StreamsGroup(groupId, context.topics))
     const record = { type: 'StreamsGroupTopology', key: { groupId }, value: topology } as const
     change.group.replay(record)
-    change.records.push(...(known?.tombstones() ?? []), record)
+    change.records.push(...(context.groups.get(groupId)?.tombstones() ?? []), record)
     return change
   }
-  const group = manager.requireGroup(groupId)
   group.requireRoom(Math.min(context.config().streamsMaxSize, MAX_MEMBERS), memberId, null)
   requireValid(
     topology.epoch < group.topology.epoch || isSameTopology(topology, group.topology),

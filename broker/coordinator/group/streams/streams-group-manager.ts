@@ -34,6 +34,14 @@ export class StreamsGroupManager {
     throw notOfType('streams', groupId, group)
   }
 
+  /** Undefined if a join creates the group, maybe in place of an empty classic one (G13). Throws GROUP_ID_NOT_FOUND. */
+  groupToJoin(groupId: string): StreamsGroup | undefined {
+    const known = this.context.groups.get(groupId)
+    return known === undefined || (known.type === 'classic' && known.memberCount === 0)
+      ? undefined
+      : this.requireGroup(groupId)
+  }
+
   startSession(groupId: string, memberId: string): void {
     this.timers.start('session', groupId, memberId, this.context.boundedConfig(groupId, 'streams.session.timeout.ms'))
   }
