@@ -185,7 +185,7 @@ describe('ottla import kafka', () => {
           'g',
           new Map([
             ['share.auto.offset.reset', 'earliest'],
-            ['streams.num.standby.replicas', '1'],
+            ['vendor.group.setting', '1'],
           ]),
         ],
       ]),
@@ -212,7 +212,7 @@ describe('ottla import kafka', () => {
       '81200 partitions',
       '64 MiB',
       'topic wide',
-      'standby',
+      'vendor.group.setting',
       'a-host',
     ])
       assert.ok(report.includes(text), text)
