@@ -74,7 +74,12 @@ export class ClassicGroupManager {
   }
 
   /** `respond` is called once: at once, or when the rebalance that the join waits for is done. */
-  join(request: JoinGroupRequest, client: GroupClient, respond: JoinResponder): Result<undefined> {
+  join(
+    request: JoinGroupRequest,
+    client: GroupClient,
+    respond: JoinResponder,
+    newGroup?: ClassicGroup,
+  ): Result<undefined> {
     const answer: JoinResponder = (response) => respond(versioned(response, client.apiVersion))
     const refuse = (errorCode: ErrorCode, memberId = request.memberId): Result<undefined> => {
       answer({ errorCode, memberId })
@@ -87,7 +92,7 @@ export class ClassicGroupManager {
     if (group === undefined) {
       if (this.#context.groups.has(groupId)) return refuse(ErrorCode.INCONSISTENT_GROUP_PROTOCOL, '')
       if (memberId !== '') return refuse(ErrorCode.UNKNOWN_MEMBER_ID)
-      group = new ClassicGroup(groupId, this.#nowMs())
+      group = newGroup ?? new ClassicGroup(groupId, this.#nowMs())
     }
     if (!acceptsJoin(group, memberId, config.maxSize)) {
       group.removePending(memberId)
@@ -114,8 +119,12 @@ export class ClassicGroupManager {
   ): Result<undefined> {
     const { groups } = this.#context
     groups.delete(group.groupId)
-    const result = this.join(request, client, respond)
-    if (groups.has(group.groupId)) return { ...result, records: [...group.tombstones(), ...result.records] }
+    // Stored at once, with a protocol type: otherwise its offsets would age from their commits, or have no group after a load.
+    const empty = { protocolType: request.protocolType, generation: 0, protocol: null, leader: null, members: [] }
+    const classic = ClassicGroup.fromRecord(group.groupId, { ...empty, currentStateTimestamp: -1 }, this.#nowMs())
+    const records = [...group.tombstones(), classic.record()]
+    const result = this.join(request, client, respond, classic)
+    if (groups.has(group.groupId)) return { ...result, records: [...records, ...result.records] }
     // It was refused.
     groups.set(group.groupId, group)
     return result

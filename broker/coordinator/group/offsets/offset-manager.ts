@@ -228,8 +228,6 @@ export class OffsetManager {
   }
 
   onLoaded(): void {
-    // A classic group that replaced one of another type has no record until its first assignment.
-    for (const groupId of this.offsets.groupIds()) this.#ensureGroup(groupId)
     this.#scheduleExpiry(this.#context.config().offsetsRetentionCheckIntervalMs)
     // Topics may have been deleted or replaced while nobody watched.
     this.#scheduleRemovalOfLost()

@@ -289,10 +289,13 @@ describe('a streams group', () => {
     check('classic')
     assert.deepEqual(join('a').active, ALL)
     check('streams')
+    // A restart before the classic group's first assignment, when the commit is older than the retention time.
     leave('a')
     classicJoin()
+    world.config = { ...world.config, offsetsRetentionMs: 10_000, offsetsRetentionCheckIntervalMs: 1000 }
     reload(world.log)
-    assert.equal(shard.view('g')?.type, 'classic')
+    world.advance(5000)
+    check('classic')
   })
 
   it('protects the offsets of its sources while it has members, and leaves no record when deleted', () => {
