@@ -36,12 +36,13 @@ type Role = (typeof ROLES)[number]
 /** A member while its target is computed. */
 interface Thread {
   readonly member: TaskAssignorMember
-  /** The threads of its process, itself included. */
-  readonly process: readonly Thread[]
+  readonly process: Process
   readonly target: Record<Role, Map<string, number[]>>
   previousActiveCount: number
   load: number
 }
+
+type Process = Thread[]
 
 interface Task {
   readonly subtopologyId: string
@@ -70,10 +71,10 @@ export function assignTasks({ members, subtopologies, standbyCount }: TaskAssign
   return new Map(threads.map(({ member, target }) => [member.memberId, target]))
 }
 
-function processesOf(members: readonly TaskAssignorMember[]): Thread[][] {
+function processesOf(members: readonly TaskAssignorMember[]): Process[] {
   const sorted = members.toSorted((a, b) => compareText(a.memberId, b.memberId))
   return [...Map.groupBy(sorted, ({ processId }) => processId).values()].map((siblings) => {
-    const process: Thread[] = []
+    const process: Process = []
     for (const member of siblings) {
       process.push({
         member,
@@ -113,67 +114,74 @@ function tasksOf(subtopologies: TaskAssignorInput['subtopologies'], threads: rea
 }
 
 /** Gives each task `copyCount` holders in `role`. */
-function place(tasks: readonly Task[], role: Role, copyCount: number, processes: readonly Thread[][]): void {
+function place(tasks: readonly Task[], role: Role, copyCount: number, processes: readonly Process[]): void {
   if (copyCount <= 0) return
   const threads = processes.flat()
   const totalLoad = loadOf(threads) + tasks.length * copyCount
   const isShort = (task: Task): boolean => task.holders[role].length < copyCount
-  const give = (task: Task, thread: Thread): void => {
-    task.holders[role].push(thread)
-    thread.load++
-  }
   for (const task of tasks) {
-    for (const thread of task.previous[role]) if (isShort(task) && canHold(thread, task)) give(task, thread)
+    for (const thread of task.previous[role]) {
+      if (!isShort(task) || !canHold(thread.process, task)) continue
+      task.holders[role].push(thread)
+      thread.load++
+    }
   }
 
+  const ranking = new Ranking(processes)
+  const give = (task: Task, thread: Thread): void => {
+    task.holders[role].push(thread)
+    ranking.addLoad(thread, 1)
+  }
   const open = tasks.filter(isShort)
   const quota = Math.floor(totalLoad / threads.length)
   let extraCount = (totalLoad % threads.length) - threads.filter(({ load }) => load > quota).length
   const hasRoom = ({ load }: Thread): boolean => load < quota || (load === quota && extraCount > 0)
   for (const task of open) {
     for (const holder of [...task.previous.active, ...task.previous.standby]) {
-      if (!isShort(task) || !canHold(holder, task)) continue
-      const thread = hasRoom(holder) ? holder : holder.process.find(hasRoom)
-      if (thread === undefined) continue
+      const thread = hasRoom(holder) ? holder : holder.process[0]
+      if (thread === undefined || !hasRoom(thread) || !isShort(task) || !canHold(thread.process, task)) continue
       give(task, thread)
       if (thread.load > quota) extraCount--
     }
   }
-
-  const ranking = rankByLoad(processes)
   for (const task of open) {
     while (isShort(task)) {
-      const thread = ranking.find((each) => canHold(each, task))
+      const thread = ranking.leastLoaded((process) => canHold(process, task))
       if (thread === undefined) break
       give(task, thread)
-      rerank(ranking, thread)
     }
   }
   // Each move lowers the sum of the squared loads, so this ends.
+  const movable = scattered(tasks)
   let hasMoved = true
-  while (hasMoved) hasMoved = balance(tasks, role, ranking)
+  while (hasMoved) hasMoved = balance(movable, role, ranking)
 }
 
 /** Tries to move each copy once, starting with the most loaded thread. Returns whether any moved. */
-function balance(tasks: readonly Task[], role: Role, ranking: Thread[]): boolean {
-  const isOverloaded = ({ load }: Thread): boolean => load > (ranking[0]?.load ?? 0) + 1
-  if (!ranking.some(isOverloaded)) return false
+function balance(tasks: readonly Task[], role: Role, ranking: Ranking): boolean {
   const untried = new Map<Thread, Task[]>()
-  for (const task of scattered(tasks)) for (const thread of task.holders[role]) append(untried, thread, task)
+  for (const task of tasks) for (const thread of task.holders[role]) append(untried, thread, task)
+  const donors = [...untried.keys()].sort(compareLoads)
   let hasMoved = false
-  for (;;) {
-    const from = ranking.findLast((thread) => (untried.get(thread)?.length ?? 0) > 0)
-    const task = from && untried.get(from)?.pop()
-    if (from === undefined || task === undefined || !isOverloaded(from)) return hasMoved
-    const to = ranking.find((thread) => thread.process === from.process || canHold(thread, task))
+  for (let from = donors.at(-1); from !== undefined; from = donors.at(-1)) {
+    const task = untried.get(from)?.pop()
+    if (task === undefined) {
+      donors.pop()
+      continue
+    }
+    const to = ranking.leastLoaded((process) => process === from.process || canHold(process, task))
     if (to === undefined || from.load - to.load < 2) continue
     task.holders[role][task.holders[role].indexOf(from)] = to
-    from.load--
-    rerank(ranking, from)
-    to.load++
-    rerank(ranking, to)
+    for (const [thread, change] of [
+      [from, -1],
+      [to, 1],
+    ] as const) {
+      ranking.addLoad(thread, change)
+      reposition(donors, thread, compareLoads)
+    }
     hasMoved = true
   }
+  return hasMoved
 }
 
 /** Fibonacci hashing: any stretch of the result samples all subtopologies evenly, so a new member gets some of each. */
@@ -184,26 +192,48 @@ function scattered(tasks: readonly Task[]): Task[] {
     .map(({ task }) => task)
 }
 
-/** Least loaded first. Among equals, processes take turns, starting with the least loaded. */
-function rankByLoad(processes: readonly Thread[][]): Thread[] {
-  const compare = (a: Thread, b: Thread): number => a.load - b.load || a.previousActiveCount - b.previousActiveCount
-  return processes
-    .flatMap((process) => {
-      const load = loadOf(process)
-      return process.toSorted(compare).map((thread, turn) => ({ thread, processLoad: (load + turn) / process.length }))
-    })
-    .sort((a, b) => compare(a.thread, b.thread) || a.processLoad - b.processLoad)
-    .map(({ thread }) => thread)
+/**
+ * Keeps each process's threads sorted by load, and the processes by their first thread. A search then skips only the few
+ * processes that hold a task, however many threads they have. Equal processes take turns, starting with the least loaded.
+ */
+class Ranking {
+  readonly #processes: Process[]
+
+  constructor(processes: readonly Process[]) {
+    this.#processes = processes
+      .map((process) => ({ process: process.sort(compareLoads), meanLoad: loadOf(process) / process.length }))
+      .sort((a, b) => compareFirstThreads(a.process, b.process) || a.meanLoad - b.meanLoad)
+      .map(({ process }) => process)
+  }
+
+  leastLoaded(isEligible: (process: Process) => boolean): Thread | undefined {
+    return this.#processes.find(isEligible)?.[0]
+  }
+
+  addLoad(thread: Thread, change: number): void {
+    thread.load += change
+    reposition(thread.process, thread, compareLoads)
+    reposition(this.#processes, thread.process, compareFirstThreads)
+  }
 }
 
-/** Moves a thread whose load has changed behind the others of that load. */
-function rerank(ranking: Thread[], thread: Thread): void {
-  ranking.splice(ranking.indexOf(thread), 1)
-  const last = lastIndexWhere(ranking.length, (index) => (ranking[index]?.load ?? 0) <= thread.load)
-  ranking.splice(last + 1, 0, thread)
+function compareLoads(a: Thread, b: Thread): number {
+  return a.load - b.load || a.previousActiveCount - b.previousActiveCount
 }
 
-function canHold({ process }: Thread, { holders }: Task): boolean {
+function compareFirstThreads(a: Process, b: Process): number {
+  return a[0] === undefined || b[0] === undefined ? 0 : compareLoads(a[0], b[0])
+}
+
+/** Moves a changed item, if the list has it, behind its equals. */
+function reposition<T>(sorted: T[], item: T, compare: (a: T, b: T) => number): void {
+  const index = sorted.indexOf(item)
+  if (index === -1) return
+  sorted.splice(index, 1)
+  sorted.splice(lastIndexWhere(sorted.length, (i) => compare(sorted[i] ?? item, item) <= 0) + 1, 0, item)
+}
+
+function canHold(process: Process, { holders }: Task): boolean {
   return holders.active[0]?.process !== process && holders.standby.every((holder) => holder.process !== process)
 }
 
