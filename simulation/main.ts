@@ -1,5 +1,5 @@
 /**
- * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--shares] [--tiered] [--mirrored] [--old-source] [--mixed] [--balanced] [--plain] [--copied] [--backups] [--trace]`. Several runs are shared out to as many processes as there
+ * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--shares] [--streams] [--tiered] [--mirrored] [--old-source] [--mixed] [--balanced] [--plain] [--copied] [--backups] [--trace]`. Several runs are shared out to as many processes as there
  * are cores, one seed at a time.
  */
 import { fork } from 'node:child_process'
@@ -19,6 +19,7 @@ const { values } = parseArgs({
     runs: { type: 'string', default: '1' },
     brokers: { type: 'string' },
     shares: { type: 'boolean', default: false },
+    streams: { type: 'boolean', default: false },
     restores: { type: 'boolean', default: false },
     tiered: { type: 'boolean', default: false },
     mirrored: { type: 'boolean', default: false },
@@ -35,6 +36,7 @@ const { values } = parseArgs({
 const PARTS = [
   'tiered',
   'shares',
+  'streams',
   'mirrored',
   'old-source',
   'mixed',
@@ -65,6 +67,7 @@ async function runSeed(seed: number): Promise<Outcome> {
     hasRestores: values.restores,
     ...(values.plain && { transactions: false, shares: false, tiering: false, mirroring: false }),
     ...(values.shares && { shares: true }),
+    ...(values.streams && { hasStreams: true }),
     ...(values.tiered && { tiering: true }),
     ...(values.mirrored && { mirroring: true }),
     ...(values['old-source'] && { mirroring: 'oldSource' as const, brokers: 3 }),

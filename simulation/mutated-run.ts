@@ -49,6 +49,7 @@ for (let seed = 1; seed <= mutation.seeds && found === undefined; seed++) {
               cut: mutation.cut,
               outage: mutation.outage,
               isMixed: false,
+              hasStreams: mutation.hasStreams ?? false,
               shares: mutation.shares ?? false,
               transactions: mutation.transaction ?? false,
               tiering: mutation.tiering ?? false,

@@ -13,6 +13,7 @@ import type { BucketDrill } from './recovery/bucket-drills.ts'
 import { BUCKET_MUTATIONS } from './recovery/bucket-mutations.ts'
 import type { ShareDrill } from './share/drills.ts'
 import { SHARE_MUTATIONS } from './share/mutations.ts'
+import { STREAMS_MUTATIONS } from './streams/mutations.ts'
 import type { TieringDrill } from './tiering/drills.ts'
 import { TIERING_MUTATIONS } from './tiering/mutations.ts'
 import type { TransactionDrill } from './transactions/drills.ts'
@@ -50,6 +51,7 @@ export interface Mutation extends SourceEdit {
   readonly watch?: WatchDrill
   /** Whether the runs have share groups, or the share drill that has to find it. */
   readonly shares?: true | ShareDrill
+  readonly hasStreams?: boolean
   /** Whether the runs have transactions, or the transaction drill that has to find it. */
   readonly transaction?: true | TransactionDrill
   /** Whether the runs are tiered, or the tiering drill that has to find it. */
@@ -354,6 +356,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...BACKUP_MUTATIONS,
   ...JOURNAL_MUTATIONS,
   ...SHARE_MUTATIONS,
+  ...STREAMS_MUTATIONS,
   ...TRANSACTION_MUTATIONS,
   ...TIERING_MUTATIONS,
   ...MIRRORING_MUTATIONS,

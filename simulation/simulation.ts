@@ -33,6 +33,8 @@ import { ShareRun } from './share/share-run.ts'
 import { SimProcess } from './sim-process.ts'
 import { Steps } from './steps.ts'
 import { StoreServer } from './store-server.ts'
+import { STREAMS_BROKER_CONFIGS } from './streams/application.ts'
+import { StreamsRun } from './streams/streams-run.ts'
 import { SimBucket } from './tiering/bucket.ts'
 import { TIERING_DRILL_CONFIGS } from './tiering/drill-cluster.ts'
 import type { TieringDrill } from './tiering/drills.ts'
@@ -66,6 +68,8 @@ export interface SimulationOptions {
   readonly mirroring?: boolean | MirroringDrill
   /** Whether all four run, on three brokers or more, with reassignments; default: with every 27th seed, unless one of them is set. */
   readonly isMixed?: boolean
+  /** Whether a streams group runs; default: with seed 5 of every 7, unless one of the four is set. */
+  readonly hasStreams?: boolean
   /** Whether the operator balances and heals, by default on four or five brokers; default: no. */
   readonly isBalanced?: boolean
 }
@@ -124,6 +128,7 @@ class Run {
   readonly #mirroring: boolean | MirroringDrill
   readonly #isDrill: boolean
   readonly #isMixed: boolean
+  readonly #hasStreams: boolean
   readonly #clients: SimClient[] = []
   readonly #balancing: BalancingRun | undefined
   #tieringRun: TieringRun | undefined
@@ -145,6 +150,7 @@ class Run {
     const isDrawn = (options.transactions ?? options.tiering ?? options.shares ?? options.mirroring) === undefined
     const isMixed = options.isMixed ?? (options.seed % 27 === 0 && isDrawn && mayTransact && mayTier)
     this.#isMixed = isMixed
+    this.#hasStreams = options.hasStreams ?? (options.seed % 7 === 5 && isDrawn && mayTransact && mayTier)
     this.#transactions = isMixed || (options.transactions ?? (options.seed % 3 === 0 && mayTransact))
     // Only a tiered run draws anything for tiering.
     this.#tiering = isMixed || (options.tiering ?? (options.seed % 4 === 3 && mayTier))
@@ -196,6 +202,7 @@ class Run {
         // Small journals rotate and fill up within a run.
         'ottla.journal.bytes': String([0, 2 ** 20, 2 ** 16, 2 ** 18, 2 ** 22][options.seed % 5]),
         ...(this.#shares !== false && SHARE_BROKER_CONFIGS),
+        ...(this.#hasStreams && STREAMS_BROKER_CONFIGS),
         'log.cleaner.backoff.ms': '1000',
         'log.cleaner.min.cleanable.ratio': '0.1',
         'offsets.topic.replication.factor': String(replicas),
@@ -256,6 +263,8 @@ class Run {
     const shares = this.#startShares(probe, hasFailed, transactions)
     const mirroring = this.#startMirroring(probe, hasFailed)
     if (this.#isMixed && transactions && shares && mirroring) this.#startMixing(probe, transactions, shares, mirroring)
+    const streams = this.#hasStreams ? new StreamsRun(this.#ledger, () => this.#client()) : undefined
+    void streams?.startWorkload(this.#brokers.length)
     const look = (): void => {
       probe.look()
       tiering?.invariants.look()
@@ -296,6 +305,7 @@ class Run {
       mirroring?.heal()
       this.#admin.isDone = true
       shares?.heal()
+      streams?.heal()
       if (tiering !== undefined) tiering.isDone = true
       if (balancing !== undefined) balancing.isDone = true
       const isWhole = (): boolean => hasFailed() || probe.isWhole(this.#topics)
@@ -303,18 +313,17 @@ class Run {
         this.#ledger.fail('a healed cluster becomes whole', probe.whatIsMissing(this.#topics).join('; '))
       }
     }
+    const steps = new Steps(this.#scheduler, this.#ledger, hasFailed)
+    if (!hasFailed()) await streams?.finish(steps)
     if (!hasFailed()) await this.#finish(probe)
     if (!hasFailed()) await transactions?.finish()
     if (!hasFailed()) await mirroring?.finish()
     if (!hasFailed() && this.#mixing !== undefined)
-      await new Steps(this.#scheduler, this.#ledger, hasFailed).complete(
-        'shared topics can be read',
-        this.#mixing.readAll(),
-      )
+      await steps.complete('shared topics can be read', this.#mixing.readAll())
     if (!hasFailed()) await shares?.finish()
     if (!hasFailed()) await tiering?.finish()
     if (!hasFailed()) await balancing?.finish(hasFailed)
-    const extras = [transactions, tiering, shares, mirroring, balancing]
+    const extras = [transactions, tiering, shares, streams, mirroring, balancing]
       .map((run) => (run === undefined ? '' : `, ${run.summary}`))
       .join('')
     const { acknowledgedCount, readCount, commitCount } = this.#ledger
