@@ -53,12 +53,15 @@ export function kindOf(name: ContestantName): BrokerKind {
 
 /**
  * Deleted topics free the disk soon, so that one measurement does not pay for the last one; what is to be compacted is
- * compacted soon; the first member of a group waits for no others.
+ * compacted soon; the first member of a group waits for no others; streams groups are assigned at once, with a standby.
  */
 const sharedConfig = {
   'log.segment.delete.delay.ms': '1000',
   'log.cleaner.backoff.ms': '1000',
   'group.initial.rebalance.delay.ms': '0',
+  'group.streams.initial.rebalance.delay.ms': '0',
+  'group.streams.assignment.interval.ms': '0',
+  'group.streams.num.standby.replicas': '1',
 }
 
 export class Contestant {

@@ -17,10 +17,10 @@ const PRODUCED_BYTES_PER_SECOND = 50e6
 /** What is offered is a little more than the nominal rate, so that this rate can be reached. */
 const OFFERED = 1.01
 const COMMITTING_GROUPS = 100
-const MEMBERS = 100
+export const MEMBERS = 100
 /** Two for each member. */
 const REBALANCED_PARTITIONS = 200
-const MEMBERSHIP = {
+export const MEMBERSHIP = {
   partitions: REBALANCED_PARTITIONS,
   heartbeatMs: 100,
   sessionTimeoutMs: 30_000,
@@ -108,15 +108,8 @@ async function rebalanceOnce(contestant: Contestant, protocol: Protocol): Promis
   const run = (members: readonly GroupMember[]): void => {
     for (const member of members) void member.run()
   }
-  const timed = async (members: readonly GroupMember[], trigger: () => Promise<void> | void): Promise<number> => {
-    const startedMs = performance.now()
-    await trigger()
-    const isDone = (): number | undefined => {
-      if (ledger.violations.length > 0) throw new Error(ledger.violations.join('; '))
-      return areOfOneMind(members) ? performance.now() - startedMs : undefined
-    }
-    return await waitFor(`${members.length} members to be of one mind`, 120_000, isDone, 2)
-  }
+  const timed = (members: readonly GroupMember[], trigger: () => Promise<void> | void): Promise<number> =>
+    timeToSettle(ledger, trigger, () => areOfOneMind(members))
   try {
     for (const member of all) await member.connect()
     const startMs = await timed(others, () => run(others))
@@ -136,6 +129,21 @@ async function rebalanceOnce(contestant: Contestant, protocol: Protocol): Promis
     for (const member of all) await member.kill()
     await contestant.deleteTopic(topic)
   }
+}
+
+/** In milliseconds, from the start of `trigger`. */
+export async function timeToSettle(
+  ledger: GroupLedger,
+  trigger: () => Promise<void> | void,
+  isSettled: () => boolean,
+): Promise<number> {
+  const startedMs = performance.now()
+  await trigger()
+  const isDone = (): number | undefined => {
+    if (ledger.violations.length > 0) throw new Error(ledger.violations.join('; '))
+    return isSettled() ? performance.now() - startedMs : undefined
+  }
+  return await waitFor(`${ledger.group} to settle`, 120_000, isDone, 2)
 }
 
 /** All say that they have ended the same rebalance, and each partition is with one of them, in fair shares. */
@@ -250,7 +258,7 @@ async function fetchAll(contestant: Contestant, groups: readonly string[], topic
 }
 
 /** Waits until each group has a coordinator that serves: the first one asked makes __consumer_offsets. */
-async function findCoordinators(contestant: Contestant, groups: readonly string[]): Promise<void> {
+export async function findCoordinators(contestant: Contestant, groups: readonly string[]): Promise<void> {
   const client = await WireClient.connect(contestant.broker)
   try {
     await waitFor(`${contestant.name} to coordinate groups`, 60_000, async () => {

@@ -29,6 +29,7 @@ import { type Bench, type BenchContext, manyPartitions, recovery, restingMemory,
 import { queues } from './queues.ts'
 import { readResults, ResultsFile } from './results.ts'
 import { slowDisk } from './slow-disk.ts'
+import { streams } from './streams.ts'
 import { testClusters } from './test-clusters.ts'
 import { backups, tiering } from './tiering/tiering.ts'
 import { transactionalIds, transactions } from './transactions.ts'
@@ -49,6 +50,8 @@ const sideParts: Readonly<Partial<Record<Part, SidePart>>> = {
   compaction: { run: compaction, brokers: 'warm' },
   commits: { run: commits, brokers: 'warm' },
   rebalance: { run: rebalance, brokers: 'warm' },
+  // It warms the brokers up with its own workload.
+  streams: { run: streams, brokers: 'cold' },
   'offsets-start': { run: offsetsStart, brokers: 'cold' },
   failover: { run: failover, brokers: 'none' },
   transactions: { run: transactions, brokers: 'none' },

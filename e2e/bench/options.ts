@@ -14,6 +14,7 @@ export const allParts = [
   'compaction',
   'commits',
   'rebalance',
+  'streams',
   'offsets-start',
   'replication',
   'failover',
