@@ -4,10 +4,10 @@ import { ZERO_UUID } from '../../broker/protocol/wire/uuid.ts'
 import type { Struct } from './edge-values.ts'
 import { valuesOf } from './session.ts'
 
-const PROSE = /errorMessage$|^documentation$/i
+const PROSE = /errorMessage$|^(documentation|statusDetail)$/i
 /** Compared only as set or unset. */
 const GENERATED =
-  /^(clusterId|topicId|sessionId|producerId|logDir|totalBytes|usableBytes|transactionStartTimeMs|finalizedFeaturesEpoch)$/
+  /^(clusterId|topicId|sessionId|producerId|logDir|totalBytes|usableBytes|transactionStartTimeMs|finalizedFeaturesEpoch|endpointInformationEpoch)$/
 const UNSET: readonly unknown[] = [null, '', -1, 0, ZERO_UUID]
 const MEMBER_UUID = /[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$|[\w-]{22}$/
 /** Lists whose elements are matched by this field. */

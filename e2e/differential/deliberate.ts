@@ -24,6 +24,7 @@ export const DELIBERATE: Readonly<Record<string, readonly RegExp[]>> = {
   'Unknown broker configs': [/AlterConfigs\/(broker|default) .*configs\.name=\w+ error: INVALID_REQUEST != NONE$/],
   'Repeated entries': [
     /^Describe(Configs|Producers|Transactions).*=repeated \S+\.length: 1 != 2$/,
+    /^StreamsGroupDescribe .*=repeated groups\.length: 1 != 2$/,
     /^Produce .*=repeated error: INVALID_REQUEST != NONE$/,
   ],
   'Admin calls': [
@@ -49,6 +50,14 @@ export const DELIBERATE: Readonly<Record<string, readonly RegExp[]>> = {
     /^ShareGroupHeartbeat.*=(unknown|proto) .*assignment\.topicPartitions\.length: 1 != 0$/,
     /^AlterShareGroupOffsets .*\.lag: 0 != -4$/,
     /^AlterShareGroupOffsets .*startOffset=(min|-2|large|max) error: INVALID_REQUEST != NONE$/,
+  ],
+  'Streams groups': [
+    /^StreamsGroupDescribe .*Topics\.partitions: 1 != 0$/,
+    /^StreamsGroupHeartbeat.* endpointInformationEpoch: /,
+    /^StreamsGroupHeartbeat.* (endpointInformationEpoch|userEndpoint)\S+ partitionsByUserEndpoint: .* != null$/,
+    /^StreamsGroupHeartbeat\/member v\d activeTasks\S*=empty \w+Tasks: .* != null$/,
+    /^StreamsGroupHeartbeat.*(Id|host|clientTags\.\w+)=long error: (INVALID_REQUEST|STREAMS_INVALID_TOPOLOGY) /,
+    /^StreamsGroupHeartbeat .*copartitionGroups\.sourceTopicRegex\S+ error: STREAMS_INVALID_TOPOLOGY != NONE$/,
   ],
   'Coordinator state': [
     /^ConsumerGroup.*(member|group|assignment)Epoch: (1 != 2|2 != 3)$/,

@@ -7,6 +7,7 @@ import type { Struct } from './edge-values.ts'
 import { NO_MUTATIONS, type Scenario } from './scenario.ts'
 import { batch, joinBody, produceBody, TIMEOUT_MS, TIMESTAMP, valuesOf, type Session } from './session.ts'
 import { shareScenarios } from './share-scenarios.ts'
+import { streamsScenarios } from './streams-scenarios.ts'
 
 const timeoutMs = TIMEOUT_MS
 const name = 'shared'
@@ -316,5 +317,6 @@ export const scenarios: readonly Scenario[] = [
   ...groups,
   ...transactions,
   ...administration,
+  ...streamsScenarios,
   ...shareScenarios,
 ]

@@ -96,12 +96,12 @@ export class Session {
     return waitFor(`${api} to succeed`, 3 * TIMEOUT_MS, attempt, 5)
   }
 
-  /** Creates the topic on first use, with one partition and batches of three records. */
-  async topic(name: string, config: Struct = {}, batchCount = 1): Promise<TestTopic> {
+  /** Creates the topic on first use, with batches of three records in its first partition. */
+  async topic(name: string, config: Struct = {}, batchCount = 1, numPartitions = 1): Promise<TestTopic> {
     const known = this.#topics.get(name)
     if (known !== undefined) return known
     const configs = Object.entries({ 'retention.ms': '-1', ...config }).map(([key, value]) => ({ name: key, value }))
-    const topics = [{ name, numPartitions: 1, replicationFactor: 1, configs }]
+    const topics = [{ name, numPartitions, replicationFactor: 1, configs }]
     const [topicId] = valuesOf(await this.require('CreateTopics', 7, { topics, timeoutMs: TIMEOUT_MS }), /^topicId$/)
     for (let i = 0; i < batchCount; i++) await this.require('Produce', 9, produceBody(name, batch()))
     const topic = { name, topic: name, topicId }

@@ -6,6 +6,7 @@ import type { Scenario } from '../differential/scenario.ts'
 import { scenarios } from '../differential/scenarios.ts'
 import { batch, TIMEOUT_MS as timeoutMs, type Session } from '../differential/session.ts'
 import { shareScenarios } from '../differential/share-scenarios.ts'
+import { streamsScenarios } from '../differential/streams-scenarios.ts'
 
 const OPERATIONS: readonly (readonly [AclResourceType, ...AclOperation[]])[] = [
   ['Topic', 'Read', 'Write', 'Create', 'Delete', 'Alter', 'Describe', 'DescribeConfigs', 'AlterConfigs'],
@@ -94,7 +95,7 @@ export const cases: readonly Scenario[] = [
   // The variants that are left out need no other ACLs.
   ...scenarios.filter(
     (each) =>
-      (each.api !== 'Produce' && !shareScenarios.includes(each)) ||
+      (each.api !== 'Produce' && ![...shareScenarios, ...streamsScenarios].includes(each)) ||
       [undefined, 'transactional', 'accept'].includes(each.variant),
   ),
   variant('Produce', 'mixed', async (s) => ({
