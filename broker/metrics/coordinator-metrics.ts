@@ -1,12 +1,16 @@
 /** Metrics of the group coordinator under Kafka's names, as the JMX exporter rules of Strimzi write them. */
 import { Gauge, type Registry } from 'prom-client'
 import { counter, gauge, labelledGauge } from './collected.ts'
+import type { GroupType } from '../coordinator/group/group.ts'
 import type { GroupCoordinator } from '../coordinator/group/group-coordinator.ts'
 
 const PREFIX = 'kafka_server_group_coordinator_metrics_'
-const CLASSIC_STATES = ['PreparingRebalance', 'CompletingRebalance', 'Stable', 'Dead', 'Empty']
-const CONSUMER_STATES = ['Empty', 'Assigning', 'Reconciling', 'Stable', 'Dead']
-const SHARE_STATES = ['Empty', 'Stable', 'Dead']
+const STATES: Readonly<Record<GroupType, readonly string[]>> = {
+  classic: ['PreparingRebalance', 'CompletingRebalance', 'Stable', 'Dead', 'Empty'],
+  consumer: ['Empty', 'Assigning', 'Reconciling', 'Stable', 'Dead'],
+  share: ['Empty', 'Stable', 'Dead'],
+  streams: ['Empty', 'NotReady', 'Assigning', 'Reconciling', 'Stable', 'Dead'],
+}
 
 export function addCoordinatorMetrics(registry: Registry, groups: GroupCoordinator): void {
   const count = (name: string, help: string, value: () => number): void => counter(registry, PREFIX + name, help, value)
@@ -66,40 +70,38 @@ function addGroupCounts(registry: Registry, groups: GroupCoordinator): void {
     registers: [registry],
     collect: () => {
       const counts = countGroups(groups)
-      const sum = (names: readonly string[]): number =>
-        names.reduce((total, name) => total + (counts.get(name) ?? 0), 0)
-      const classic = CLASSIC_STATES.map((state) => `classic ${state}`)
-      ofProtocol.set({ protocol: 'classic' }, sum(classic))
-      ofProtocol.set({ protocol: 'consumer' }, sum(CONSUMER_STATES.map((state) => `consumer ${state}`)))
-      ofProtocol.set({ protocol: 'share' }, sum(SHARE_STATES.map((state) => `share ${state}`)))
-      allClassic.set(sum(classic))
-      for (const [state, ofState] of classicByState) ofState.set(counts.get(`classic ${state}`) ?? 0)
-      for (const state of CONSUMER_STATES) {
-        consumerByState.set({ state: state.toLowerCase() }, counts.get(`consumer ${state}`) ?? 0)
+      const count = (key: string): number => counts.get(key) ?? 0
+      for (const protocol of Object.keys(STATES)) ofProtocol.set({ protocol }, count(protocol))
+      allClassic.set(count('classic'))
+      for (const [state, ofState] of classicByState) ofState.set(count(`classic ${state}`))
+      for (const [type, byState] of typesByState) {
+        for (const state of STATES[type]) byState.set({ state: stateLabel(state) }, count(`${type} ${state}`))
       }
     },
   })
   const manager = 'kafka_coordinator_group_groupmetadatamanager_numgroups'
   const registers = [registry]
   const allClassic = new Gauge({ name: manager, help: 'Classic groups', registers })
-  const classicByState = CLASSIC_STATES.map((state) => {
+  const classicByState = STATES.classic.map((state) => {
     const name = `${manager}${state.toLowerCase()}`
     return [state, new Gauge({ name, help: `Classic groups in state ${state}`, registers })] as const
   })
-  const consumerByState = new Gauge({
-    name: `${PREFIX}consumer_group_count`,
-    help: 'Groups of the consumer protocol by state',
-    labelNames: ['state'],
-    registers,
+  const typesByState = (['consumer', 'streams'] as const).map((type) => {
+    const help = `Groups of the ${type} protocol by state`
+    return [type, new Gauge({ name: `${PREFIX}${type}_group_count`, help, labelNames: ['state'], registers })] as const
   })
 }
 
-/** By type and state: `classic Stable`. */
+/** `NotReady` is `not_ready`. */
+function stateLabel(state: string): string {
+  return state.replace(/\B[A-Z]/g, '_$&').toLowerCase()
+}
+
+/** By type, and by type and state: `classic` and `classic Stable`. */
 function countGroups(groups: GroupCoordinator): ReadonlyMap<string, number> {
   const counts = new Map<string, number>()
   for (const { type, stateName } of groups.groups()) {
-    const key = `${type} ${stateName}`
-    counts.set(key, (counts.get(key) ?? 0) + 1)
+    for (const key of [type, `${type} ${stateName}`]) counts.set(key, (counts.get(key) ?? 0) + 1)
   }
   return counts
 }

@@ -1,4 +1,5 @@
 import pLimit from 'p-limit'
+import type { TaskIds } from '../../broker/coordinator/group/group.ts'
 import { ErrorCode, KafkaError } from '../../broker/protocol/error-codes.ts'
 import { runAction, type Action, type Invocation, type Result } from '../client/actions.ts'
 import { CONFIRM_OPTIONS } from '../client/confirm.ts'
@@ -85,10 +86,18 @@ async function describeGroup({ client, name }: Invocation): Promise<Result> {
     )
     return [memberId, clientId, clientHost, topics.join(' ')]
   })
+  const taskRows = (members ?? []).flatMap(({ memberId, tasks }) =>
+    tasks ? [[memberId, tasks.processId, tasksText(tasks.active), tasksText(tasks.standby)]] : [],
+  )
   const tables = [summary(groups)]
   if (offsetRows.length > 0) tables.push(table('TOPIC PARTITION OFFSET END LAG', offsetRows))
   if (memberRows.length > 0) tables.push(table('MEMBER CLIENT HOST ASSIGNMENT', memberRows))
+  if (taskRows.length > 0) tables.push(table('MEMBER PROCESS ACTIVE STANDBY', taskRows))
   return { json: { ...groups[0], members }, text: tables.join('\n') }
+}
+
+function tasksText(tasks: readonly TaskIds[]): string {
+  return tasks.map(({ subtopologyId, partitions }) => `${subtopologyId}:${partitions.join()}`).join(' ')
 }
 
 function summary(groups: readonly GroupLag[]): string {

@@ -4,11 +4,13 @@ import {
   CONSUMER_PROTOCOL_TYPE,
   type TopicPartitions,
 } from '../../broker/coordinator/group/classic/consumer-protocol.ts'
+import type { GroupMemberView } from '../../broker/coordinator/group/group.ts'
 import { LATEST } from '../../broker/protocol/messages/02-list-offsets.ts'
 import { describeGroupsApi } from '../../broker/protocol/messages/15-describe-groups.ts'
 import { listGroupsApi } from '../../broker/protocol/messages/16-list-groups.ts'
 import { consumerGroupDescribeApi } from '../../broker/protocol/messages/69-consumer-group-describe.ts'
 import { shareGroupDescribeApi } from '../../broker/protocol/messages/77-share-group-describe.ts'
+import { streamsGroupDescribeApi } from '../../broker/protocol/messages/89-streams-group-describe.ts'
 import { describeShareGroupOffsetsApi } from '../../broker/protocol/messages/90-describe-share-group-offsets.ts'
 import { allFinished, checked, type Client } from '../client/client.ts'
 import { fetchOffsets, type Position } from '../client/group-offsets.ts'
@@ -22,7 +24,7 @@ export interface Group {
   readonly state: string
 }
 
-interface Member {
+interface Member extends Pick<GroupMemberView, 'tasks'> {
   readonly memberId: string
   readonly instanceId: string | null
   readonly clientId: string
@@ -65,7 +67,7 @@ export async function findGroup(client: Client, group: string): Promise<Group | 
   return (await client.retrying(() => groupsAt(client, { group }))).find(({ groupId }) => groupId === group)
 }
 
-/** Null for a type that only Kafka has, such as `streams`. */
+/** Null for a type that this release does not know. */
 export function membersOf(client: Client, { groupId: group, type, protocolType }: Group): Promise<Member[] | null> {
   const subject = `group ${group}`
   return client.retrying(async () => {
@@ -82,9 +84,34 @@ export function membersOf(client: Client, { groupId: group, type, protocolType }
         member(each, each.instanceId, each.assignment.topicPartitions),
       )
     }
+    if (type === 'streams') return await streamsMembers(client, group)
     if (type !== 'share') return null
     const { groups } = await client.send({ group }, [shareGroupDescribeApi, 1, 1], { groupIds: [group] })
     return checked(groups[0], subject).members.map((each) => member(each, null, each.assignment.topicPartitions))
+  })
+}
+
+/** A task reads its partition of each input topic of its subtopology, if the topic has that many. */
+async function streamsMembers(client: Client, group: string): Promise<Member[]> {
+  const { groups } = await client.send({ group }, [streamsGroupDescribeApi, 0, 0], { groupIds: [group] })
+  const { topology, members } = checked(groups[0], `group ${group}`)
+  const inputs = new Map(
+    topology?.subtopologies?.map(({ subtopologyId, sourceTopics, repartitionSourceTopics }) => [
+      subtopologyId,
+      [...sourceTopics, ...repartitionSourceTopics.map(({ name }) => name)],
+    ]),
+  )
+  const { topics } = await client.metadata([...new Set([...inputs.values()].flat())])
+  const partitionCounts = new Map(topics.map(({ name, partitions }) => [name, partitions.length]))
+  return members.map((each) => {
+    const { activeTasks: active, standbyTasks: standby } = each.assignment
+    const assigned = active.flatMap(({ subtopologyId, partitions }) =>
+      (inputs.get(subtopologyId) ?? []).map((topicName) => ({
+        topicName,
+        partitions: partitions.filter((partition) => partition < (partitionCounts.get(topicName) ?? 0)),
+      })),
+    )
+    return { ...member(each, each.instanceId, assigned), tasks: { processId: each.processId, active, standby } }
   })
 }
 

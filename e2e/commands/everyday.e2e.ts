@@ -1,6 +1,8 @@
 /** The same commands against Ottla and Kafka. Kafka's Java client and kcat check the outcomes. */
 import assert from 'node:assert/strict'
 import { runProgramOk } from '../../common/testing/process.ts'
+import { Session } from '../differential/session.ts'
+import { countingTopology, settle, StreamsMember } from '../differential/streams-member.ts'
 import { KafkaTools } from '../kafka/tools.ts'
 import { numbered, until, untilEqual, values, type Client } from '../mirroring/client.ts'
 import { defer, sourceKafka } from '../mirroring/hooks.ts'
@@ -153,6 +155,51 @@ for (const [name, start] of Object.entries({ Ottla: () => Ottla.start(), Kafka: 
       for (const member of members) member.signal('SIGINT')
       for (const member of members) assert.equal((await member.exit).code, 0, member.recentErrors())
       assert.deepEqual(await java.groupOffsets('pair'), { 'split-0': 1, 'split-1': 1 })
+    })
+
+    it('describe, reset and delete a streams group, as does kafka-streams-groups', async () => {
+      const session = new Session(Number(java.bootstrap.split(':')[1]))
+      defer(() => session.close())
+      const tools = await KafkaTools.open()
+      const streamsGroups = async (line: string): Promise<string> =>
+        (await tools.runOk('kafka-streams-groups', ['--bootstrap-server', java.bootstrap, ...line.split(' ')])).stdout
+      await session.topic('views', {}, 1, 2)
+      await session.topic('clicks')
+      await cli.text('group reset app --topic views:0 --to-offset 1 -y')
+      const member = new StreamsMember(session, 'app', countingTopology('app', ['views', 'clicks']))
+      await settle([member])
+
+      const described = await cli.text('group describe app')
+      assert.match(described, /^app +streams +Stable +2$/m)
+      assert.match(described, / app-counts-repartition:0,1 clicks:0 views:0,1$/m)
+      assert.match(described, /^member +member-process +0:0,1 1:0,1 +-$/m)
+      assert.partialDeepStrictEqual(await cli.json('group describe app'), {
+        members: [{ tasks: { processId: 'member-process', active: [{ subtopologyId: '1', partitions: [0, 1] }] } }],
+      })
+      assert.match(await streamsGroups('--list --state'), /^app +Stable/m)
+      assert.match(
+        await streamsGroups('--describe --group app --members'),
+        /member-process .*ACTIVE: 0:\[0,1\]; ?1:\[0,1\]/,
+      )
+      await cli.fails('group delete app -y', 1, /stop its members/)
+
+      await member.leave()
+      await cli.text('group reset app --topic views:0 --shift-by 1 -y')
+      assert.match(await cli.text('group list --topic views'), /^app +streams +Empty +1$/m)
+      const single = new StreamsMember(session, 'viewer', countingTopology('viewer', ['views']))
+      await cli.text('group reset viewer --topic views --to-earliest -y')
+      await settle([single])
+      assert.match(await streamsGroups('--describe --group viewer'), /^viewer +views +0 +3/m)
+      await single.leave()
+      await streamsGroups('--reset-offsets --group viewer --input-topic views --to-latest --execute')
+      assert.deepEqual(await java.groupOffsets('viewer'), { 'views-0': 3, 'views-1': 0 })
+      await streamsGroups('--delete-offsets --group viewer --input-topic views')
+      assert.deepEqual(await java.groupOffsets('viewer'), {})
+      await streamsGroups('--delete --group viewer --delete-all-internal-topics')
+      await cli.text('group delete app -y')
+      assert.doesNotMatch(await cli.text('group list'), /streams/)
+      const internal = async () => (await java.topics()).filter((topic) => topic.includes('-counts-')).sort()
+      await untilEqual('the internal topics', internal, ['app-counts-changelog', 'app-counts-repartition'])
     })
 
     it('describe, reset and delete a share group', async () => {

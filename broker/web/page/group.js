@@ -78,7 +78,18 @@ export function groupView({ params }) {
     columns: [
       { id: 'client', title: 'Client id', value: (row) => row.clientId || '–' },
       { id: 'host', title: 'Host', value: (row) => row.clientHost },
-      { id: 'assignment', title: 'Assigned', value: assignmentText },
+      { id: 'assignment', title: 'Assigned', value: assignmentText, appliesTo: (row) => !hasTasks(row) },
+      tasksColumn('active', 'Active tasks'),
+      tasksColumn('standby', 'Standby tasks'),
+      {
+        id: 'process',
+        title: 'Process',
+        hint: 'The threads of one process share their state stores',
+        value: (row) => row.tasks?.processId,
+        tone: () => 'mono',
+        appliesTo: hasTasks,
+        isMinor: true,
+      },
       { id: 'instance', title: 'Instance', value: (row) => row.groupInstanceId ?? '–', isMinor: true },
       { id: 'member', title: 'Member id', value: (row) => row.memberId, tone: () => 'mono', isMinor: true },
     ],
@@ -152,6 +163,23 @@ export function groupView({ params }) {
 function assignmentText({ assignment }) {
   if (assignment.length === 0) return '–'
   return assignment.map(({ topicName, partitions }) => `${topicName} ${ranges(partitions)}`).join('; ')
+}
+
+/** @param {Member} member */
+function hasTasks({ tasks }) {
+  return tasks !== undefined
+}
+
+/** @param {'active' | 'standby'} role @param {string} title @returns {import('./table.js').Column<Member>} */
+function tasksColumn(role, title) {
+  return {
+    id: role,
+    title,
+    hint: 'Each subtopology, with its partitions',
+    value: ({ tasks }) =>
+      (tasks?.[role] ?? []).map((each) => `${each.subtopologyId}: ${ranges(each.partitions)}`).join('; ') || '–',
+    appliesTo: hasTasks,
+  }
 }
 
 /** @param {readonly number[]} partitions */

@@ -61,7 +61,6 @@ async function convert({
     kafka: {
       brokers: [broker],
       topics: [],
-      streamsGroups: [],
       groupConfigs: new Map(),
       acls: [],
       quotas: [],

@@ -50,7 +50,6 @@ export interface Kafka {
   readonly brokers: readonly [KafkaBroker, ...KafkaBroker[]]
   /** Without the internal ones. */
   readonly topics: readonly KafkaTopic[]
-  readonly streamsGroups: readonly string[]
   readonly groupConfigs: ReadonlyMap<string, Configs>
   /** Undefined without an authorizer. */
   readonly acls: readonly Binding[] | undefined
@@ -111,9 +110,6 @@ export async function describeKafka(client: Client): Promise<Kafka> {
       ),
       config: topicConfigs.get(name) ?? new Map(),
     })),
-    streamsGroups: groups
-      .filter(({ groupType }) => groupType.toLowerCase() === 'streams')
-      .map(({ groupId }) => groupId),
     groupConfigs: await describeConfigs(client, 'group', groupIds.filter(Boolean).sort()),
     acls: await listAcls(client).catch((error: unknown) => {
       if (error instanceof KafkaError && error.code === ErrorCode.SECURITY_DISABLED) return undefined

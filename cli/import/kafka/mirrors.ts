@@ -93,8 +93,6 @@ function reportTopics(conversion: Conversion, replicas: number): void {
         report.accepts(SECTION, topic.name, () => parseTopicConfig(name, value ?? ''))
     }
   }
-  for (const group of kafka.streamsGroups)
-    report.add(SECTION, 'Streams groups are not supported: set group.protocol=classic.', group)
 }
 
 function reportSize({ kafka: { topics }, target, report }: Conversion, replicas: number, config: BrokerConfig): void {
