@@ -89,11 +89,7 @@ export async function drill(world: World, job: Job): Promise<void> {
 
   await input.stop()
   await untilProcessed(input.count, 'at the end')
-  const highWatermarks = await client.highWatermarks()
-  await world.until(
-    'open transactions to end',
-    async () => (await client.unstablePartitions(highWatermarks)).length === 0,
-  )
+  await untilTransactionsEnd(world)
   assert.deepEqual((await job.output()).toSorted(), expected(input.count).toSorted())
   for (const [topic, seen] of client.followed) {
     assert.deepEqual(
@@ -102,6 +98,15 @@ export async function drill(world: World, job: Job): Promise<void> {
       `a new consumer reads ${topic} differently`,
     )
   }
+}
+
+/** Those that are open now. */
+export async function untilTransactionsEnd(world: World): Promise<void> {
+  const highWatermarks = await world.client.highWatermarks()
+  await world.until(
+    'open transactions to end',
+    async () => (await world.client.unstablePartitions(highWatermarks)).length === 0,
+  )
 }
 
 /** A kill moment: leaves the worker frozen with a transaction open on `topic`. */

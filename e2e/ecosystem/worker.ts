@@ -4,6 +4,8 @@ import { join } from 'node:path'
 import { LongProcess } from '../../common/testing/process.ts'
 
 export class Worker {
+  /** The distinct lines of its standard output. A test may clear them. */
+  readonly printed = new Set<string>()
   readonly #directory: string
   readonly #args: () => readonly string[]
   readonly #env: Readonly<Record<string, string>>
@@ -24,7 +26,10 @@ export class Worker {
     this.#process = new LongProcess('java', args, {
       cwd: this.#directory,
       env: this.#env,
-      onLine: log,
+      onLine: (line) => {
+        this.printed.add(line)
+        log(line)
+      },
       onErrorLine: log,
     })
   }

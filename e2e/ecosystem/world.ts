@@ -27,6 +27,12 @@ const BROKER_CONFIG = {
   'broker.heartbeat.interval.ms': '500',
   'broker.session.timeout.ms': '3000',
   'group.initial.rebalance.delay.ms': '0',
+  // What StreamsJob sets for itself under the classic protocol.
+  'group.streams.num.standby.replicas': '1',
+  'group.streams.min.session.timeout.ms': '6000',
+  'group.streams.session.timeout.ms': '6000',
+  'group.streams.min.heartbeat.interval.ms': '1000',
+  'group.streams.heartbeat.interval.ms': '1000',
 }
 
 export class World {

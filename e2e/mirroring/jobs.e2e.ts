@@ -1,6 +1,6 @@
-/** Jobs that keep offsets in their own checkpoints: taken against Kafka, and restored against the promoted copy. */
+/** Jobs that start against Kafka, and resume against the promoted copy: from their own checkpoints, or from their group's offsets. */
 import assert from 'node:assert/strict'
-import { globSync } from 'node:fs'
+import { globSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { compiledProgram } from '../ecosystem/java.ts'
 import { latestCheckpoint, readFileSink, SINK_TOPICS, SPARK_ENV, SPARK_FLAGS } from '../ecosystem/jobs.ts'
@@ -16,13 +16,15 @@ const WORDS = 5
 interface Job {
   readonly input: string
   readonly sinks: readonly string[]
+  /** Of Kafka Streams: its group, and the prefix of its internal topics. */
+  readonly applicationId?: string
   readonly valueOf: (id: number) => string
   readonly start: (client: Client, isRestored: boolean) => Worker
   /** The lines that this input adds to the output. */
   readonly expected: (id: number) => readonly string[]
   readonly output: (client: Client) => Promise<readonly string[]>
   /** Resolves once a checkpoint covers all output so far. */
-  readonly untilCheckpointed: () => Promise<unknown>
+  readonly untilCheckpointed?: () => Promise<unknown>
 }
 
 /** Of three batches of input, the job reads one from Kafka, one from the copy, and one that is written after the promotion. */
@@ -51,14 +53,16 @@ async function migrate(job: Job): Promise<void> {
   await write(kafka.client)
   const onKafka = job.start(kafka.client, false)
   await untilProcessed(kafka.client, onKafka)
-  await job.untilCheckpointed()
+  await job.untilCheckpointed?.()
   await onKafka.kill()
   await write(kafka.client)
 
   const ottla = await Ottla.start()
-  ottla.mirror({ name: 'kafka', source: kafka.login(), topics })
+  const groups = job.applicationId === undefined ? [] : [job.applicationId]
+  const internal = (await kafka.client.topics()).filter((name) => groups.some((id) => name.startsWith(`${id}-`)))
+  ottla.mirror({ name: 'kafka', source: kafka.login(), topics: [...topics, ...internal], groups })
   for (const topic of topics) await ottla.client.untilCopied(kafka.client, topic)
-  await ottla.promote('kafka', topics)
+  await ottla.promote('kafka', [...topics, ...internal])
   await write(ottla.client)
   await untilProcessed(ottla.client, job.start(ottla.client, true))
 }
@@ -109,6 +113,25 @@ describe('jobs that are restored from a checkpoint of Kafka', () => {
       ],
       untilCheckpointed: () =>
         until('both queries to commit', () => globSync('checkpoints/*/commits/0', { cwd: directory }).length === 2),
+    })
+  })
+})
+
+describe("a streams group of Kafka's", () => {
+  it('resumes at its copied offsets and state, with the exact result', async () => {
+    const program = await compiledProgram('WordCountJob', 'streams')
+    await migrate({
+      input: 'terms',
+      sinks: ['counts'],
+      applicationId: 'word-count',
+      valueOf: (id) => `word-${id % WORDS}`,
+      start: ({ bootstrap }) => {
+        const directory = newDirectory('streams')
+        writeFileSync(join(directory, 'job.properties'), `bootstrap.servers=${bootstrap}\ngroup.protocol=streams\n`)
+        return startWorker(directory, [...program, 'job.properties', 'terms'])
+      },
+      expected: (id) => [`counts word-${id % WORDS} ${Math.floor(id / WORDS) + 1}`],
+      output: (client) => linesOf(client, 'counts'),
     })
   })
 })

@@ -6,11 +6,11 @@ import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.kstream.Materialized;
 
-/** Writes "WORD COUNT" for each record of `words`. Its state lasts only in the changelog. Usage: WordCountJob CLIENT_CONFIG */
+/** Writes "WORD COUNT" for each record of INPUT, by default `words`. Its state lasts only in the changelog. Usage: WordCountJob CLIENT_CONFIG [INPUT] */
 public class WordCountJob {
     public static void main(String[] args) throws Exception {
         var builder = new StreamsBuilder();
-        builder.<String, String>stream("words")
+        builder.<String, String>stream(args.length > 1 ? args[1] : "words")
             .groupBy((key, word) -> word)
             .count(Materialized.as(Materialized.StoreType.IN_MEMORY))
             .toStream()
