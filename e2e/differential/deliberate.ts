@@ -54,6 +54,7 @@ export const DELIBERATE: Readonly<Record<string, readonly RegExp[]>> = {
   'Streams groups': [
     /^StreamsGroupDescribe .*Topics\.partitions: 1 != 0$/,
     /^StreamsGroupHeartbeat.* endpointInformationEpoch: /,
+    /^StreamsGroupHeartbeat\/second .* partitionsByUserEndpoint\.length: 1 != 2$/,
     /^StreamsGroupHeartbeat.* (endpointInformationEpoch|userEndpoint)\S+ partitionsByUserEndpoint: .* != null$/,
     /^StreamsGroupHeartbeat\/member v\d activeTasks\S*=empty \w+Tasks: .* != null$/,
     /^StreamsGroupHeartbeat.*(Id|host|clientTags\.\w+)=long error: (INVALID_REQUEST|STREAMS_INVALID_TOPOLOGY) /,
