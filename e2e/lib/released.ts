@@ -51,10 +51,16 @@ const SIXTH_RELEASE: Release = {
   reportedVersion: '0.6.0',
   transactionVersion: 2,
 }
-export const LATEST_RELEASE: Release = {
+export const SEVENTH_RELEASE: Release = {
   version: '0.7.0',
   commit: 'ae077dd30ebf722c6fa39c0e2ae54703fb28aded',
   reportedVersion: '0.7.0',
+  transactionVersion: 2,
+}
+export const LATEST_RELEASE: Release = {
+  version: '0.8.0',
+  commit: 'c7863be47c176f352c2061bd6f4a8ce77d024f3a',
+  reportedVersion: '0.8.0',
   transactionVersion: 2,
 }
 /** Oldest first. */
@@ -65,6 +71,7 @@ export const RELEASES: readonly Release[] = [
   FOURTH_RELEASE,
   FIFTH_RELEASE,
   SIXTH_RELEASE,
+  SEVENTH_RELEASE,
   LATEST_RELEASE,
 ]
 
