@@ -1,7 +1,7 @@
 /** The raw results of one run. Every table and plot is derived from them. */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs'
 
-import type { Setup, Cell } from './matrix/cells.ts'
+import { type Cell, describeSetup, type Setup } from './matrix/cells.ts'
 import type { Sample } from './matrix/workload.ts'
 import type { Measurement } from './measure.ts'
 import type { ContestantName, Part } from './options.ts'
@@ -66,16 +66,25 @@ export class ResultsFile {
   }
 }
 
-/** Combines runs. A workload or measurement of a later file replaces the same one of an earlier file, and its failures. */
+/**
+ * Combines runs. A workload or measurement of a later file replaces the same one of an earlier file, and its failures.
+ * A warm-up goes with the last workload of its setup.
+ */
 export function readResults(paths: readonly string[]): Results {
   return paths.map(readFile).reduce((earlier, later) => {
     const cells = new Map([...earlier.cells, ...later.cells].map((result) => [result.cell.id, result]))
     const isKept = (failure: string): boolean => !later.cells.some(({ cell }) => failure.startsWith(`${cell.id},`))
     const measured = new Set(later.measurements.map(({ what }) => what))
+    const keptSetups = earlier.cells
+      .filter((each) => cells.get(each.cell.id) === each)
+      .map(({ cell }) => describeSetup(cell))
+    const repeatedSetups = new Set(later.cells.map(({ cell }) => describeSetup(cell))).difference(new Set(keptSetups))
+    const isRelevant = (warmUp: WarmUp): boolean =>
+      warmUp.part !== undefined || !repeatedSetups.has(describeSetup(warmUp))
     return {
       ...later,
       quick: earlier.quick || later.quick,
-      warmUps: [...earlier.warmUps, ...later.warmUps],
+      warmUps: [...earlier.warmUps.filter(isRelevant), ...later.warmUps],
       cells: [...cells.values()],
       measurements: [...earlier.measurements.filter(({ what }) => !measured.has(what)), ...later.measurements],
       failures: [...earlier.failures.filter(isKept), ...later.failures],

@@ -14,7 +14,7 @@ export type Cost = Pick<Sample, 'bytes' | 'cpuSeconds' | 'compilerCpuSeconds'>
 const TOLERANCE = 0.1
 const MAX_COMPILER_SHARE = 0.08
 /** By the number of brokers. */
-export const MAX_WARM_UP_SECONDS = { kafka: { 1: 110, 3: 290 }, ottla: { 1: 25, 3: 30 } }
+export const MAX_WARM_UP_SECONDS = { kafka: { 1: 110, 3: 420 }, ottla: { 1: 25, 3: 30 } }
 
 /** True if neither of the last two rounds was much cheaper than the best round before them. */
 export function hasStoppedFalling(costs: readonly number[]): boolean {

@@ -117,18 +117,21 @@ describe('benchmark report', () => {
     assert.doesNotMatch(report + plots.map(({ svg }) => svg).join(''), /NaN|Infinity/)
   })
 
-  it('replaces a failed workload with that of a later run', () => {
+  it('replaces a failed workload and its warm-up with those of a later run', () => {
     using directory = mkdtempDisposableSync(join(tmpdir(), 'ottla-bench-results-'))
     const kept = measured(defineCell(3, 'produce', 'java'), { kafka: [1] })
     const repeated = measured(single, { kafka: [2] })
     const first = resultsOf(measured(single, {}), kept)
     first.failures.push(`${single.id}, kafka: timeout`, 'startup: timeout')
+    const warmUp = { contestant: 'kafka', brokers: 3, cpuSecondsPerGb: [9], seconds: 60, isSteady: false } as const
+    first.warmUps.push(warmUp, { ...warmUp, brokers: 1 })
     const paths = [first, resultsOf(repeated)].map((results, index) => {
       const path = join(directory.path, `${index}.json`)
       writeFileSync(path, JSON.stringify(results))
       return path
     })
-    const { cells, failures } = readResults(paths)
+    const { cells, failures, warmUps } = readResults(paths)
+    assert.deepEqual(warmUps, [warmUp])
     assert.deepEqual({ cells, failures }, { cells: [repeated, kept], failures: ['startup: timeout'] })
   })
 
