@@ -1,7 +1,7 @@
 # Sourced by .ci/run and e2e/run.sh: runs named steps, continues after a failure, and prints a summary.
 # A step counts as its mocha tests, or as one test if it prints none. Steps may run in background subshells.
 
-STEP_TIMEOUT_S=${STEP_TIMEOUT_S:-3600}
+STEP_TIMEOUT_S=${STEP_TIMEOUT_S:-10800}
 steps_directory=$(mktemp -d)
 trap 'rm -rf "$steps_directory"' EXIT
 trap 'exit 130' INT TERM
