@@ -7,4 +7,8 @@ describe('a failed call of the HTTP API', () => {
     assert.match(failureText('http://b:8443', 'UND_ERR_SOCKET'), /pass --http https:\/\/b:8443$/)
     assert.match(failureText('https://b:8443', 'UND_ERR_SOCKET'), /^nothing answers/)
   })
+
+  it('does not blame the address for a slow answer', () => {
+    assert.match(failureText('https://b:8443', 'TimeoutError'), /not answered in 10 s.*may still take effect$/)
+  })
 })

@@ -65,8 +65,10 @@ function jsonOf(text: string): unknown {
   }
 }
 
-/** `reason`: Node's error code. */
+/** `reason`: Node's error code, or `TimeoutError`. */
 export function failureText(url: string, reason: string): string {
+  if (reason === 'TimeoutError')
+    return `${url} has not answered in ${ANSWER_TIMEOUT_MS / 1000} s; the request may still take effect`
   if (/^UNABLE_TO_(VERIFY|GET_ISSUER)|SELF_SIGNED/.test(reason))
     return `the certificate of ${url} is not trusted: ${reason}; NODE_EXTRA_CA_CERTS names the file of its CA`
   if (reason === 'UND_ERR_SOCKET' && url.startsWith('http:'))
@@ -75,7 +77,8 @@ export function failureText(url: string, reason: string): string {
 }
 
 function reasonOf(error: unknown): string {
-  const { cause, message } = error as Error
+  const { cause, message, name } = error as Error
+  if (name === 'TimeoutError') return name
   const { code } = (cause ?? {}) as { code?: string }
   return code ?? message
 }
