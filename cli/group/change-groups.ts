@@ -36,6 +36,10 @@ export async function resetGroup(invocation: Invocation): Promise<Result> {
   const topics = args.has('topic') ? args.all('topic') : [...new Set(positions.map(({ topic }) => topic))]
   if (topics.length === 0) throw args.error(`group ${name} has no offsets: name a --topic`)
   if (group === undefined) warn(`group ${name} does not exist; a reset creates it as a consumer group`)
+  if (group?.type === 'streams')
+    warn(
+      `group ${name} keeps its state, so records that it reads again count twice; kafka-streams-groups can reset both`,
+    )
   const ranges = await offsetRanges(client, await chosenPartitions(invocation, topics), { timeMs })
   const partitions = ranges.map((range) => {
     const from = current.get(keyOf(range)) ?? null
