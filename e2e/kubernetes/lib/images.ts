@@ -52,7 +52,12 @@ export function releasedImage(cluster: KubernetesCluster, { version, commit }: R
   return provideImage(cluster, variable, `the Dockerfile of ${commit}`, async () => {
     const reference = `docker.io/ottla/ottla:released-${version}`
     const checkout = await releasedCheckout(commit)
-    const rootfs = await cachedDirectory('released-image', commit, (folder) => buildOttlaImage(checkout, folder))
+    const rootfs = await cachedDirectory(
+      'released-image',
+      commit,
+      (folder) => buildOttlaImage(checkout, folder),
+      Infinity,
+    )
     await cluster.loadImage(rootfs, reference, join(checkout, IMAGE_CONFIG))
     return reference
   })
