@@ -86,6 +86,19 @@ async function started(
 }
 
 describe('MetadataCache', () => {
+  it("awaits a new topic's own Topic, but not one that is lost", async () => {
+    const { fed, cache } = await started([slice('a', { 'orphan-0': entry('orphan', 0) })])
+    const awaited = () => ['orphan', 'new'].filter((name) => cache.awaitsOwner(name))
+    fed.send('PartitionSlice', { type: 'put', object: slice('b', { 'new-0': entry('id', 0) }) })
+    fed.send('Topic', { type: 'put', object: topic('new', { topicId: 'predecessor' }) })
+    assert.deepEqual(awaited(), ['new'])
+    const owner = topic('new', { topicId: 'id', resourceVersion: '2' })
+    for (const type of ['put', 'delete'] as const) {
+      fed.send('Topic', { type, object: owner })
+      assert.deepEqual(awaited(), [])
+    }
+  })
+
   it('shows topics by name and id once their entries are seen', async () => {
     const { cache } = await started([slice('s1', { 'a-b-0': entry('X', 0), 'a-b-1': entry('X', 0) })])
     assert.equal(cache.topic('a-b')?.partitions.size, 2)

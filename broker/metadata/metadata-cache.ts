@@ -75,6 +75,7 @@ export class MetadataCache {
   readonly #topics = new Map<string, MutableTopic>()
   readonly #topicNamesById = new Map<string, string>()
   readonly #resources = new TopicResources()
+  readonly #awaitingOwner = new WeakSet<TopicImage>()
   readonly #topicsByMetricName = new Map<string, string>()
   readonly #deleted = new DeletedTopics()
   readonly #brokers = new Map<number, Broker>()
@@ -217,6 +218,12 @@ export class MetadataCache {
   isOwnerKnown(name: string): boolean {
     const topicId = this.#resources.get(name)?.status?.topicId
     return topicId !== undefined && topicId === this.#topics.get(name)?.topicId
+  }
+
+  /** Whether a new topic's entries have overtaken its Topic. False for one that has lost its Topic, or had none at the start. */
+  awaitsOwner(name: string): boolean {
+    const topic = this.#topics.get(name)
+    return topic !== undefined && this.#awaitingOwner.has(topic)
   }
 
   /**
@@ -380,6 +387,8 @@ export class MetadataCache {
       const { metadata, status } = this.#resources.get(name) ?? {}
       if (status?.topicId !== undefined && metadata?.deletionTimestamp === undefined)
         this.#deleted.forget(status.topicId)
+      const topic = this.#topics.get(name)
+      if (topic !== undefined && this.isOwnerKnown(name)) this.#awaitingOwner.delete(topic)
     }
     this.#changed('Topic', event.type === 'sync', { topics: names })
   }
@@ -445,6 +454,7 @@ export class MetadataCache {
       // Entries of a deleted predecessor may still be in another slice; the newest topic id seen names the topic.
       topic = { name: parsed.topicName, topicId: entry.topicId, partitions: new Map() }
       this.#topics.set(parsed.topicName, topic)
+      if (this.#unsynced.size === 0 && !this.isOwnerKnown(topic.name)) this.#awaitingOwner.add(topic)
       this.#sortedTopics = undefined
       this.#topicsByMetricName.set(metricName(parsed.topicName), parsed.topicName)
       this.#topicNamesById.set(entry.topicId, parsed.topicName)

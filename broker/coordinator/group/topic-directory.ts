@@ -15,8 +15,9 @@ export function topicDirectory(
       if (topic === undefined || isSuperseded(name, topic.topicId)) return undefined
       return { topicId: topic.topicId, partitionCount: topic.partitions.size }
     },
-    // Stricter than `isBeingMade`: the Topic's status may arrive before or after its slices.
+    // Stricter than `isBeingMade`: the Topic and its status may arrive before or after its slices.
     isPartial(name) {
+      if (metadata.awaitsOwner(name)) return true
       const { spec, status } = metadata.topicResource(name) ?? {}
       const placedCount = status?.summary?.partitions ?? 0
       return (metadata.topic(name)?.partitions.size ?? 0) < (placedCount > 0 ? placedCount : (spec?.partitions ?? 0))
