@@ -184,7 +184,9 @@ for (const [name, start] of Object.entries({ Ottla: () => Ottla.start(), Kafka: 
       await cli.fails('group delete app -y', 1, /stop its members/)
 
       await member.leave()
-      assert.match((await cli.run('group reset app --topic views:0 --shift-by 1 -y')).stderr, /keeps its state/)
+      const { status, stderr } = await cli.run('group reset app --topic views:0 --shift-by 1 -y')
+      assert.equal(status, 0, stderr)
+      assert.match(stderr, /keeps its state/)
       assert.match(await cli.text('group list --topic views'), /^app +streams +Empty +1$/m)
       const single = new StreamsMember(session, 'viewer', countingTopology('viewer', ['views']))
       await cli.text('group reset viewer --topic views --to-earliest -y')
