@@ -53,7 +53,8 @@ describe('bad input', () => {
     await using cleanup = new AsyncDisposableStack()
     const group = await world.queue('crowded', VALUES)
     const member = cleanup.adopt(await group.member(), (each) => each.disconnect())
-    await member.fetch({ maxRecords: 3 })
+    // Opens the session but holds no record: a lock could expire before the limits are reached.
+    await member.acknowledge(await member.fetch({ maxRecords: 3 }), Acknowledge.RELEASE)
     const sessions = Array.from({ length: CONNECTIONS }, () =>
       cleanup.adopt(new Session(world.broker.port), (each) => each.close()),
     )
@@ -86,7 +87,8 @@ describe('bad input', () => {
     console.log(`      ${residentMib.toFixed(0)} MiB resident`)
     assert.ok(residentMib < 512)
 
-    await member.acknowledge(all(1), Acknowledge.ACCEPT)
+    assert.deepEqual(await member.fetch({ maxRecords: 3 }), all(2))
+    await member.acknowledge(all(2), Acknowledge.ACCEPT)
     await group.waitForLag(0)
     await Promise.all(sessions.map((session) => session.close()))
     await waitFor(
