@@ -175,7 +175,7 @@ describe('Kafka Connect with the production values', () => {
     })
     const records = await pod.run('kafka-console-consumer', [
       ...['--bootstrap-server', `ottla.${NAME}:9093`, '--command-config', '/etc/kafka-user/client.properties'],
-      ...['--topic', 'connect.postgres.configs', '--partition', '0', '--offset', 'earliest', '--timeout-ms', '6000'],
+      ...['--topic', 'connect.postgres.configs', '--partition', '0', '--offset', 'earliest', '--timeout-ms', '30000'],
     ])
     assert.match(records, /JdbcSinkConnectorTask/)
     const texts = [
