@@ -81,7 +81,8 @@ def write(r):
 consumers = {}
 
 
-def reader(isolation):
+def reader(r):
+    isolation = r.get("isolation", "read_committed")
     if isolation not in consumers:
         consumers[isolation] = Consumer(
             {
@@ -111,7 +112,7 @@ def polls(r, records):
 
 
 def read(r):
-    client = reader(r.get("isolation", "read_committed"))
+    client = reader(r)
     client.assign([TopicPartition(r["topic"], r["partition"], r["offset"])])
     records = []
     for _ in polls(r, records):
@@ -185,10 +186,10 @@ def alter_config(r):
 def list_offset(r):
     partition = TopicPartition(r["topic"], r["partition"])
     if r["at"] in ("earliest", "latest"):
-        low, high = reader().get_watermark_offsets(partition, timeout=10)
+        low, high = reader(r).get_watermark_offsets(partition, timeout=10)
         return {"offset": low if r["at"] == "earliest" else high}
     partition.offset = int(r["at"])
-    found = reader().offsets_for_times([partition], timeout=10)[0]
+    found = reader(r).offsets_for_times([partition], timeout=10)[0]
     if found.error is not None:
         raise KafkaException(found.error)
     return {"offset": found.offset}
