@@ -4,7 +4,8 @@ import { NO_MUTATIONS, type Scenario } from './scenario.ts'
 import { joinBody, type Session } from './session.ts'
 import { settle, StreamsMember } from './streams-member.ts'
 
-const [name, repartition, changelog] = ['stream', 'stream-repartition', 'stream-changelog']
+/** Each has one partition, so each subtopology has one task. */
+const [name, source, repartition, changelog] = ['stream', 'stream-source', 'stream-repartition', 'stream-changelog']
 /** Mutations change the first subtopology, so it has every kind of input. */
 const TOPOLOGY = {
   epoch: 1,
@@ -16,7 +17,7 @@ const TOPOLOGY = {
       stateChangelogTopics: [{ name: changelog }],
       copartitionGroups: [{ sourceTopics: [0], repartitionSourceTopics: [0] }],
     },
-    { subtopologyId: '0', sourceTopics: ['shared'], repartitionSinkTopics: [repartition] },
+    { subtopologyId: '0', sourceTopics: [source], repartitionSinkTopics: [repartition] },
   ],
 }
 const offsets = [{ name, partitions: [{ committedOffset: 2 }] }]
@@ -24,7 +25,7 @@ const offsets = [{ name, partitions: [{ committedOffset: 2 }] }]
 const CREATES_NO_TOPIC = /^(?!.*Topics\.name=(unknown|proto|reserved))/
 
 async function joining(s: Session, groupId: string, memberId?: string): Promise<StreamsMember> {
-  for (const topic of [name, repartition, changelog]) await s.topic(topic)
+  for (const topic of [name, source, repartition, changelog]) await s.topic(topic)
   return new StreamsMember(s, groupId, TOPOLOGY, memberId, { userEndpoint: { host: '127.0.0.1', port: 1 } })
 }
 
