@@ -6,6 +6,7 @@ import assert from 'node:assert/strict'
 import { mkdirSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
+import { ErrorCode } from '../../broker/protocol/error-codes.ts'
 import { SeededRandom } from '../../common/random.ts'
 import { waitFor } from '../../common/testing/wait.ts'
 import { kafkaTieringConfig } from '../kafka/tiered-storage.ts'
@@ -99,6 +100,15 @@ async function listOffsets(session: Session, timestamp: number, isolationLevel =
   )
 }
 
+/** Kafka's search in its bucket can time out, which leaves nothing to compare. */
+function listKafkaOffsets(session: Session, timestamp: number, isolationLevel: number): Promise<Map<string, Answer>> {
+  const attempt = async (): Promise<Map<string, Answer> | undefined> => {
+    const answers = await listOffsets(session, timestamp, isolationLevel)
+    return answers.values().some(({ errorCode }) => errorCode === ErrorCode.REQUEST_TIMED_OUT) ? undefined : answers
+  }
+  return waitFor("Kafka's offsets", 3 * TIMEOUT_MS, attempt, 200)
+}
+
 async function untilTiered(session: Session): Promise<void> {
   for (const [storage, spec] of [
     ['uploaded', EARLIEST_PENDING_UPLOAD],
@@ -155,7 +165,7 @@ describe('ListOffsets on trimmed logs', () => {
       })
       for (const spec of specs) {
         for (const isolationLevel of [0, 1]) {
-          const { ottla, kafka } = await onBoth(sessions, (session) => listOffsets(session, spec, isolationLevel))
+          const [ottla, kafka] = await Promise.all([listOffsets(sessions.ottla, spec, isolationLevel), listKafkaOffsets(sessions.kafka, spec, isolationLevel)])
           for (const log of LOGS)
             cases.push({
               log,
