@@ -131,12 +131,12 @@ describe('a node loses its power while the API is unhealthy', () => {
         const lostMs = Date.now()
         try {
           await kubernetes.killNode(victim.node)
-          const { fencedMs, resumedMs } = await untilFailedOver(victim, lostMs)
+          const { fencedMs, resumedMs, operatorLog } = await untilFailedOver(victim, lostMs)
           printTimes('the node loses its power', lostMs, {
             'the broker is fenced': fencedMs,
             'writes have resumed on every partition': resumedMs,
           })
-          assert.ok(fencedMs - lostMs < 30_000, `the dead broker was fenced after ${fencedMs - lostMs} ms`)
+          assert.ok(fencedMs - lostMs < 30_000, `the dead broker was fenced after ${fencedMs - lostMs} ms:\n${operatorLog}`)
         } finally {
           await kubernetes.startNode(victim.node)
         }
