@@ -165,7 +165,10 @@ describe('ListOffsets on trimmed logs', () => {
       })
       for (const spec of specs) {
         for (const isolationLevel of [0, 1]) {
-          const [ottla, kafka] = await Promise.all([listOffsets(sessions.ottla, spec, isolationLevel), listKafkaOffsets(sessions.kafka, spec, isolationLevel)])
+          const [ottla, kafka] = await Promise.all([
+            listOffsets(sessions.ottla, spec, isolationLevel),
+            listKafkaOffsets(sessions.kafka, spec, isolationLevel),
+          ])
           for (const log of LOGS)
             cases.push({
               log,

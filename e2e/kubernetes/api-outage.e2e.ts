@@ -136,7 +136,10 @@ describe('a node loses its power while the API is unhealthy', () => {
             'the broker is fenced': fencedMs,
             'writes have resumed on every partition': resumedMs,
           })
-          assert.ok(fencedMs - lostMs < 30_000, `the dead broker was fenced after ${fencedMs - lostMs} ms:\n${operatorLog}`)
+          assert.ok(
+            fencedMs - lostMs < 30_000,
+            `the dead broker was fenced after ${fencedMs - lostMs} ms:\n${operatorLog}`,
+          )
         } finally {
           await kubernetes.startNode(victim.node)
         }
