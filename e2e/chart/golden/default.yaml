@@ -266,7 +266,7 @@ spec:
               app.kubernetes.io/component: operator
       containers:
         - name: operator
-          image: docker.io/ottla/ottla:0.8.1
+          image: docker.io/ottla/ottla:0.9.0
           imagePullPolicy: Never
           args: [operator]
           env:
@@ -275,7 +275,7 @@ spec:
             - name: POD_NAMESPACE
               valueFrom: { fieldRef: { fieldPath: metadata.namespace } }
             - name: OTTLA_IMAGE
-              value: docker.io/ottla/ottla:0.8.1
+              value: docker.io/ottla/ottla:0.9.0
             - name: OTTLA_USER_IDS
               value: fixed
             - name: OTTLA_WATCH_NAMESPACES
@@ -684,7 +684,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: hook
-          image: docker.io/ottla/ottla:0.8.1
+          image: docker.io/ottla/ottla:0.9.0
           imagePullPolicy: Never
           args: [hook, pre-upgrade, /crds]
           volumeMounts:
@@ -736,7 +736,7 @@ spec:
           type: RuntimeDefault
       containers:
         - name: hook
-          image: docker.io/ottla/ottla:0.8.1
+          image: docker.io/ottla/ottla:0.9.0
           imagePullPolicy: Never
           args:
             - hook
