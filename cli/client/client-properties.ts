@@ -7,10 +7,9 @@ import { SecuritySettingsError } from '../../broker/security/settings-error.ts'
 import type { SourceCredentials } from '../../crds/types/mirror-access.ts'
 import { SCRAM_MECHANISMS } from '../../store/verifiers/scram-verifier.ts'
 import { UsageError } from '../shared/errors.ts'
-import { JaasError, parseJaasConfig } from '../start/security/kafka/jaas.ts'
-import { keyStore, trustStore } from '../start/security/kafka/key-stores.ts'
-import { storeSource, type Lookup } from '../start/security/kafka/tls-configs.ts'
-import { Precedence } from '../start/settings.ts'
+import { JaasError, parseJaasConfig } from '../shared/java/jaas.ts'
+import { keyStore, trustStore } from '../shared/java/key-stores.ts'
+import { storeSource, type Lookup } from '../shared/java/store-source.ts'
 import { warn } from './output.ts'
 import { readInput } from './read-input.ts'
 
@@ -73,7 +72,7 @@ async function tlsOf(properties: Properties): Promise<SessionSecurity & { pem: S
     )
   const get: Lookup = (origin) => {
     const value = properties.get(origin)
-    return value ? { value, origin, precedence: Precedence.file } : undefined
+    return value ? { value, origin } : undefined
   }
   const trusted = storeSource(get, 'truststore', ['ssl.truststore.certificates'])
   const own = storeSource(get, 'keystore', ['ssl.keystore.key', 'ssl.keystore.certificate.chain'])

@@ -6,7 +6,7 @@ import { parseProperties } from '../../client/client-properties.ts'
 import { printable } from '../../client/output.ts'
 import { readInput } from '../../client/read-input.ts'
 import { UsageError } from '../../shared/errors.ts'
-import { JaasError, parseJaasConfig, parseJaasFile } from '../../start/security/kafka/jaas.ts'
+import { JaasError, parseJaasConfig, parseJaasFile } from '../../shared/java/jaas.ts'
 import { plainUsers } from '../../start/security/kafka/sasl-configs.ts'
 import { parseMetadataDump, type MetadataDump } from './metadata-dump.ts'
 

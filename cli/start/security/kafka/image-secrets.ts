@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { SecuritySettingsError } from '../../../../broker/security/settings-error.ts'
 import type { StartListener } from '../../listeners.ts'
 import { Precedence, type Settings } from '../../settings.ts'
-import { readText } from './read-file.ts'
+import { readText } from '../../../shared/java/read-file.ts'
 
 export interface ImageSecrets {
   /** Passwords by user name. Bitnami's well-known default password is not used. */

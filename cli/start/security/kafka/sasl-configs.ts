@@ -6,8 +6,8 @@ import { SecuritySettingsError } from '../../../../broker/security/settings-erro
 import type { Environment } from '../../kafka-environment.ts'
 import { listItems } from '../../settings.ts'
 import type { ImageSecrets } from './image-secrets.ts'
-import { JaasError, parseJaasConfig, parseJaasFile, type LoginModule } from './jaas.ts'
-import { readText } from './read-file.ts'
+import { JaasError, parseJaasConfig, parseJaasFile, type LoginModule } from '../../../shared/java/jaas.ts'
+import { readText } from '../../../shared/java/read-file.ts'
 import type { SecurityConfigs } from './security-configs.ts'
 
 export interface SaslConfigs {

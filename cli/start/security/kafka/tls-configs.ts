@@ -4,8 +4,8 @@ import { SecuritySettingsError } from '../../../../broker/security/settings-erro
 import { principalMappingProblem } from '../../../../crds/rules/principal-mapping.ts'
 import type { ListenerSecurity } from '../../../../crds/types/security-settings.ts'
 import { listItems, type Setting } from '../../settings.ts'
-import { keyStore, trustStore, type StoreSource } from './key-stores.ts'
-import { readBytes } from './read-file.ts'
+import { keyStore, trustStore } from '../../../shared/java/key-stores.ts'
+import { refuse, storeSource } from '../../../shared/java/store-source.ts'
 import type { SecurityConfigs } from './security-configs.ts'
 
 export interface TlsConfigs {
@@ -14,7 +14,7 @@ export interface TlsConfigs {
   readonly kafka: KafkaListenerSettings
 }
 
-export type Lookup = (name: string) => Setting | undefined
+type Lookup = (name: string) => Setting | undefined
 
 const DEFAULT_ENGINE = 'org.apache.kafka.common.security.ssl.DefaultSslEngineFactory'
 
@@ -61,21 +61,6 @@ export async function resolveTls(configs: SecurityConfigs, listener: string, has
   }
 }
 
-export function storeSource(
-  get: Lookup,
-  store: 'keystore' | 'truststore',
-  inlineNames: readonly string[],
-): StoreSource | undefined {
-  const [type, location, password] = ['type', 'location', 'password'].map((name) => get(`ssl.${store}.${name}`))
-  if (type && !/^(JKS|PKCS12|PEM)$/i.test(type.value)) refuse(type, 'must be JKS, PKCS12 or PEM')
-  const inline = inlineNames.flatMap((name) => get(name) ?? [])
-  const [first] = inline
-  if (first && location) refuse(first, `conflicts with ssl.${store}.location; set only one`)
-  if (location) return { name: location.value, read: () => readBytes(location.value), password: password?.value }
-  const bytes = Buffer.from(inline.map(({ value }) => value).join('\n'))
-  return first && { name: first.origin, read: () => Promise.resolve(bytes) }
-}
-
 function refuseUnsupported(get: Lookup): void {
   const [ciphers, engine] = [get('ssl.cipher.suites'), get('ssl.engine.factory.class')]
   if (ciphers)
@@ -87,8 +72,4 @@ function requiresTls13(setting: Setting | undefined): boolean {
   const versions = listItems(setting)
   if (setting === undefined || versions.includes('TLSv1.2')) return false
   return versions.includes('TLSv1.3') || refuse(setting, 'must include TLSv1.2 or TLSv1.3')
-}
-
-function refuse({ origin }: Setting, problem: string): never {
-  throw new SecuritySettingsError(`${origin} ${problem}`)
 }

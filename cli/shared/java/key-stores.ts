@@ -1,8 +1,8 @@
 /** Converts key stores and trust stores to PEM, in memory. The format is told by the content, as Java does for JKS and PKCS #12. */
 import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto'
-import { SecuritySettingsError } from '../../../../broker/security/settings-error.ts'
-import { asError } from '../../../../common/as-error.ts'
-import { decodeText } from '../../../shared/decode-text.ts'
+import { SecuritySettingsError } from '../../../broker/security/settings-error.ts'
+import { asError } from '../../../common/as-error.ts'
+import { decodeText } from '../decode-text.ts'
 
 export interface StoreSource {
   /** A path or a config name, for messages. */

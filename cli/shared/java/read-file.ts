@@ -1,7 +1,7 @@
-import { SecuritySettingsError } from '../../../../broker/security/settings-error.ts'
-import { asError } from '../../../../common/as-error.ts'
-import { readLimited } from '../../../../common/read-limited.ts'
-import { decodeText } from '../../../shared/decode-text.ts'
+import { SecuritySettingsError } from '../../../broker/security/settings-error.ts'
+import { asError } from '../../../common/as-error.ts'
+import { readLimited } from '../../../common/read-limited.ts'
+import { decodeText } from '../decode-text.ts'
 
 /** Errors: {@link SecuritySettingsError}. */
 export async function readBytes(path: string): Promise<Buffer> {
