@@ -24,7 +24,6 @@ import { LeaseKeeper } from './metadata/lease-keeper.ts'
 import { MetadataCache } from './metadata/metadata-cache.ts'
 import { ProducerIdAllocator } from './metadata/producer-id-allocator.ts'
 import type { PeerNetwork, SourceNetworks } from './peers/peer-network.ts'
-import { PeerPool } from './peers/peer-pool.ts'
 import { SnapshotWriter } from './recovery/snapshot-writer.ts'
 import { watchTimeline } from './recovery/timeline-watch.ts'
 import { silenceMsOf } from './replication/replica-lag.ts'
@@ -52,8 +51,6 @@ import { ClientQuotas } from './quota/client-quotas.ts'
 import { AclAdmin } from './admin/users/acl-admin.ts'
 import { ScramAdmin } from './admin/users/scram-admin.ts'
 import { AccessControl, type AccessControlOptions } from './security/access-control.ts'
-import { ANONYMOUS } from './security/identity.ts'
-import { VISIBLE_TIMEOUT_MS } from './admin/admin-outcome.ts'
 import { QuotaAdmin } from './admin/quota-admin.ts'
 import { RequestMetrics } from './network/request-metrics.ts'
 import { RequestProcessor } from './network/request-processor.ts'
@@ -66,17 +63,14 @@ import { FinalizedFeatures } from './lifecycle/finalized-features.ts'
 import { readSecurityLevel, refuseIfSecured, SECURED } from './lifecycle/secured-volume.ts'
 import { Transactions } from './coordinator/transaction/transactions.ts'
 import type { ObjectStore } from './storage/remote/object-store.ts'
-import {
-  isMirroringFinalized,
-  KNOWN_FEATURES,
-  SECURITY_VERSION,
-  TIERED_STORAGE_VERSION,
-  TRANSACTION_VERSION,
-} from '../crds/rules/features.ts'
+import { KNOWN_FEATURES, SECURITY_VERSION, TRANSACTION_VERSION } from '../crds/rules/features.ts'
 import type { ClusterBackup } from './recovery/bucket/cluster-backup.ts'
+import { MirrorLoader } from './mirror/mirror-loader.ts'
 import type { Mirroring } from './mirror/mirroring.ts'
+import { ShareLoader } from './share/share-loader.ts'
 import type { ShareManager } from './share/share-manager.ts'
 import type { UnifiedLog } from './storage/log/unified-log.ts'
+import { TieringLoader } from './tiering/tiering-loader.ts'
 import type { Tiering } from './tiering/tiering.ts'
 import { supportsFullInt64 } from './metadata/int64-support-0.1.ts'
 
@@ -158,204 +152,96 @@ export class Broker {
   readonly #producerIds: ProducerIdAllocator
   readonly #validation: ValidationPool
   readonly #snapshots: SnapshotWriter
-  #shares: ShareManager | undefined
-  #loadingShares: Promise<ShareManager> | undefined
-  #tiering: Tiering | undefined
-  #mirroring: Mirroring | undefined
-  #mirroringStart: Promise<void> | undefined
+  readonly #logConfigs: LogConfigs
+  readonly #shares: ShareLoader
+  readonly #tiering: TieringLoader
+  readonly #mirroring: MirrorLoader
   #loadReporter: Promise<LoadReporter | undefined> | undefined
   #lease: LeaseKeeper | undefined
   #status: StatusReporter | undefined
-  readonly #ensureInternalTopic: (name: string) => Promise<void>
   #incarnation: string | undefined
   #brokerEpoch = -1
+  #limitsTimestamps = true
 
   constructor(options: BrokerOptions, dependencies: BrokerDependencies) {
-    const { config, brokerId, clusterId } = options
-    const { store, peers, clock, timers, random, disk, logger, cleanerKernel } = dependencies
+    const { config, brokerId, clusterId, folder, security, interBrokerListener: listenerName } = options
+    const { store, clock, timers, random, logger } = dependencies
+    const budgets = budgetSizesOf(config)
     this.#options = options
     this.#dependencies = dependencies
-    const clientLogger = rateLimitedLogger(logger, timers)
-    this.clientLogger = clientLogger
-    const { readBytes, tailCacheBytes, maxTailCacheBytes, indexCacheBytes, maxDecompressedBytes, validationThreads } =
-      budgetSizesOf(config)
-    this.#validation = new ValidationPool(validationThreads, timers)
-    const metadata = new MetadataCache(logger)
-    this.metadata = metadata
-    const configs = new LiveConfig(config, logger)
-    this.configs = configs
-    this.quotas = new ClientQuotas(metadata, clock, {
+    this.clientLogger = rateLimitedLogger(logger, timers)
+    this.#validation = new ValidationPool(budgets.validationThreads, timers)
+    this.metadata = new MetadataCache(logger)
+    this.configs = new LiveConfig(config, logger)
+    this.quotas = new ClientQuotas(this.metadata, clock, {
       samples: config.get('quota.window.num'),
       windowMs: config.get('quota.window.size.seconds') * 1000,
     })
-    let limitsTimestamps = true
-    const logConfigs = new LogConfigs(configs, maxDecompressedBytes)
-    const logConfigOf = (topicName: string): LogConfig => {
-      const own = metadata.topicConfig(topicName)
-      return logConfigs.of(metadata.isOwnerKnown(topicName) ? own : { ...own, ...KEEP_ALL }, limitsTimestamps)
-    }
-    const logs = new LogManager(
-      { disk, clock, timers, random, logger },
-      {
-        folder: options.folder,
-        clusterId,
-        nodeId: brokerId,
-        retentionCheckIntervalMs: config.get('log.retention.check.interval.ms'),
-        recoveryPointIntervalMs: config.get('log.flush.offset.checkpoint.interval.ms'),
-        logStartIntervalMs: config.get('log.flush.start.offset.checkpoint.interval.ms'),
-        producerIdExpirationMs: config.get('producer.id.expiration.ms'),
-        tailCacheBytes,
-        maxTailCacheBytes,
-        indexCacheBytes,
-        journalBytes: config.get('ottla.journal.bytes'),
-        markVolume: (levels) => this.features.markVolume(levels),
-        freeSpaceFloorBytes: config.get('ottla.disk.free.bytes.min'),
-        logConfigOf,
-        cleanerConfig: () => cleanerConfigFrom(configs.current),
-        ...(cleanerKernel === undefined ? {} : { cleanerKernel }),
-      },
-      {
-        onProgress: (log) => this.replicas.logProgressed(log),
-        onFailure: (log) => this.replicas.logFailed(log),
-      },
-    )
-    this.logs = logs
-    const hasBucket = dependencies.objectStore !== undefined
-    this.#snapshots = new SnapshotWriter({ brokerId, metadata, configs, logs, disk, clock, timers, logger, hasBucket })
-    this.replication = new Replication({
-      brokerId,
-      clusterId,
-      listenerName: options.interBrokerListener,
-      freeBytes: () => logs.volume.freeBytes,
-      peers,
-      store,
-      metadata,
+    this.#logConfigs = new LogConfigs(this.configs, budgets.maxDecompressedBytes)
+    this.logs = this.#logManager()
+
+    const { metadata, configs, logs, clientLogger } = this
+    const base = {
+      ...dependencies,
+      ...{ brokerId, clusterId, folder, listenerName, metadata, configs, logs },
       config: () => configs.current,
-      clock,
-      timers,
-      logger,
-    })
-    const isSuperseded = (name: string, topicId: string): boolean => this.#snapshots.isSuperseded(name, topicId)
+      isSuperseded: (name: string, topicId: string) => this.#snapshots.isSuperseded(name, topicId),
+    }
+    this.#snapshots = new SnapshotWriter({ ...base, hasBucket: dependencies.objectStore !== undefined })
+    this.replication = new Replication({ ...base, freeBytes: () => logs.volume.freeBytes })
+    const { readEntry, askEpochEnd, proposeIsrChange } = this.replication
     this.replicas = new ReplicaManager({
-      brokerId,
-      metadata,
-      logs,
-      clock,
-      timers,
-      logger,
-      maxReadBytes: readBytes,
-      logConfigOf,
-      isSuperseded,
-      readEntry: this.replication.readEntry,
-      askEpochEnd: this.replication.askEpochEnd,
-      proposeIsrChange: this.replication.proposeIsrChange,
+      ...base,
+      ...{ readEntry, askEpochEnd, proposeIsrChange },
+      maxReadBytes: budgets.readBytes,
+      logConfigOf: (topicName) => this.#logConfigOf(topicName),
       silenceMs: () => silenceMsOf(configs.current),
       isLeaseExpired: () => this.storeContactAgeMs > configs.current.get('broker.session.timeout.ms'),
     })
+
+    const serving = { ...base, replicas: this.replicas, logger: clientLogger }
     this.groups = new GroupCoordinator({
+      ...serving,
       enableFeature: (feature) => feature in this.features.levels || this.features.request(feature),
       remindLeaders: (...pending) =>
-        void this.loadShares().then((shares) => shares.remindLeaders(...pending), throwUncaught),
-      metadata,
-      isSuperseded,
-      replicas: this.replicas,
-      config: () => configs.current,
-      clock,
-      timers,
-      random,
-      logger: clientLogger,
+        void this.#shares.load().then((shares) => shares.remindLeaders(...pending), throwUncaught),
     })
-    const { interBrokerListener: listenerName } = options
-    this.ends = new PartitionEnds({ brokerId, listenerName, peers, metadata, logger, replicas: this.replicas })
+    this.ends = new PartitionEnds({ ...serving, logger })
     this.fetchSessions = new FetchSessionCache(config.get('max.incremental.fetch.session.cache.slots'), clock, random)
     const cluster = clusterStateRef(store.namespace)
     this.#producerIds = new ProducerIdAllocator(store, cluster, () => this.#highestProducerId(), logger)
-    this.features = new FinalizedFeatures({ metadata, store, disk, folder: options.folder, timers, logger })
+    this.features = new FinalizedFeatures(base)
     this.transactions = new Transactions({
-      ...{ brokerId, listenerName, peers, store, metadata, clock, timers },
-      replicas: this.replicas,
+      ...serving,
       groups: this.groups,
       producerIds: this.#producerIds,
       maxSizeBytes: () => budgetSizesOf(configs.current).transactionStateBytes,
       isEnabled: () => TRANSACTION_VERSION in this.features.levels,
-      config: () => configs.current,
-      logger: clientLogger,
     })
-    const topics = new TopicAdmin({ store, metadata, replicas: this.replicas, configs, timers, logger: clientLogger })
-    const access =
-      options.security && new AccessControl(options.security, { store, clock, timers, logger: clientLogger })
-    this.access = access
-    this.topicAdmin = topics
-    this.scramAdmin = access && new ScramAdmin(store, access, logger)
-    const context: BrokerContext = {
-      brokerId,
-      clusterId,
-      get config() {
-        return configs.current
-      },
-      configs,
-      metadata,
-      replicas: this.replicas,
-      leaderThrottle: this.replication.leaderThrottle,
-      groups: this.groups,
-      transactions: this.transactions,
-      loadShares: () => this.loadShares(),
-      mirroring: () => this.#mirroring,
-      features: this.features,
-      listeners: options.boundListeners ?? [],
-      interBrokerListener: listenerName,
-      store,
-      topics,
-      commander: new TopicCommander({ store, metadata, timers }),
-      configAdmin: new ConfigAdmin({
-        brokerId,
-        store,
-        cluster,
-        metadata,
-        configs,
-        topics,
-        timers,
-        logger: clientLogger,
-      }),
-      quotaAdmin: new QuotaAdmin({ store, metadata, timers }),
-      quotas: this.quotas,
-      access,
-      aclAdmin: access?.servesAcls ? new AclAdmin(store, access.credentials) : undefined,
-      scramAdmin: this.scramAdmin,
-      producerIds: this.#producerIds,
-      fetchSessions: this.fetchSessions,
-      ends: this.ends,
-      logDir: {
-        path: options.folder,
-        isOffline: () => logs.isOffline,
-        space: () => disk.space(options.folder),
-      },
-      validation: this.#validation,
-      storeContactAgeMs: () => this.storeContactAgeMs,
-      hasSpaceForProducers: () => !logs.isBelowFloor,
-      clock,
-      timers,
-      logger: clientLogger,
-    }
-    metadata.subscribe(({ clusterChanged, brokersChanged }) => {
-      if (clusterChanged || brokersChanged) this.#takeDynamicConfigs()
-      if (brokersChanged && limitsTimestamps === supportsFullInt64(metadata)) {
-        limitsTimestamps = !limitsTimestamps
-        this.replicas.updateConfigs()
-      }
+    this.topicAdmin = new TopicAdmin(serving)
+    this.access = security && new AccessControl(security, serving)
+    this.scramAdmin = this.access && new ScramAdmin(store, this.access, logger)
+
+    const { groups, features, access, topicAdmin: topics } = this
+    const context = this.#handlerContext()
+    this.#shares = new ShareLoader({ ...serving, groups, topics, access })
+    this.#tiering = new TieringLoader({ ...serving, groups, features, readEntry })
+    this.#mirroring = new MirrorLoader({
+      ...serving,
+      ...{ groups, topics },
+      snapshots: this.#snapshots,
+      ensureInternalTopic: (name) => ensureInternalTopic(context, name),
+      freeSpaceFloorBytes: config.get('ottla.disk.free.bytes.min'),
+      onLoadFailure: throwUncaught,
     })
-    configs.subscribe(() => this.replicas.updateConfigs())
+    this.#followConfigs()
     this.reclaimer = new DataReclaimer({
-      ...{ brokerId, store, metadata, logs, disk, timers, logger },
-      // A broker without its bucket cannot write the marker, so the deletion stays ordered.
-      isUnmarked: (topicId) =>
-        this.backup?.deletedTopics.isUnmarked(topicId) ??
-        metadata.cluster?.spec.deletions?.tiered?.includes(topicId) === true,
+      ...base,
+      isUnmarked: (topicId) => this.#tiering.isUnmarked(topicId),
       restoreInternalTopics: async () => {
         for (const name of INTERNAL_TOPICS) await restoreInternalTopic(store, metadata, topicToCreate(context, name))
       },
     })
-    this.#ensureInternalTopic = (name) => ensureInternalTopic(context, name)
     this.handlers = createHandlers(context)
       .map((handler) => withConsoleQueries(handler, access !== undefined, dependencies.consoleAnswers))
       .map((handler) => dependencies.wrapHandler?.(handler) ?? handler)
@@ -404,7 +290,7 @@ export class Broker {
       logger,
     )
     await this.logs.lossesAreKnown()
-    await this.#startTiering(incarnation)
+    await this.#tiering.start(incarnation)
     this.groups.start(this.backup?.initialOffsets)
     this.transactions.start()
     this.replication.start(this.replicas, this.#brokerEpoch)
@@ -417,16 +303,16 @@ export class Broker {
     this.#status = status
     this.reclaimer.start(status)
     this.backup?.start()
-    const startOptionalParts = (): void => {
-      this.#mirrorOnceFinalized(status)
+    const mirroringStart = this.#mirroring.start(status)
+    const reportLoadIfClustered = (): void => {
       if (this.metadata.brokers().length > 1) this.#loadReporter ??= this.#startLoadReporter(incarnation)
     }
-    startOptionalParts()
-    this.metadata.subscribe(startOptionalParts)
+    reportLoadIfClustered()
+    this.metadata.subscribe(reportLoadIfClustered)
     this.#reportOffline(status)
-    this.#tiering?.reportTo(status)
+    this.tiering?.reportTo(status)
     // The first request may be that of a group that resumes here (M19).
-    await this.#mirroringStart
+    await mirroringStart
     return status
   }
 
@@ -438,7 +324,7 @@ export class Broker {
     const status = this.#status
     if (incarnation === undefined || status === undefined) return
     // While it still coordinates its groups.
-    if (this.backup !== undefined && this.#tiering?.problem === undefined) await this.backup.saveBeforeStop()
+    if (this.backup !== undefined && this.tiering?.problem === undefined) await this.backup.saveBeforeStop()
     if (!config.get('controlled.shutdown.enable')) return
     await controlledShutdown({
       ...{ store, status, metadata: this.metadata, timers, logger, brokerId, incarnation },
@@ -450,18 +336,17 @@ export class Broker {
 
   /** Stops in order; safe at any time after construction. */
   async close(): Promise<void> {
-    await (this.#mirroringStart ??= Promise.resolve())
-    this.#mirroring?.close()
+    await this.#mirroring.close()
     ;(await (this.#loadReporter ??= Promise.resolve(undefined)))?.close()
     await this.#status?.close()
     await this.reclaimer.close()
-    ;(await this.#loadingShares)?.close()
+    await this.#shares.close()
     this.transactions.close()
     this.groups.close()
     this.ends.close()
     this.replication.close()
     this.replicas.close()
-    await (this.#tiering ?? this.#dependencies.objectStore)?.close()
+    await this.#tiering.close()
     this.#validation.close()
     this.metadata.close()
     this.access?.close()
@@ -489,135 +374,109 @@ export class Broker {
 
   /** Undefined until a share consumer has fetched from this broker, or dead letters were pending. */
   get shares(): ShareManager | undefined {
-    return this.#shares
-  }
-
-  loadShares(): Promise<ShareManager> {
-    this.#loadingShares ??= import('./share/share-manager.ts').then(({ ShareManager }) => {
-      const { metadata, replicas, configs, groups, access } = this
-      return (this.#shares = new ShareManager({
-        ...this.#dependencies,
-        ...{ metadata, replicas, configs, groups },
-        mayWrite:
-          access &&
-          (({ alias, ...writer }, topicName) =>
-            access
-              .of({ ...ANONYMOUS, ...writer, alias: alias ?? undefined }, 'ShareAcknowledge')
-              .allows('Write', 'Topic', topicName)),
-        createTopic: async (name, configs) => {
-          const topic = {
-            name,
-            partitions: -1,
-            replicationFactor: -1,
-            assignments: undefined,
-            configs,
-            isAutoCreation: true,
-          }
-          const [outcome] = await this.topicAdmin.createTopics([topic], {
-            timeoutMs: VISIBLE_TIMEOUT_MS,
-            isValidateOnly: false,
-          })
-          return outcome?.errorMessage ?? undefined
-        },
-        brokerId: this.#options.brokerId,
-        listenerName: this.#options.interBrokerListener,
-        config: () => configs.current,
-        logger: this.clientLogger,
-      }))
-    })
-    return this.#loadingShares
+    return this.#shares.loaded
   }
 
   /** Undefined without an object store, and before the broker has joined. */
   get tiering(): Tiering | undefined {
-    return this.#tiering
-  }
-
-  /** Any log that is to be backed up, whose oldest records are only in tiered storage, or whose leader must claim the manifest there (B5). */
-  get logNeedingBucket(): UnifiedLog | undefined {
-    if (!(TIERED_STORAGE_VERSION in this.features.levels) && !this.configs.current.get('ottla.backup.enable'))
-      return undefined
-    return [...this.logs.logs()].find(
-      (each) =>
-        each.config.isBackedUp ||
-        each.logStartOffset < each.localLogStartOffset ||
-        this.metadata.entry(each.topicPartition)?.mustClaim === true,
-    )
+    return this.#tiering.loaded
   }
 
   /** Likewise. */
   get backup(): ClusterBackup | undefined {
-    return this.#tiering?.backup
+    return this.tiering?.backup
+  }
+
+  get logNeedingBucket(): UnifiedLog | undefined {
+    return this.#tiering.logNeedingBucket
   }
 
   /** Undefined until the cluster has had a Mirror. */
   get mirroring(): Mirroring | undefined {
-    return this.#mirroring
+    return this.#mirroring.loaded
   }
 
-  #mirrorOnceFinalized(status: StatusReporter): void {
-    if (isMirroringFinalized(this.metadata.cluster))
-      this.#mirroringStart ??= this.#startMirroring(status).catch(throwUncaught)
+  #logManager(): LogManager {
+    const { config, brokerId, clusterId, folder } = this.#options
+    const { disk, clock, timers, random, logger, cleanerKernel } = this.#dependencies
+    const { tailCacheBytes, maxTailCacheBytes, indexCacheBytes } = budgetSizesOf(config)
+    return new LogManager(
+      { disk, clock, timers, random, logger },
+      {
+        folder,
+        clusterId,
+        nodeId: brokerId,
+        retentionCheckIntervalMs: config.get('log.retention.check.interval.ms'),
+        recoveryPointIntervalMs: config.get('log.flush.offset.checkpoint.interval.ms'),
+        logStartIntervalMs: config.get('log.flush.start.offset.checkpoint.interval.ms'),
+        producerIdExpirationMs: config.get('producer.id.expiration.ms'),
+        tailCacheBytes,
+        maxTailCacheBytes,
+        indexCacheBytes,
+        journalBytes: config.get('ottla.journal.bytes'),
+        markVolume: (levels) => this.features.markVolume(levels),
+        freeSpaceFloorBytes: config.get('ottla.disk.free.bytes.min'),
+        logConfigOf: (topicName) => this.#logConfigOf(topicName),
+        cleanerConfig: () => cleanerConfigFrom(this.configs.current),
+        ...(cleanerKernel === undefined ? {} : { cleanerKernel }),
+      },
+      {
+        onProgress: (log) => this.replicas.logProgressed(log),
+        onFailure: (log) => this.replicas.logFailed(log),
+      },
+    )
   }
 
-  async #startMirroring(status: StatusReporter): Promise<void> {
-    const { sources } = this.#dependencies
-    if (sources === undefined) return
-    const { Mirroring } = await import('./mirror/mirroring.ts')
-    const { metadata, replicas, logs } = this
-    const floorBytes = this.#options.config.get('ottla.disk.free.bytes.min')
-    this.#mirroring = new Mirroring({
-      ...this.#dependencies,
-      ...{ sources, metadata, replicas },
-      groups: this.groups,
-      peers: new PeerPool({ ...this.#dependencies, metadata, listenerName: this.#options.interBrokerListener }, 1),
-      brokerId: this.#options.brokerId,
-      topics: this.topicAdmin,
-      configs: this.configs,
-      ensureInternalTopic: this.#ensureInternalTopic,
-      snapshots: this.#snapshots,
-      // Well before producers are refused.
-      hasSpace: () => logs.volume.freeBytes >= 2 * floorBytes,
-      logger: this.clientLogger,
+  #logConfigOf(topicName: string): LogConfig {
+    const { metadata } = this
+    const own = metadata.topicConfig(topicName)
+    return this.#logConfigs.of(metadata.isOwnerKnown(topicName) ? own : { ...own, ...KEEP_ALL }, this.#limitsTimestamps)
+  }
+
+  #handlerContext(): BrokerContext {
+    const { brokerId, clusterId, folder, interBrokerListener, boundListeners: listeners = [] } = this.#options
+    const { store, disk, clock, timers } = this.#dependencies
+    const { configs, metadata, logs, replicas, groups, transactions, features, quotas, access } = this
+    const { scramAdmin, fetchSessions, ends, topicAdmin: topics, clientLogger: logger } = this
+    const cluster = clusterStateRef(store.namespace)
+    return {
+      ...{ brokerId, clusterId, listeners, interBrokerListener, store, clock, timers, logger, configs, metadata },
+      ...{ replicas, groups, transactions, features, topics, quotas, access, scramAdmin, fetchSessions, ends },
+      get config() {
+        return configs.current
+      },
+      leaderThrottle: this.replication.leaderThrottle,
+      loadShares: () => this.#shares.load(),
+      mirroring: () => this.mirroring,
+      commander: new TopicCommander({ store, metadata, timers }),
+      configAdmin: new ConfigAdmin({ brokerId, store, cluster, metadata, configs, topics, timers, logger }),
+      quotaAdmin: new QuotaAdmin({ store, metadata, timers }),
+      aclAdmin: access?.servesAcls ? new AclAdmin(store, access.credentials) : undefined,
+      producerIds: this.#producerIds,
+      logDir: { path: folder, isOffline: () => logs.isOffline, space: () => disk.space(folder) },
+      validation: this.#validation,
+      storeContactAgeMs: () => this.storeContactAgeMs,
+      hasSpaceForProducers: () => !logs.isBelowFloor,
+    }
+  }
+
+  #followConfigs(): void {
+    this.metadata.subscribe(({ clusterChanged, brokersChanged }) => {
+      if (clusterChanged || brokersChanged) this.#takeDynamicConfigs()
+      if (brokersChanged && this.#limitsTimestamps === supportsFullInt64(this.metadata)) {
+        this.#limitsTimestamps = !this.#limitsTimestamps
+        this.replicas.updateConfigs()
+      }
     })
-    this.#mirroring.reportTo(status)
+    this.configs.subscribe(() => this.replicas.updateConfigs())
   }
 
   async #startLoadReporter(incarnation: string): Promise<LoadReporter> {
     const { LoadReporter } = await import('./lifecycle/load-reporter.ts')
     const { replicas, logs, configs } = this
     const { brokerId } = this.#options
-    const queues = (): Iterable<string> => this.#shares?.loadedTopics() ?? []
+    const queues = (): Iterable<string> => this.shares?.loadedTopics() ?? []
     return new LoadReporter({ ...this.#dependencies, brokerId, incarnation, replicas, logs, configs, queues })
-  }
-
-  async #startTiering(incarnation: string): Promise<void> {
-    const { objectStore } = this.#dependencies
-    if (objectStore === undefined) {
-      const log = this.logNeedingBucket
-      const message =
-        'tiered storage is not configured, so nothing is uploaded, and the records in the bucket cannot be read; restart with the former tieredStorage settings or --tiered-storage-dir'
-      if (log) this.#dependencies.logger.error({ partition: log.topicPartition }, message)
-      return
-    }
-    const { Tiering } = await import('./tiering/tiering.ts')
-    const { metadata, replicas, configs, groups } = this
-    const state = metadata.cluster
-    if (state === undefined) throw new Error('the ClusterState was deleted while the broker started')
-    this.#tiering = new Tiering({
-      ...this.#dependencies,
-      ...{ objectStore, metadata, replicas, configs, groups, state, incarnation },
-      folder: this.#options.folder,
-      listenerName: this.#options.interBrokerListener,
-      clusterId: this.#options.clusterId,
-      brokerId: this.#options.brokerId,
-      features: this.features,
-      readEntry: this.replication.readEntry,
-      hasSpace: () => !this.logs.isBelowFloor,
-      config: () => configs.current,
-      cacheBytes: budgetSizesOf(configs.current).remoteCacheBytes,
-      logger: this.clientLogger,
-    })
   }
 
   #leaseKeeper(incarnation: string): LeaseKeeper {
