@@ -24,6 +24,7 @@ const STORAGE_LAYERS = [
 ].map((name) => `broker/storage/${name}`)
 /** The layers, and the log manager on top of them. */
 const STORAGE = [...STORAGE_LAYERS, 'broker/storage']
+const KUBERNETES = ['', '/listeners', '/cluster', '/operator.ts'].map((name) => `operator/kubernetes${name}`)
 
 /** What each room may import besides itself. A broken arrow is a design error (see docs/design/architecture.md). */
 const ALLOWED: Readonly<Record<string, readonly string[]>> = {
@@ -52,7 +53,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
       'broker/broker-server.ts',
     ],
   ),
-  ...layers(BASE, ['operator/planner', 'operator/resources', 'operator/controllers', 'operator/kubernetes']),
+  ...layers(BASE, ['operator/planner', 'operator/resources', 'operator/controllers', ...KUBERNETES]),
   cli: [
     ...BASE,
     'broker/protocol',
@@ -70,7 +71,7 @@ const ALLOWED: Readonly<Record<string, readonly string[]>> = {
     'broker/broker-server.ts',
     'operator/controllers',
     'operator/resources',
-    'operator/kubernetes',
+    ...KUBERNETES,
   ],
   'cli/embedded': [
     ...BASE,

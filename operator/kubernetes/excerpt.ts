@@ -4,3 +4,9 @@ const MAX_EXCERPT_LENGTH = 400
 export function excerpt(message: string): string {
   return message.slice(0, MAX_EXCERPT_LENGTH)
 }
+
+/** Some names, however many there are. */
+export function namesOf(partitions: readonly string[]): string {
+  const named = partitions.slice(0, 3).join(', ')
+  return partitions.length > 3 ? `${named} and ${partitions.length - 3} more partitions` : named
+}

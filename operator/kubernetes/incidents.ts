@@ -6,7 +6,7 @@ import { StoreError } from '../../store/resource-store.ts'
 import { BROKER_CONTAINER } from '../resources/names.ts'
 import { quantityValue } from '../resources/quantity.ts'
 import { isPodReady, NODE, type Node, type Pod, type VolumeClaim } from './api.ts'
-import { readClaims } from './cluster/new-claims.ts'
+import { readClaims } from './volumes/new-claims.ts'
 import type { ClusterView } from './cluster-view.ts'
 import { excerpt } from './excerpt.ts'
 

@@ -1,7 +1,7 @@
 import { BALANCED_CONDITION, clusterBalanceRef } from '../../../crds/types/cluster-balance.ts'
 import type { ResourceStore } from '../../../store/resource-store.ts'
 import { ifServed } from '../api.ts'
-import type { Finding } from './finding.ts'
+import type { Finding } from '../finding.ts'
 
 /** The ClusterBalance's condition `Balanced`, which the Cluster repeats. Errors: StoreError. */
 export async function balanceCondition(store: ResourceStore): Promise<Finding | undefined> {

@@ -12,7 +12,7 @@ import { planSize, type ClusterSize } from '../../planner/cluster-size.ts'
 import { claimRef } from '../../resources/names.ts'
 import { ifServed, VOLUME_CLAIM } from '../api.ts'
 import { largestTopic, type ClusterView } from '../cluster-view.ts'
-import { wasProvisionedEmpty } from './unused-claims.ts'
+import { wasProvisionedEmpty } from '../volumes/unused-claims.ts'
 
 /** On Brokers that are drained because fewer are wanted: a drain that a user asked for is never taken back. */
 const SCALE_IN_ANNOTATION = 'ottla.dev/drained-for-scale-in'

@@ -6,8 +6,8 @@ import { API_VERSION, refOf } from '../../../crds/types/resource.ts'
 import { StoreError } from '../../../store/resource-store.ts'
 import { CLUSTER_LABEL, selectorLabels, selectorText } from '../../resources/names.ts'
 import { CLUSTER, CLUSTER_STATE, ifServed, POD, type LiveObject } from '../api.ts'
-import { releasePods } from './pod-hold.ts'
-import { areVolumesKept } from './volumes.ts'
+import { releasePods } from '../volumes/pod-hold.ts'
+import { areVolumesKept } from '../volumes/volumes.ts'
 
 const kind = (name: string): ApiKind<LiveObject> => ({
   apiVersion: API_VERSION,

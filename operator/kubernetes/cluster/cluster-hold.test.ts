@@ -6,7 +6,7 @@ import { readSecret } from '../security/secrets.ts'
 import { brokerSecretName } from '../../resources/security/names.ts'
 import { ref, SECURE_LISTENER, SECURED } from '../testing/secure-world.ts'
 import { TestWorld } from '../testing/test-world.ts'
-import { isOwned } from './volumes.ts'
+import { isOwned } from '../volumes/volumes.ts'
 
 const PODS = ['ottla-0', 'ottla-1', 'ottla-2']
 

@@ -8,9 +8,9 @@ import type { ApiClient } from '../../../store/kubernetes/api-client.ts'
 import { isOurs } from '../../resources/names.ts'
 import { POD, STATEFUL_SET, VOLUME_CLAIM, type StatefulSet } from '../api.ts'
 import type { ClusterView } from '../cluster-view.ts'
-import type { Finding } from './finding.ts'
-import { readClaims } from './new-claims.ts'
-import { isOwned } from './volumes.ts'
+import type { Finding } from '../finding.ts'
+import { readClaims } from '../volumes/new-claims.ts'
+import { isOwned } from '../volumes/volumes.ts'
 
 /** A pause begins only once there is a StatefulSet: without one, no pod would come back. */
 export function isHeld(view: ClusterView): boolean {

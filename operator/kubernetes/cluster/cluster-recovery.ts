@@ -1,27 +1,10 @@
 /** The Cluster controller's part in a metadata recovery: a pod for every PVC (docs/design/recovery.md, V3 and V7). */
-import type { Cluster } from '../../../crds/types/cluster.ts'
 import { isDrill, restoreSource, type ClusterState } from '../../../crds/types/cluster-state.ts'
 import type { ApiClient } from '../../../store/kubernetes/api-client.ts'
 import type { ClusterSize } from '../../planner/cluster-size.ts'
 import type { ClusterProblem } from '../../resources/cluster-problem.ts'
-import { claimRef } from '../../resources/names.ts'
-import { VOLUME_CLAIM, type VolumeClaim } from '../api.ts'
 import type { ClusterView } from '../cluster-view.ts'
-import { isUnbound } from './unused-claims.ts'
-import { isOwned } from './volumes.ts'
-
-/** PVCs are found by name, since one that was created by hand has no labels. The search ends after so many absent ones. */
-const MAX_ORDINAL_GAP = 8
-
-/** The highest ordinal with a PVC that is there to stay, plus one; 0 without any. Errors: StoreError. */
-export async function countRetainedVolumes(api: ApiClient, cluster: Cluster): Promise<number> {
-  let count = 0
-  for (let ordinal = 0; ordinal < Math.max(cluster.spec.brokers, count + MAX_ORDINAL_GAP); ordinal++) {
-    const claim = await findVolume(api, cluster, ordinal)
-    if (claim !== undefined && !isOwned(claim)) count = ordinal + 1
-  }
-  return count
-}
+import { countRetainedVolumes, findVolume } from '../volumes/retained-volumes.ts'
 
 /**
  * No broker is drained while the entries that would protect it are missing. One is only dropped if it has no volume, and
@@ -37,13 +20,6 @@ export async function sizeDuringRecovery(
   let brokers = Math.max(named, planned.brokers, spec.brokers, await countRetainedVolumes(api, cluster))
   while (brokers > named && (await findVolume(api, cluster, brokers - 1)) === undefined) brokers--
   return { brokers, drainFrom: brokers }
-}
-
-/** Within `spec.brokers` an unbound PVC counts, since it may bind to a former volume once its pod is scheduled. */
-async function findVolume(api: ApiClient, cluster: Cluster, ordinal: number): Promise<VolumeClaim | undefined> {
-  const claim = await api.get(VOLUME_CLAIM, claimRef(cluster, ordinal))
-  if (claim === undefined || claim.metadata.deletionTimestamp !== undefined) return undefined
-  return ordinal >= cluster.spec.brokers && isUnbound(claim) ? undefined : claim
 }
 
 /** A restored cluster has the id that it was restored from, so any other has ignored `restoreFrom`. */

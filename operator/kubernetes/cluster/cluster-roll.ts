@@ -7,6 +7,7 @@ import type { PodTemplateObject } from '../../resources/pod-template.ts'
 import { evict, isPodReady, POD, type Pod, type StatefulSet } from '../api.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import type { Events } from '../events.ts'
+import { namesOf } from '../excerpt.ts'
 
 /** Set by `kubectl rollout restart`. */
 const RESTARTED_ANNOTATION = 'kubectl.kubernetes.io/restartedAt'
@@ -120,10 +121,4 @@ function restartReason(view: ClusterView, pod: Pod, template: PodTemplateObject)
   return has[START_CONFIG_ANNOTATION] === wants[START_CONFIG_ANNOTATION]
     ? 'its pod template changed'
     : 'static configs or listeners changed'
-}
-
-/** Some names, however many there are. */
-export function namesOf(partitions: readonly string[]): string {
-  const named = partitions.slice(0, 3).join(', ')
-  return partitions.length > 3 ? `${named} and ${partitions.length - 3} more partitions` : named
 }

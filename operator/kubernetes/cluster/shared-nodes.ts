@@ -5,7 +5,7 @@ import { DEFAULT_REPLICAS } from '../../../crds/types/topic.ts'
 import type { Collocation } from '../../planner/collocation.ts'
 import { largestTopic, type ClusterView } from '../cluster-view.ts'
 import type { Events } from '../events.ts'
-import { namesOf } from './cluster-roll.ts'
+import { namesOf } from '../excerpt.ts'
 
 /** Spreading is only a preference of the scheduler, so users are warned where it left too few nodes to keep replicas apart. */
 export function warnOfSharedNodes(events: Events, { cluster, pods, entries }: ClusterView): void {

@@ -9,7 +9,7 @@ import { podName } from '../../resources/names.ts'
 import { tieringSecrets } from '../../resources/tiered-storage.ts'
 import type { ClusterView } from '../cluster-view.ts'
 import { readSecret } from '../security/secrets.ts'
-import type { Finding } from './finding.ts'
+import type { Finding } from '../finding.ts'
 
 export const TIERED_STORAGE_READY = 'TieredStorageReady'
 

@@ -25,7 +25,7 @@ import { globalRef, isPodReady, VOLUME, VOLUME_CLAIM, type Volume, type VolumeCl
 import { hasWantedSize, readCluster, type ClusterView } from '../cluster-view.ts'
 import type { Events } from '../events.ts'
 import { excerpt } from '../excerpt.ts'
-import type { Finding } from './finding.ts'
+import type { Finding } from '../finding.ts'
 import { holdDown, isHeldDown, releasePods } from './pod-hold.ts'
 import { findObstacle, hasCaughtUp, isLost, ledByNoOther } from './replacement-gate.ts'
 import { isUnbound, requestOf } from './unused-claims.ts'

@@ -4,8 +4,8 @@ import { ApiError } from '../../../store/kubernetes/api-error.ts'
 import { CLUSTER, NODE, POD, STATEFUL_SET, VOLUME, VOLUME_CLAIM } from '../api.ts'
 import { ref } from '../testing/secure-world.ts'
 import { VolumeWorld } from '../testing/volume-world.ts'
-import { removeDeletedData } from './cluster-data.ts'
-import { movePolicyOf } from './move-policy.ts'
+import { removeDeletedData } from '../cluster/cluster-data.ts'
+import { movePolicyOf } from '../cluster/move-policy.ts'
 
 describe('replacing volumes', () => {
   let world: VolumeWorld

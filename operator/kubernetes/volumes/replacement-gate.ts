@@ -12,7 +12,7 @@ import type { ClusterProblem } from '../../resources/cluster-problem.ts'
 import { quantityValue } from '../../resources/quantity.ts'
 import { globalRef, NODE, STORAGE_CLASS, type Volume } from '../api.ts'
 import type { ClusterView } from '../cluster-view.ts'
-import { namesOf } from './cluster-roll.ts'
+import { namesOf } from '../excerpt.ts'
 import { requestOf } from './unused-claims.ts'
 
 /** Of a smaller volume, which the broker's data may fill. */
