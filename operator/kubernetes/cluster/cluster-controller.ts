@@ -35,7 +35,7 @@ import { findIncidents, type Incident } from '../incidents.ts'
 import { LastingWarnings } from './lasting-warnings.ts'
 import { deferToLimitRanges } from './limit-ranges.ts'
 import { findListenerProblems } from '../listeners/listener-problems.ts'
-import { ListenerRoutes } from '../listeners/listener-routes.ts'
+import { ListenerRoutes, type RouteFindings } from '../listeners/listener-routes.ts'
 import { reconcileMirrorAccess } from './mirror-access.ts'
 import { NewClaims, readClaims } from '../volumes/new-claims.ts'
 import { applyObject, RefusedObjectError, removeOthers } from '../object-applier.ts'
@@ -88,7 +88,21 @@ export interface ClusterControllerOptions {
   readonly connectors?: (() => ClusterFindings['connectors']) | undefined
 }
 
-type Steps = Pick<ClusterFindings, 'size' | 'roll' | 'problem' | 'secrets' | 'listenerProblems' | 'routes'>
+/** What one reconcile has read. */
+interface Pass {
+  /** As requested. The one in `view` is the current stage of a migration to security. */
+  readonly cluster: Cluster
+  readonly view: ClusterView
+  readonly state: ClusterState
+}
+
+/** What applying a spec has found. */
+interface Applied extends Pick<ClusterFindings, 'roll' | 'problem' | 'secrets' | 'listenerProblems'> {
+  readonly size: ClusterSize
+  readonly routes: RouteFindings
+}
+
+type Outcome = 'done' | 'waiting'
 
 /** Of these, objects are removed that a Cluster wants no more. */
 const PRUNED_TYPES: readonly ApiKind<LiveObject>[] = [
@@ -141,8 +155,8 @@ export class ClusterController {
   }
 
   /** One look; `waiting`: something is under way, and is to be looked at again soon. Errors: StoreError. */
-  async reconcile(): Promise<'done' | 'waiting'> {
-    const { api, store, cluster: ref, clock, namespaces, installation } = this.#options
+  async reconcile(): Promise<Outcome> {
+    const { api, store, cluster: ref, namespaces, installation } = this.#options
     const found = await api.get(CLUSTER, ref)
     if (found?.metadata.uid !== ref.uid || found.metadata.deletionTimestamp !== undefined) return 'done'
     this.#tellOfReach(found)
@@ -154,26 +168,75 @@ export class ClusterController {
     const requested = await this.#readCluster(cluster, state)
     const stage = securityStage(requested, state)
     const view = { ...requested, cluster: withPullSecrets(stage.cluster, installation, requested.serviceAccount) }
+    const pass = { cluster, view, state }
+    await this.#prepare(pass)
+    const problem = clusterProblem(cluster) ?? downgradeProblem(requested, state)
+    if (problem !== undefined) return await this.#refuse(pass, problem)
+    if (isHeld(view)) return await this.#heldSteps(pass, await this.#resizeWhileHeld(pass))
+    return await this.#appliedSteps(pass, stage)
+  }
+
+  /** Comes before both lists of steps. */
+  async #prepare({ cluster, view, state }: Pass): Promise<void> {
+    const { api, store, events, clock } = this.#options
     await setReadinessGates(api, view, clock)
     await setBootstrapLabels(api, view)
     await this.#newClaims.mark(cluster, state)
-    warnOfIgnoredConfigs(this.#options.events, cluster)
-    warnOfUnencryptedSasl(this.#options.events, cluster)
-    warnOfSharedNodes(this.#options.events, view)
+    warnOfIgnoredConfigs(events, cluster)
+    warnOfUnencryptedSasl(events, cluster)
+    warnOfSharedNodes(events, view)
     const mirrorProblem = await reconcileMirrorAccess(api, store, view)
-    if (mirrorProblem !== undefined) this.#options.events.tell(cluster, { type: 'Warning', ...mirrorProblem })
-    const problem = clusterProblem(cluster) ?? downgradeProblem(requested, state)
-    const steps = problem === undefined ? await this.#carryOut(view, state, stage) : this.#refused(cluster, problem)
-    const isRefused = steps.size === undefined
-    if (isRefused) await reconcileHeld(api, view, state)
-    await this.#addresses.update(view, isRefused, steps.secrets)
+    if (mirrorProblem !== undefined) events.tell(cluster, { type: 'Warning', ...mirrorProblem })
+  }
+
+  async #appliedSteps(pass: Pass, stage: SecurityStage): Promise<Outcome> {
+    const { cluster, view, state } = pass
+    const applied = await this.#carryOut(view, state, stage)
+    if ('reason' in applied) return await this.#refuse(pass, applied)
+    const { size, roll, secrets, routes } = applied
+    await this.#addresses.update(view, false, secrets)
     // A kubelet that looks before the ConfigMap has changed would see the change much later.
-    if (!isRefused) await refreshConfigFiles(api, view, steps.secrets?.hash)
-    await this.#ensureSize(state, steps.size)
-    const listeners = isRefused ? cluster.status?.listeners : await this.#addresses.bootstrapServers(view)
-    if (steps.secrets !== undefined) this.#clientAccess = clientAccess(cluster, steps.secrets, listeners)
-    const rollout = steps.roll?.type === 'done' ? 'done' : 'rolling'
-    const replacing = await this.#replacer.reconcile(view, isRefused || state.spec.recovery ? 'held' : rollout)
+    await refreshConfigFiles(this.#options.api, view, secrets?.hash)
+    await this.#ensureSize(state, size)
+    const listeners = await this.#addresses.bootstrapServers(view)
+    if (secrets !== undefined) this.#clientAccess = clientAccess(cluster, secrets, listeners)
+    const rollout = roll?.type === 'done' ? 'done' : 'rolling'
+    const replacing = await this.#replacer.reconcile(view, state.spec.recovery ? 'held' : rollout)
+    const outcome = await this.#conclude(pass, { ...applied, listeners, replacing })
+    // No watch reports that a route was accepted.
+    return rollout === 'rolling' || size.drainFrom < size.brokers || routes.problems.length > 0 ? 'waiting' : outcome
+  }
+
+  /** For a Cluster that is paused or stopped, or whose spec is refused. */
+  async #heldSteps(pass: Pass, problem: ClusterProblem | undefined): Promise<Outcome> {
+    const { cluster, view, state } = pass
+    await reconcileHeld(this.#options.api, view, state)
+    await this.#addresses.update(view, true, undefined)
+    const replacing = await this.#replacer.reconcile(view, 'held')
+    const unchanged = { size: undefined, roll: { type: 'done' }, listeners: cluster.status?.listeners } as const
+    const outcome = await this.#conclude(pass, { ...unchanged, problem, replacing })
+    await this.#renewCertificates(view, state)
+    return outcome
+  }
+
+  async #refuse(pass: Pass, problem: ClusterProblem): Promise<Outcome> {
+    this.#options.events.tell(pass.cluster, { type: 'Warning', ...problem })
+    return await this.#heldSteps(pass, problem)
+  }
+
+  /** Resolves with the problem to report, if any. */
+  async #resizeWhileHeld({ view, state }: Pass): Promise<ClusterProblem | undefined> {
+    const { api, events } = this.#options
+    const claims = await readClaims(api, view.cluster, currentSize(view, state))
+    return (await resizeVolumes(api, events, view.cluster, claims)) ?? recoveryProblem(state) ?? restoreProblem(state)
+  }
+
+  /** Part of both lists of steps: grows and protects the volumes, and writes the status. */
+  async #conclude(
+    { cluster, view, state }: Pass,
+    findings: Omit<ClusterFindings, 'view' | 'clusterId'>,
+  ): Promise<Outcome> {
+    const { api, store } = this.#options
     const growth = await this.#expander.reconcile(view)
     const incidents = await this.#reportIncidents(view)
     this.#incidents = [...incidents, ...(growth?.incidents ?? [])]
@@ -185,22 +248,17 @@ export class ClusterController {
       view,
       incidents,
       growth,
-      replacing,
       collocation,
       tieredStorage,
       balance: await balanceCondition(store),
       clusterId,
-      listeners,
-      ...steps,
+      ...findings,
     })
     this.#warnings.report(cluster)
     await protectVolumes(api, cluster)
-    if (isRefused) await this.#renewCertificates(view, state)
-    const isWaiting =
-      steps.roll?.type !== 'done' || (steps.size !== undefined && steps.size.drainFrom < steps.size.brokers)
-    // No watch reports that a route was accepted, or that a namespace is available again.
-    const isPolling = (steps.routes?.problems.length ?? 0) > 0 || this.#grantRefusedSinceMs !== undefined
-    return isWaiting || isPolling || replacing?.condition.status === 'True' ? 'waiting' : 'done'
+    // No watch reports that a namespace is available again.
+    const isWaiting = this.#grantRefusedSinceMs !== undefined || findings.replacing?.condition.status === 'True'
+    return isWaiting ? 'waiting' : 'done'
   }
 
   /** From the cached slices, unless brokers may be added or removed, or a readiness gate opens (R7). */
@@ -228,17 +286,12 @@ export class ClusterController {
     this.#warnings.add({ reason: 'NamespaceNotWatched', message })
   }
 
-  /** Steps 3 to 5. */
-  async #carryOut(view: ClusterView, state: ClusterState, stage: SecurityStage): Promise<Steps> {
+  /** Steps 3 to 5. Resolves with the problem if the spec is refused on the way. */
+  async #carryOut(view: ClusterView, state: ClusterState, stage: SecurityStage): Promise<Applied | ClusterProblem> {
     const { api, events } = this.#options
     const { cluster } = view
     const recovering = recoveryProblem(state)
-    const current = currentSize(view, state)
-    if (isHeld(view)) {
-      const hindrance = await resizeVolumes(api, events, cluster, await readClaims(api, cluster, current))
-      return { size: undefined, roll: { type: 'done' }, problem: hindrance ?? recovering ?? restoreProblem(state) }
-    }
-    let size = await this.#size.plan(view, current)
+    let size = await this.#size.plan(view, currentSize(view, state))
     if (recovering === undefined) {
       await this.#size.drain(view, size)
       await this.#size.shrinkInternalTopics(size)
@@ -246,7 +299,7 @@ export class ClusterController {
     } else size = await sizeDuringRecovery(api, view, state, size)
     try {
       const secrets = await this.#secure(view, state, stage, size)
-      if (secrets !== undefined && 'reason' in secrets) return this.#refused(cluster, secrets)
+      if (secrets !== undefined && 'reason' in secrets) return secrets
       const { isSettled, problem: hindrance } = await this.#apply(view, size, recovering !== undefined)
       // New pods are made from what the StatefulSet's controller has seen: a change of it comes first.
       const roll = isSettled ? await this.#roll(view) : undefined
@@ -262,7 +315,7 @@ export class ClusterController {
       return { size, roll, secrets, listenerProblems, routes, problem }
     } catch (error) {
       if (!(error instanceof RefusedObjectError)) throw error
-      return this.#refused(cluster, { reason: error.reason, message: error.message })
+      return { reason: error.reason, message: error.message }
     }
   }
 
@@ -298,11 +351,6 @@ export class ClusterController {
     const { api, events, clock } = this.#options
     const inputs = { api, events, view, state, addresses: this.#addresses, nowMs: clock.wallMs() }
     this.#clientAccess = (await renewCertificates(inputs)) ?? this.#clientAccess
-  }
-
-  #refused(cluster: Cluster, problem: ClusterProblem): Steps {
-    this.#options.events.tell(cluster, { type: 'Warning', ...problem })
-    return { size: undefined, roll: { type: 'done' }, problem }
   }
 
   /** Step 4. Answers whether the StatefulSet was as it should be. Errors: StoreError, RefusedObjectError. */
@@ -421,8 +469,8 @@ export class ClusterController {
   }
 
   /** Brokers read there how many they are. */
-  async #ensureSize(state: ClusterState, size: ClusterSize | undefined): Promise<void> {
-    if (size === undefined || size.brokers === state.spec.brokers) return
+  async #ensureSize(state: ClusterState, size: ClusterSize): Promise<void> {
+    if (size.brokers === state.spec.brokers) return
     await this.#options.store.patch('ClusterState', refOf(state), [
       { op: 'test', path: '/spec/brokers', value: state.spec.brokers },
       { op: 'replace', path: '/spec/brokers', value: size.brokers },
