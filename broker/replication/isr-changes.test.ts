@@ -117,8 +117,8 @@ class World {
   propose(key: string, isr: readonly number[]): void {
     const from = this.known[key]
     assert.ok(from !== undefined)
-    const to = { ...from, isr, partitionEpoch: from.partitionEpoch + 1 }
-    this.changes.propose({ key, from, to, refused: () => this.refusals.push(key) })
+    const to = { ...from, isr }
+    this.changes.propose({ key, from, to, reason: 'test', refused: () => this.refusals.push(key) })
   }
 }
 

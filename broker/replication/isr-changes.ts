@@ -11,16 +11,13 @@
 import { backoffMs } from '../../common/backoff.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
-import { entryPointer, type PartitionEntry } from '../../crds/types/partition-slice.ts'
-import { StoreError, type PatchOperation, type ResourceStore } from '../../store/resource-store.ts'
+import type { PartitionEntry } from '../../crds/types/partition-slice.ts'
+import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { isDeepStrictEqual } from 'node:util'
+import { entryPatch, logEntryChanges, type EntryChange } from '../../store/entry-changes.ts'
 
-export interface IsrChange {
-  /** Of the entry. */
-  readonly key: string
-  readonly from: PartitionEntry
-  readonly to: PartitionEntry
+export interface IsrChange extends EntryChange {
   /** The change was not made and will not be. */
   readonly refused: () => void
 }
@@ -107,16 +104,19 @@ export class IsrChanges {
     this.#dropSettled(queue)
     const sent = [...queue.pending.values()]
     if (this.#isClosed || sent.length === 0) return false
-    const { store, metadata } = this.#dependencies
+    const { store, metadata, logger } = this.#dependencies
     const ref = { namespace: store.namespace, name: slice }
+    const changes = sent.map((change) => (change.isUnsettled ? { ...change, to: change.from } : change))
     try {
-      metadata.learnEntries(await store.patch('PartitionSlice', ref, sent.flatMap(operationsOf)))
+      metadata.learnEntries(await store.patch('PartitionSlice', ref, changes.flatMap(entryPatch)))
+      logEntryChanges(logger, { slice, changes, isConfirmed: true })
       queue.attempts = 0
       return false
     } catch (error) {
       if (!(error instanceof StoreError)) throw error
       switch (error.reason) {
         case 'UnknownOutcome':
+          logEntryChanges(logger, { slice, changes, isConfirmed: false })
           for (const change of sent) change.isUnsettled = true
           return true
         case 'Unavailable':
@@ -173,12 +173,4 @@ export class IsrChanges {
 
 function isGone(entry: PartitionEntry | undefined, { from }: PendingChange): boolean {
   return entry?.topicId !== from.topicId || entry.partitionEpoch < from.partitionEpoch
-}
-
-function operationsOf({ key, from, to, isUnsettled }: PendingChange): PatchOperation[] {
-  const value = isUnsettled ? { ...from, partitionEpoch: from.partitionEpoch + 1 } : to
-  return [
-    { op: 'test', path: entryPointer(key), value: from },
-    { op: 'replace', path: entryPointer(key), value },
-  ]
 }

@@ -107,7 +107,7 @@ describe('leader state', () => {
     assert.equal(leader.proposeExpansion(C, 110), undefined, 'below the high watermark')
     leader.fetched(C, at(110), 120, 1)
     const proposal = leader.proposeExpansion(C, 110)
-    assert.deepEqual(proposal?.to, entryOf({ isr: [A, B, C], partitionEpoch: 8 }))
+    assert.deepEqual(proposal?.to, entryOf({ isr: [A, B, C] }))
     assert.equal(leader.proposeExpansion(C, 110), undefined, 'one change at a time')
   })
 
@@ -156,7 +156,7 @@ describe('leader state', () => {
     assert.equal(leader.proposeShrink(120, 500, 60_000), undefined, 'who has all is not late')
     assert.equal(leader.proposeShrink(121, 500, 1500), undefined)
     const proposal = leader.proposeShrink(121, 500, 1501)
-    assert.deepEqual(proposal?.to, entryOf({ isr: [A], elr: [B, C], partitionEpoch: 8 }))
+    assert.deepEqual(proposal?.to, entryOf({ isr: [A], elr: [B, C] }))
   })
 
   it('counts a follower as caught up that has what the leader had at its last fetch', () => {

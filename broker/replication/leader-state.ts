@@ -10,6 +10,7 @@
  */
 import { withInSyncReplicas } from '../../crds/rules/in-sync-replicas.ts'
 import { FENCED_EPOCH, type PartitionEntry } from '../../crds/types/partition-slice.ts'
+import type { EntryChange } from '../../store/entry-changes.ts'
 
 /** Nothing is known of how far a follower is. */
 const UNKNOWN_OFFSET = -1
@@ -45,11 +46,7 @@ export interface FollowerProgress {
 }
 
 /** A change of the ISR that was asked for, and of which nobody knows yet whether it has happened. */
-export interface IsrProposal {
-  /** The entry as it was when the change was decided; the change tests all of it. */
-  readonly from: PartitionEntry
-  readonly to: PartitionEntry
-}
+export type IsrProposal = Omit<EntryChange, 'key'>
 
 export class LeaderState {
   readonly leaderEpoch: number
@@ -181,7 +178,7 @@ export class LeaderState {
     // What it has may be other records than those that were deleted here: nothing is left to compare them with.
     if (flushedOffset <= ownStartOffset && logStartOffset < ownStartOffset) return undefined
     if (flushedOffset < highWatermark || flushedOffset < this.epochStartOffset) return undefined
-    return this.#propose([...entry.isr, brokerId])
+    return this.#propose(withInSyncReplicas(entry, [...entry.isr, brokerId]), `broker ${brokerId} caught up`)
   }
 
   /** The change that takes those out of the ISR that were not at the log end for `maxLagMs`, if there are any. */
@@ -193,15 +190,14 @@ export class LeaderState {
       if (follower === undefined || follower.flushedOffset >= leaderEndOffset) return true
       return nowMs - follower.caughtUpMs <= maxLagMs
     })
-    return staying.length === isr.length ? undefined : this.#propose(staying)
+    if (staying.length === isr.length) return undefined
+    const reason = `a follower lagged for more than replica.lag.time.max.ms (${maxLagMs})`
+    return this.#propose(withInSyncReplicas(this.#entry, staying), reason)
   }
 
   /** A change of other fields of the current entry, unless another change is under way. */
   proposeEntry(changed: PartitionEntry): IsrProposal | undefined {
-    if (this.#proposal !== undefined) return undefined
-    const from = this.#entry
-    this.#proposal = { from, to: { ...changed, partitionEpoch: from.partitionEpoch + 1 } }
-    return this.#proposal
+    return this.#proposal === undefined ? this.#propose(changed, 'the leader records its progress') : undefined
   }
 
   /** The proposed change was certainly not made, and will not be. */
@@ -209,10 +205,8 @@ export class LeaderState {
     if (this.#proposal === proposal) this.#proposal = undefined
   }
 
-  #propose(isr: readonly number[]): IsrProposal {
-    const from = this.#entry
-    const to = { ...withInSyncReplicas(from, isr), partitionEpoch: from.partitionEpoch + 1 }
-    this.#proposal = { from, to }
+  #propose(to: PartitionEntry, reason: string): IsrProposal {
+    this.#proposal = { from: this.#entry, to, reason }
     return this.#proposal
   }
 

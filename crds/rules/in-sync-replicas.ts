@@ -18,7 +18,7 @@ export function isUnderReplicated({ isr, replicas, addingReplicas = [] }: Partit
 
 /**
  * The entry with another ISR, and with the eligible leader replicas that follow from it (KIP-966): while the ISR is too
- * small to commit anything, whoever left it or was eligible before holds all that was committed. `partitionEpoch` stays.
+ * small to commit anything, whoever left it or was eligible before holds all that was committed.
  */
 export function withInSyncReplicas(entry: PartitionEntry, members: readonly number[]): PartitionEntry {
   const isr = entry.replicas.filter((brokerId) => members.includes(brokerId))

@@ -81,6 +81,7 @@ async function beginMove(folder: string, to: number): Promise<void> {
         () => false,
       ),
       rebalancing: true,
+      partitionEpoch: entry.partitionEpoch + 1,
     }
     await store.patch('PartitionSlice', metadata, [{ op: 'add', path: entryPointer('t-0'), value }])
   }

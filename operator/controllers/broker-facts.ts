@@ -1,7 +1,14 @@
 import { hash } from 'node:crypto'
 import { memoized } from '../../common/memoized.ts'
 import { isDown, isIsolated, problemOf } from '../../crds/rules/broker-health.ts'
-import { isFenced, isShuttingDown, rackOf, type Broker, type ReplicaLogEnd } from '../../crds/types/broker.ts'
+import {
+  FENCED_CONDITION,
+  isFenced,
+  isShuttingDown,
+  rackOf,
+  type Broker,
+  type ReplicaLogEnd,
+} from '../../crds/types/broker.ts'
 import { FENCED_EPOCH, type PartitionEntry } from '../../crds/types/partition-slice.ts'
 import type { PlacementBroker } from '../planner/placement.ts'
 import type { RecoveryFacts } from '../planner/recovery.ts'
@@ -45,6 +52,18 @@ export class BrokerFacts implements ReplicaFacts, RecoveryFacts {
     if (this.acknowledgedEpoch(brokerId) === FENCED_EPOCH) return 'unknown'
     if (isFenced(broker)) return 'fenced'
     return isShuttingDown(broker) ? 'stopping' : 'live'
+  }
+
+  /** Why the broker can or cannot serve the entry `key`, to follow "broker 1". */
+  describeState(brokerId: number, key: string): string {
+    const broker = this.#brokers.get(brokerId)
+    if (broker === undefined) return 'was removed'
+    if (this.liveness(brokerId) === 'unknown') return 'is starting'
+    const fenced = broker.status?.conditions?.find(({ type }) => type === FENCED_CONDITION)
+    if (fenced?.status === 'True') return `is fenced (${fenced.reason})`
+    if (isShuttingDown(broker)) return 'is shutting down'
+    if (this.isOffline(brokerId, key)) return 'reports its replica as offline'
+    return isIsolated(broker) ? 'is cut off from its peers' : 'is available'
   }
 
   /** The epoch that a new entry has for the broker: -1 unless it is live. */

@@ -16,6 +16,7 @@ import { BrokerController } from './brokers/broker-controller.ts'
 import { BrokerFacts } from './broker-facts.ts'
 import { deletionPruner } from './topics/deletion-records.ts'
 import { isMirroringFinalized, isTieringFinalized } from '../../crds/rules/features.ts'
+import { logEntryChanges } from '../../store/entry-changes.ts'
 import { featuresToFinalize } from '../planner/features.ts'
 import { finalizeFeatures } from './brokers/feature-controller.ts'
 import { internalTopicControllers } from './topics/internal-topic-controller.ts'
@@ -148,6 +149,7 @@ class ControllerManager implements StandbyControllers {
     this.#config = new LiveConfig(options.config, logger)
     this.#slices = options.slices ?? new SliceCache(store)
     this.#slices.subscribe((_name, slice, topicNames) => this.#onSlice(slice, topicNames))
+    this.#slices.onWritten((written) => logEntryChanges(logger, written))
     const shared = { ...options, slices: this.#slices, config: this.#config, namespace: options.store.namespace }
     this.#brokerController = new BrokerController(shared)
     this.#settlementController = new SettlementController(shared)

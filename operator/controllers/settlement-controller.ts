@@ -1,12 +1,11 @@
-import type { Logger } from '../../common/logger.ts'
 import { sleep, type Timers } from '../../common/timers.ts'
-import type { PartitionEntry, PartitionSlice } from '../../crds/types/partition-slice.ts'
+import { NO_LEADER, type PartitionEntry, type PartitionSlice } from '../../crds/types/partition-slice.ts'
+import type { EntryChange } from '../../store/entry-changes.ts'
 import type { ResourceStore } from '../../store/resource-store.ts'
 import { complete } from '../planner/reassignment.ts'
 import { confirmed, recoverLeader, stopRegressed } from '../planner/recovery.ts'
 import { routeAroundIsolated, settleEntry } from '../planner/settlement.ts'
 import { BrokerFacts } from './broker-facts.ts'
-import { tellOfRecoveries } from './recovery-log.ts'
 import type { SliceCache } from './slice-cache.ts'
 import { HANDOVERS_PER_PASS, SliceEdits } from './slice-edits.ts'
 import { brokersOf } from './slice-view.ts'
@@ -25,7 +24,6 @@ export interface SettlementOptions {
   readonly store: ResourceStore
   readonly slices: SliceCache
   readonly timers: Timers
-  readonly logger: Logger
 }
 
 const MAX_ROUNDS = 20
@@ -51,14 +49,14 @@ export class SettlementController {
   isSettled(slice: PartitionSlice, brokers: BrokerFacts): boolean {
     const isSettled =
       this.#isKnownSettled(slice, brokers) ||
-      Object.entries(slice.spec.entries).every(([key, entry]) => settled(key, entry, brokers) === entry)
+      Object.entries(slice.spec.entries).every(([key, entry]) => dueChange(key, entry, brokers) === undefined)
     if (isSettled) this.#settledUnder.set(slice, brokers)
     return isSettled
   }
 
   /** Settles all entries; patches until nothing is left to do, or only handovers that have to wait for others. */
   async settle(): Promise<Outcome> {
-    const { store, slices, timers, logger } = this.#options
+    const { store, slices, timers } = this.#options
     for (let round = 0; round < MAX_ROUNDS; round++) {
       const cached = [...(await slices.latest()).slices()]
       const brokers = new BrokerFacts(await store.list('Broker'))
@@ -67,7 +65,6 @@ export class SettlementController {
       if (unsettled.length === 0) return 'done'
       const edits = decide(unsettled, brokers)
       const outcomes = await slices.edit(edits, { pace: { timers, brokers, maxSlices: HANDOVERS_PER_PASS } })
-      tellOfRecoveries(edits, outcomes, logger)
       const found = new Set(outcomes.values())
       if (found.has('retry')) return 'retry'
       if (found.has('more')) return 'more'
@@ -97,27 +94,39 @@ export class SettlementController {
  * What life and death ask for comes first; one step at a time, each with an epoch of its own. Of `brokers` it may use only what
  * `settlesLike` compares, for the entry's replicas.
  */
-function settled(key: string, entry: PartitionEntry, brokers: BrokerFacts): PartitionEntry {
-  const steps = [
-    () => settleEntry(key, entry, routeAroundIsolated(key, entry, brokers)),
-    () => stopRegressed(key, entry, brokers),
-    () => recoverLeader(key, entry, brokers),
-    () => confirmed(entry),
-    () => complete(entry, (brokerId) => brokers.canLead(brokerId, key)),
-  ]
-  for (const step of steps) {
-    const next = step()
-    if (next !== entry) return next
-  }
-  return entry
+function dueChange(key: string, entry: PartitionEntry, brokers: BrokerFacts): EntryChange | undefined {
+  const step = (to: PartitionEntry, reason: string): EntryChange | undefined =>
+    to === entry ? undefined : { key, from: entry, to, reason }
+  const settled = settleEntry(key, entry, routeAroundIsolated(key, entry, brokers))
+  if (settled !== entry) return step(settled, settlementReason(key, entry, settled, brokers))
+  return (
+    step(stopRegressed(key, entry, brokers), 'a replica has records that the leader lacks') ??
+    step(recoverLeader(key, entry, brokers), 'the replica with the longest log is elected') ??
+    step(confirmed(entry), 'all replicas are in sync again') ??
+    step(
+      complete(entry, (brokerId) => brokers.canLead(brokerId, key)),
+      'the reassignment is complete',
+    )
+  )
+}
+
+/** The state of the brokers that came or went. */
+function settlementReason(key: string, from: PartitionEntry, to: PartitionEntry, brokers: BrokerFacts): string {
+  const causes = from.replicas.filter(
+    (brokerId, index) =>
+      from.brokerEpochs[index] !== to.brokerEpochs[index] ||
+      (from.isr.includes(brokerId) && !to.isr.includes(brokerId)) ||
+      (from.leader !== to.leader && brokerId === (from.leader === NO_LEADER ? to : from).leader),
+  )
+  return causes.map((brokerId) => `broker ${brokerId} ${brokers.describeState(brokerId, key)}`).join(', ')
 }
 
 function decide(slices: readonly PartitionSlice[], brokers: BrokerFacts): SliceEdits {
   const edits = new SliceEdits()
   for (const slice of slices) {
     for (const [key, from] of Object.entries(slice.spec.entries)) {
-      const to = settled(key, from, brokers)
-      if (to !== from) edits.of(slice.metadata.name).changes.set(key, { from, to })
+      const change = dueChange(key, from, brokers)
+      if (change !== undefined) edits.change(slice.metadata.name, change)
     }
   }
   return edits

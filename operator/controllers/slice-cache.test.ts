@@ -52,7 +52,7 @@ describe('the slice cache', () => {
   async function edit(name: string): Promise<string | undefined> {
     const edits = new SliceEdits()
     for (const { key, entry: from } of cache.view.topic(name))
-      edits.of(name).changes.set(key, { from, to: { ...from, partitionEpoch: from.partitionEpoch + 1 } })
+      edits.change(name, { key, from, to: from, reason: 'test' })
     return (await cache.edit(edits)).get(name)
   }
 

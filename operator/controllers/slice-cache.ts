@@ -1,6 +1,7 @@
 import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
 import type { PartitionSlice } from '../../crds/types/partition-slice.ts'
 import type { ObjectMeta } from '../../crds/types/resource.ts'
+import type { WrittenChanges } from '../../store/entry-changes.ts'
 import type { ResourceStore, WatchEvent } from '../../store/resource-store.ts'
 import type { EditOutcome, HandoverPace, SliceEdits } from './slice-edits.ts'
 import { SliceView } from './slice-view.ts'
@@ -23,6 +24,7 @@ export class SliceCache {
   readonly view = new SliceView()
   readonly #store: ResourceStore
   readonly #listeners: SliceListener[] = []
+  readonly #writeListeners: ((written: WrittenChanges) => void)[] = []
   /** Slices whose version came from a request, and has not come from the watch yet. */
   readonly #ahead = new Set<string>()
   #isSynced = false
@@ -33,6 +35,11 @@ export class SliceCache {
 
   subscribe(listener: SliceListener): void {
     this.#listeners.push(listener)
+  }
+
+  /** Calls `listener` with the changes of entries that {@link edit} writes. */
+  onWritten(listener: (written: WrittenChanges) => void): void {
+    this.#writeListeners.push(listener)
   }
 
   apply(event: WatchEvent<'PartitionSlice'>): void {
@@ -85,7 +92,10 @@ export class SliceCache {
       this.#learn(slice.metadata.name, before.get(slice.metadata.name), slice)
     }
     const slice = (name: string): PartitionSlice | undefined => decidedOn?.slice(name)
-    const outcomes = await edits.apply(this.#store, this.#store.namespace, { slice, put }, pace)
+    const onWritten = (written: WrittenChanges): void => {
+      for (const listener of this.#writeListeners) listener(written)
+    }
+    const outcomes = await edits.apply(this.#store, { slice, put }, onWritten, pace)
     // Whoever decided on a consistent read makes another.
     if (decidedOn !== undefined) return outcomes
     const refused = [...outcomes.keys()].filter((name) => outcomes.get(name) === 'again')

@@ -52,9 +52,8 @@ describe('the pace of slice edits', () => {
           leader: 2,
           isr: from.isr.filter((brokerId) => !dead.includes(brokerId)),
           leaderEpoch: from.leaderEpoch + 1,
-          partitionEpoch: from.partitionEpoch + 1,
         }
-        edits.of(metadata.name).changes.set(key, { from, to })
+        edits.change(metadata.name, { key, from, to, reason: 'test' })
       }
     }
     const pace = {
@@ -62,7 +61,7 @@ describe('the pace of slice edits', () => {
       brokers: { isServing: (brokerId: number) => !dead.includes(brokerId) },
       maxSlices: HANDOVERS_PER_PASS,
     }
-    return { outcomes: edits.apply(store, namespace, SliceView.of(slices), pace) }
+    return { outcomes: edits.apply(store, SliceView.of(slices), () => undefined, pace) }
   }
 
   it('takes leaderships from a broker that serves slice by slice, and leaves some for the next pass', async () => {

@@ -1,6 +1,7 @@
 import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
 import { sleep, type Timers } from '../../common/timers.ts'
 import { entryPointer, NO_LEADER, type PartitionEntry, type PartitionSlice } from '../../crds/types/partition-slice.ts'
+import { entryPatch, type EntryChange, type WrittenChanges } from '../../store/entry-changes.ts'
 import { StoreError, type PatchOperation, type ResourceStore } from '../../store/resource-store.ts'
 import type { BrokerFacts } from './broker-facts.ts'
 import type { LocatedEntry, SliceView } from './slice-view.ts'
@@ -13,7 +14,7 @@ export interface SliceEdit {
   /** Entries to remove, by key: only one of this topic id. */
   readonly removals: Map<string, string>
   /** Changed entries, by key: tested as they were read. */
-  readonly changes: Map<string, { readonly from: PartitionEntry; readonly to: PartitionEntry }>
+  readonly changes: Map<string, EntryChange>
 }
 
 /** `more`: it was not its turn yet. */
@@ -44,11 +45,15 @@ export class SliceEdits {
   readonly #edits = new Map<string, SliceEdit>()
 
   /** What a plan changes: by key, the entries as they are to be. */
-  static ofPlan(entries: Iterable<LocatedEntry>, planned: ReadonlyMap<string, PartitionEntry>): SliceEdits {
+  static ofPlan(
+    entries: Iterable<LocatedEntry>,
+    planned: ReadonlyMap<string, PartitionEntry>,
+    reasonOf: (key: string) => string,
+  ): SliceEdits {
     const edits = new SliceEdits()
     for (const { key, slice, entry: from } of entries) {
       const to = planned.get(key)
-      if (to !== undefined) edits.of(slice).changes.set(key, { from, to })
+      if (to !== undefined) edits.change(slice, { key, from, to, reason: reasonOf(key) })
     }
     return edits
   }
@@ -60,6 +65,10 @@ export class SliceEdits {
       this.#edits.set(slice, edit)
     }
     return edit
+  }
+
+  change(slice: string, change: EntryChange): void {
+    this.of(slice).changes.set(change.key, change)
   }
 
   /** By slice. */
@@ -78,8 +87,8 @@ export class SliceEdits {
    */
   async apply(
     store: ResourceStore,
-    namespace: string,
     view: Pick<SliceView, 'slice' | 'put'>,
+    onWritten: (written: WrittenChanges) => void,
     pace?: HandoverPace,
   ): Promise<ReadonlyMap<string, EditOutcome>> {
     const outcomes = new Map<string, EditOutcome>()
@@ -89,10 +98,14 @@ export class SliceEdits {
         outcomes.set(name, 'retry')
         return
       }
+      const written = { slice: name, changes: [...edit.changes.values()] }
       try {
-        view.put(await applyEdit(store, { namespace, name }, edit, view.slice(name)))
+        view.put(await applyEdit(store, { namespace: store.namespace, name }, edit, view.slice(name)))
         outcomes.set(name, 'applied')
+        onWritten({ ...written, isConfirmed: true })
       } catch (error) {
+        if (error instanceof StoreError && error.reason === 'UnknownOutcome')
+          onWritten({ ...written, isConfirmed: false })
         const outcome = outcomeOf(error)
         outcomes.set(name, outcome)
         if (outcome === 'retry') failures++
@@ -161,10 +174,7 @@ function operationsOf(edit: SliceEdit, allocationEpoch: number | undefined): Pat
     const path = '/spec/allocationEpoch'
     operations.push({ op: 'test', path, value: allocationEpoch }, { op: 'replace', path, value: allocationEpoch + 1 })
   }
-  for (const [key, { from, to }] of edit.changes) {
-    operations.push({ op: 'test', path: entryPointer(key), value: from })
-    operations.push({ op: 'replace', path: entryPointer(key), value: to })
-  }
+  for (const change of edit.changes.values()) operations.push(...entryPatch(change))
   for (const [key, topicId] of edit.removals) {
     operations.push({ op: 'test', path: `${entryPointer(key)}/topicId`, value: topicId })
     operations.push({ op: 'remove', path: entryPointer(key) })

@@ -34,8 +34,7 @@ export function acknowledgeReplica(entry: PartitionEntry, incarnation: Incarnati
   } else if (incarnation.isTailLost) next = withClaimDue(next)
   const isLastTail = !incarnation.isDataLost && isAnyComplete(entry) && !isAnyComplete(next)
   if (isLastTail) return { ...toCompareLogs(next), unclean: next.leaderEpoch + 1 }
-  next = next.leader === brokerId ? replaceLeader(next, canLead) : electLeader(next, canLead)
-  return { ...next, partitionEpoch: entry.partitionEpoch + 1 }
+  return next.leader === brokerId ? replaceLeader(next, canLead) : electLeader(next, canLead)
 }
 
 function isAnyComplete({ isr, elr }: PartitionEntry): boolean {

@@ -56,7 +56,7 @@ describe('election', () => {
     it(name, () => {
       const before = three(change)
       const after = electLeader(before, only(...alive))
-      assert.deepEqual(after, { ...before, ...expected, leaderEpoch: 5, partitionEpoch: 10 })
+      assert.deepEqual(after, { ...before, ...expected, leaderEpoch: 5 })
       assert.equal(electLeader(after, only(...alive)), after, 'electing again changes nothing')
     })
   }
@@ -134,7 +134,7 @@ describe('acknowledgement', () => {
     it(name, () => {
       const before = three(change)
       const after = acknowledgeReplica(before, incarnation(of), only(...alive))
-      assert.deepEqual(after, { ...before, brokerEpochs: [20, 12, 13], partitionEpoch: 10, ...expected })
+      assert.deepEqual(after, { ...before, brokerEpochs: [20, 12, 13], ...expected })
       assert.equal(acknowledgeReplica(after, incarnation(of), only(...alive)), after)
     })
   }
@@ -172,7 +172,6 @@ describe('acknowledgement', () => {
           assert.equal(again, now, `seed ${seed}`)
           if (before.leader === brokerId) assert.ok(now.leaderEpoch > before.leaderEpoch, 'no old epoch is led again')
         }
-        assert.ok(now === before || now.partitionEpoch === before.partitionEpoch + 1, `seed ${seed}`)
         assert.ok(now.leaderEpoch >= before.leaderEpoch)
         if (now.leader !== before.leader) assert.ok(now.leaderEpoch > before.leaderEpoch)
         assert.ok(now.leader === -1 || now.isr.includes(now.leader), `seed ${seed}`)

@@ -2,8 +2,7 @@ import { withInSyncReplicas } from '../../crds/rules/in-sync-replicas.ts'
 import { FENCED_EPOCH, NO_LEADER, type PartitionEntry } from '../../crds/types/partition-slice.ts'
 
 /**
- * Who leads a partition. Pure. Every function returns the same object when there is nothing to change, and otherwise an
- * entry whose partitionEpoch is one higher than that of the one it was given.
+ * Who leads a partition. Pure. Every function returns the same object when there is nothing to change.
  */
 
 /** Whether a replica may lead: alive, acknowledged, and able to serve this entry. */
@@ -54,7 +53,7 @@ export function isFenced(entry: PartitionEntry, brokerId: number): boolean {
 }
 
 function elected(entry: PartitionEntry, leader: number): PartitionEntry {
-  return { ...entry, leader, leaderEpoch: entry.leaderEpoch + 1, partitionEpoch: entry.partitionEpoch + 1 }
+  return { ...entry, leader, leaderEpoch: entry.leaderEpoch + 1 }
 }
 
 /** Fenced members leave the ISR in the patch that elects a living one. */

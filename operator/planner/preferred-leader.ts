@@ -12,10 +12,5 @@ export function isLedByAnother({ replicas, leader, isr }: PartitionEntry, canLea
 export function electPreferred(entry: PartitionEntry, canLead: CanLead): PartitionEntry {
   const [preferred] = entry.replicas
   if (preferred === undefined || !isLedByAnother(entry, canLead)) return entry
-  return {
-    ...entry,
-    leader: preferred,
-    leaderEpoch: entry.leaderEpoch + 1,
-    partitionEpoch: entry.partitionEpoch + 1,
-  }
+  return { ...entry, leader: preferred, leaderEpoch: entry.leaderEpoch + 1 }
 }

@@ -34,35 +34,31 @@ describe('reassignment', () => {
         removingReplicas: [0, 2],
         leader: 0,
         isr: [1, 0, 2],
-        partitionEpoch: 10,
       }),
     )
     assert.equal(complete(moving, anyone), moving, 'nothing has caught up')
-    const half = { ...moving, isr: [3, 1, 0, 2], partitionEpoch: 11 }
+    const half = { ...moving, isr: [3, 1, 0, 2] }
     assert.equal(complete(half, anyone), half)
-    const whole = { ...moving, isr: [3, 1, 4, 0, 2], partitionEpoch: 12 }
-    assert.deepEqual(complete(whole, anyone), entryOf([3, 1, 4], { leader: 3, leaderEpoch: 4, partitionEpoch: 13 }))
+    const whole = { ...moving, isr: [3, 1, 4, 0, 2] }
+    assert.deepEqual(complete(whole, anyone), entryOf([3, 1, 4], { leader: 3, leaderEpoch: 4 }))
   })
 
   it('leaves the leader where it is while it stays a replica, in a new epoch', () => {
     const moving = retarget(entryOf([0, 1, 2]), [0, 1], epochOf, anyone)
     assert.deepEqual(moving.removingReplicas, [2])
     assert.equal(moving.leaderEpoch, 3)
-    assert.deepEqual(complete(moving, anyone), entryOf([0, 1], { leaderEpoch: 4, partitionEpoch: 11 }))
+    assert.deepEqual(complete(moving, anyone), entryOf([0, 1], { leaderEpoch: 4 }))
   })
 
   it('changes the order alone at once', () => {
-    assert.deepEqual(
-      retarget(entryOf([0, 1, 2]), [2, 0, 1], epochOf, anyone),
-      entryOf([2, 0, 1], { leader: 0, partitionEpoch: 10 }),
-    )
+    assert.deepEqual(retarget(entryOf([0, 1, 2]), [2, 0, 1], epochOf, anyone), entryOf([2, 0, 1], { leader: 0 }))
   })
 
   it('is cancelled by going back to where it came from', () => {
     const before = entryOf([0, 1, 2])
     const moving = { ...retarget(before, [3, 4, 5], epochOf, anyone), isr: [3, 0, 1, 2] }
     const cancelled = retarget(moving, originOf(moving), epochOf, anyone)
-    assert.deepEqual(cancelled, entryOf([0, 1, 2], { leaderEpoch: 4, partitionEpoch: 11 }))
+    assert.deepEqual(cancelled, entryOf([0, 1, 2], { leaderEpoch: 4 }))
     assert.equal(isReassigned(cancelled), false)
   })
 
@@ -125,10 +121,9 @@ describe('reassignment', () => {
         else if (kind === 1) entry = complete(entry, canLead)
         else {
           const isr = entry.replicas.filter((id) => id === entry.leader || random.next() < 0.7)
-          entry = { ...entry, isr, elr: [], partitionEpoch: entry.partitionEpoch + 1 }
+          entry = { ...entry, isr, elr: [] }
         }
         if (entry === before) continue
-        assert.equal(entry.partitionEpoch, before.partitionEpoch + 1)
         assert.ok(entry.leaderEpoch >= before.leaderEpoch)
         if (entry.leader !== before.leader) assert.equal(entry.leaderEpoch, before.leaderEpoch + 1)
         assert.equal(new Set(entry.replicas).size, entry.replicas.length)

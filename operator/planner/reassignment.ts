@@ -5,7 +5,7 @@ import { replaceLeader, type CanLead } from './election.ts'
 
 /**
  * Moves a partition to other replicas (KIP-455). Pure. Every function returns the same object when there is nothing to
- * change or the change has to wait, and otherwise an entry whose partitionEpoch is one higher.
+ * change or the change has to wait.
  *
  *  1. {@link retarget}: `replicas` becomes what is wanted, followed by what is to go; nothing that holds data leaves yet.
  *  2. The leader takes what was added into the ISR, once it has caught up.
@@ -74,13 +74,12 @@ function settled(next: PartitionEntry, entry: PartitionEntry, canLead: CanLead):
   const hasLeft = entry.replicas.some((brokerId) => !next.replicas.includes(brokerId))
   // Logs are to be compared: each may be the one that has what was acknowledged.
   if (hasLeft && completeCount(entry) === 0) return entry
-  const partitionEpoch = entry.partitionEpoch + 1
   if (next.leader === NO_LEADER || next.replicas.includes(next.leader)) {
     // A replica that leaves must not go on with what it knows of this epoch.
-    return { ...next, leaderEpoch: hasLeft ? entry.leaderEpoch + 1 : entry.leaderEpoch, partitionEpoch }
+    return { ...next, leaderEpoch: hasLeft ? entry.leaderEpoch + 1 : entry.leaderEpoch }
   }
   const led = replaceLeader(next, canLead)
-  return led.leader === NO_LEADER ? entry : { ...led, partitionEpoch }
+  return led.leader === NO_LEADER ? entry : led
 }
 
 /** How many replicas hold all that was committed. */

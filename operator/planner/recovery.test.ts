@@ -150,7 +150,7 @@ describe('an unclean election', () => {
         assert.equal(after, before)
         return
       }
-      const expected = { leader, leaderEpoch, isr: [leader], elr: [], unclean: leaderEpoch, partitionEpoch: 10 }
+      const expected = { leader, leaderEpoch, isr: [leader], elr: [], unclean: leaderEpoch }
       assert.deepEqual(after, { ...before, ...expected })
     })
   }
@@ -160,10 +160,7 @@ describe('an unclean election', () => {
     assert.equal(confirmed(marked), marked)
     const most = { ...marked, isr: [1, 2] }
     assert.equal(confirmed(most), most)
-    assert.deepEqual(
-      confirmed({ ...marked, isr: [0, 1, 2] }),
-      entryOf({ leader: 1, isr: [0, 1, 2], partitionEpoch: 10 }),
-    )
+    assert.deepEqual(confirmed({ ...marked, isr: [0, 1, 2] }), entryOf({ leader: 1, isr: [0, 1, 2] }))
   })
 
   it('may come to something only while there is somebody', () => {
@@ -179,7 +176,7 @@ describe('an unclean election', () => {
 
 describe('metadata that went back', () => {
   const led = entryOf({ brokerEpochs: [10, 11, 12], leader: 0, isr: [0, 1, 2] })
-  const stopped = { ...led, leader: -1, leaderEpoch: 6, isr: [], elr: [], recovery: 6, partitionEpoch: 10 }
+  const stopped = { ...led, leader: -1, leaderEpoch: 6, isr: [], elr: [], recovery: 6 }
 
   it('stops the partition when a replica refuses its leader, and keeps it stopped', () => {
     assert.equal(stopRegressed(KEY, led, factsOf({ 1: { end: [9, 70] } })), led)
@@ -217,14 +214,14 @@ describe('metadata that went back', () => {
     it(what, () => {
       const after = recoverLeader(KEY, stopped, factsOf(replicas))
       if (leader < 0) assert.equal(after, stopped)
-      else assert.deepEqual(after, { ...stopped, leader, leaderEpoch, isr: [leader], partitionEpoch: 11 })
+      else assert.deepEqual(after, { ...stopped, leader, leaderEpoch, isr: [leader] })
     })
   }
 
   it('may lose records where all had lost their tails', () => {
     const tails = { ...stopped, unclean: 6 }
     const after = recoverLeader(KEY, tails, factsOf({ 0: { end: [5, 90] }, 1: { end: [5, 70] }, 2: DEAD }))
-    assert.deepEqual(after, { ...tails, leader: 0, leaderEpoch: 7, unclean: 7, isr: [0], partitionEpoch: 11 })
+    assert.deepEqual(after, { ...tails, leader: 0, leaderEpoch: 7, unclean: 7, isr: [0] })
   })
 
   it('does not count replicas that were to be added', () => {
@@ -252,22 +249,22 @@ describe('metadata that went back', () => {
   })
 
   it('raises the leader above a replica that comes back later, and does not stop it again', () => {
-    const recovered = { ...stopped, leader: 1, leaderEpoch: 10, isr: [1], partitionEpoch: 11 }
+    const recovered = { ...stopped, leader: 1, leaderEpoch: 10, isr: [1] }
     const above = stopRegressed(KEY, recovered, factsOf({ 0: { end: [12, 99], isRegressed: true } }))
-    assert.deepEqual(above, { ...recovered, leaderEpoch: 13, partitionEpoch: 12 })
+    assert.deepEqual(above, { ...recovered, leaderEpoch: 13 })
     assert.equal(stopRegressed(KEY, above, factsOf({ 0: { end: [12, 99], isRegressed: true } })), above)
   })
 
   it('raises the leader above records of its own epoch that another one wrote', () => {
-    const recovered = { ...stopped, leader: 1, leaderEpoch: 10, isr: [1], partitionEpoch: 11 }
+    const recovered = { ...stopped, leader: 1, leaderEpoch: 10, isr: [1] }
     const above = stopRegressed(KEY, recovered, factsOf({ 1: { end: [10, 99], isRegressed: true } }))
-    assert.deepEqual(above, { ...recovered, leaderEpoch: 11, partitionEpoch: 12 })
+    assert.deepEqual(above, { ...recovered, leaderEpoch: 11 })
   })
 
   it('a person may elect where too few have answered', () => {
     const after = electUncleanly(KEY, stopped, factsOf({ 0: DEAD, 1: DEAD, 2: { end: [9, 71] } }))
     const { recovery, ...rest } = stopped
-    assert.deepEqual(after, { ...rest, leader: 2, leaderEpoch: 10, isr: [2], unclean: 10, partitionEpoch: 11 })
+    assert.deepEqual(after, { ...rest, leader: 2, leaderEpoch: 10, isr: [2], unclean: 10 })
   })
 
   it('loses no committed record, whatever the history', () => {

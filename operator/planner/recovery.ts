@@ -8,7 +8,7 @@ import type { Liveness } from './settlement.ts'
 
 /**
  * Who leads a partition where the ISR does not tell: the replica with the longest log of the highest epoch. Pure. Every
- * function returns the same object when there is nothing to change, and otherwise an entry whose partitionEpoch is one higher.
+ * function returns the same object when there is nothing to change.
  *
  * Three cases (rules R11, R13 and R19 of docs/design/replication.md):
  *  - No member of the ISR, and no eligible leader, can lead, and the topic, or a person, allows an unclean election: records
@@ -42,7 +42,7 @@ export function stopRegressed(key: string, entry: PartitionEntry, facts: Recover
   if (entry.recovery !== undefined) {
     const seen = Math.max(...refusals.map(highestEpochOf))
     if (seen < entry.leaderEpoch) return entry
-    return { ...withClaimDue(entry), leaderEpoch: seen + 1, partitionEpoch: entry.partitionEpoch + 1 }
+    return { ...withClaimDue(entry), leaderEpoch: seen + 1 }
   }
   // The replicas need not report the manifest's epoch again.
   const leaderEpoch = Math.max(entry.leaderEpoch, ...refusals.map(({ manifestEpoch = -1 }) => manifestEpoch))
@@ -68,7 +68,6 @@ export function toCompareLogs(entry: PartitionEntry): PartitionEntry {
     isr: [],
     elr: [],
     recovery: leaderEpoch,
-    partitionEpoch: entry.partitionEpoch + 1,
   }
 }
 
@@ -118,7 +117,7 @@ export function confirmed(entry: PartitionEntry): PartitionEntry {
   if (entry.unclean === undefined && entry.recovery === undefined) return entry
   if (entry.leader === NO_LEADER || !entry.replicas.every((brokerId) => entry.isr.includes(brokerId))) return entry
   const { unclean, recovery, ...rest } = entry
-  return { ...rest, partitionEpoch: entry.partitionEpoch + 1 }
+  return rest
 }
 
 /** What the replicas have said, in assignment order; undefined while one that lives and can serve has not. */
@@ -171,6 +170,5 @@ function led(entry: PartitionEntry, answers: readonly Answer[], best: Answer | u
     leaderEpoch,
     isr: [leader],
     elr: [],
-    partitionEpoch: entry.partitionEpoch + 1,
   }
 }

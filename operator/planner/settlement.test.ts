@@ -50,7 +50,7 @@ interface Case {
   readonly before?: Partial<PartitionEntry>
   readonly states?: Readonly<Record<number, Liveness>>
   readonly offline?: readonly number[]
-  /** What changes besides partitionEpoch; undefined: nothing. */
+  /** What changes; undefined: nothing. */
   readonly after?: Partial<PartitionEntry>
 }
 
@@ -173,7 +173,7 @@ describe('settlement of an entry', () => {
       const facts = Facts.of(states, offline)
       const after = settleEntry(KEY, before, facts)
       if (expected === undefined) assert.equal(after, before)
-      else assert.deepEqual(after, { ...before, ...expected, partitionEpoch: 10 })
+      else assert.deepEqual(after, { ...before, ...expected })
       assert.equal(settleEntry(KEY, after, facts), after, 'settling again changes nothing')
     })
   }
@@ -212,7 +212,7 @@ function run(random: Random, name: string): void {
       const isr = now.replicas.filter((id, index) => now.isr.includes(id) || now.brokerEpochs[index] !== -1)
       for (const id of isr) complete.add(id)
       const elr = isr.length >= now.minIsr ? [] : now.elr.filter((id) => !isr.includes(id))
-      now = { ...now, isr, elr, partitionEpoch: now.partitionEpoch + 1 }
+      now = { ...now, isr, elr }
     }
   }
 }
@@ -226,7 +226,6 @@ function commit(now: PartitionEntry, complete: Set<number>, random: Random, name
 
 function check(before: PartitionEntry, now: PartitionEntry, facts: Facts, name: string): void {
   assert.equal(settleEntry(KEY, now, facts), now, `${name}: settling again changes nothing`)
-  assert.ok(now === before || now.partitionEpoch === before.partitionEpoch + 1, name)
   assert.ok(now.leaderEpoch >= before.leaderEpoch, name)
   if (now.leader !== before.leader) assert.ok(now.leaderEpoch > before.leaderEpoch, name)
   assert.ok(now.isr.length > 0, `${name}: an ISR is never emptied`)

@@ -65,8 +65,7 @@ export function settleEntry(key: string, entry: PartitionEntry, facts: ReplicaFa
   const led = canStay(key, entry, numbered, facts) ? numbered : withLeader(numbered, canSucceed)
   const isOut = (brokerId: number): boolean => isFenced(led, brokerId) || facts.isOffline(brokerId, key)
   const isLedByLiving = led.leader !== NO_LEADER && canSucceed(led.leader)
-  const settled = isLedByLiving ? withoutMembers(led, isOut) : led
-  return settled === entry ? entry : { ...settled, partitionEpoch: entry.partitionEpoch + 1 }
+  return isLedByLiving ? withoutMembers(led, isOut) : led
 }
 
 /** The entry with the numbers that its replicas are to have; the same object when it has them. */

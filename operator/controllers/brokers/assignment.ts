@@ -18,6 +18,7 @@ export interface Assignment {
   /** Changes entries by patches that test them as they were read. Returns the outcome by slice. Errors: StoreError. */
   readonly apply: (
     changes: ReadonlyMap<string, PartitionEntry>,
+    reasonOf: (key: string) => string,
     pace?: Omit<HandoverPace, 'brokers'>,
   ) => Promise<ReadonlyMap<string, EditOutcome>>
 }
@@ -42,10 +43,10 @@ export async function readAssignment(
     brokers,
     entries,
     facts: moveFacts(brokers),
-    apply: (changes, pace) => {
+    apply: (changes, reasonOf, pace) => {
       const topicNames = new Set([...changes.keys()].flatMap((key) => parsePartitionKey(key)?.topicName ?? []))
       const located = [...topicNames].flatMap((topicName) => view.topic(topicName))
-      return slices.edit(SliceEdits.ofPlan(located, changes), { pace: pace && { ...pace, brokers } })
+      return slices.edit(SliceEdits.ofPlan(located, changes, reasonOf), { pace: pace && { ...pace, brokers } })
     },
   }
 }

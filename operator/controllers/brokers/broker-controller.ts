@@ -220,10 +220,15 @@ function decide(
         return id === entry.leader ? brokers.canStay(id, key) : brokers.canLead(id, key)
       }
       const to = acknowledgeReplica(entry, incarnation, canLead)
-      if (to !== entry) edits.of(slice.metadata.name).changes.set(key, { from: entry, to })
+      if (to !== entry) edits.change(slice.metadata.name, { key, from: entry, to, reason: describeStart(incarnation) })
     }
   }
   return edits
+}
+
+function describeStart({ brokerId, isDataLost, isTailLost }: Incarnation): string {
+  if (isDataLost) return `broker ${brokerId} started without its data`
+  return `broker ${brokerId} started${isTailLost ? ', and may have lost its last records' : ''}`
 }
 
 function isSameIncarnation(broker: Broker, current: Broker | undefined): boolean {

@@ -28,10 +28,10 @@ export function leaderBalanceController(options: LeaderBalanceOptions): Periodic
     const canLead = (id: number, key: string): boolean => brokers.canLead(id, key) && !brokers.isDraining(id)
     const elections = history.plan(entries, { ...facts, nowMs: clock.monotonicMs(), canLead })
     if (elections.size === 0) return
-    const outcomes = await apply(elections, { timers, maxSlices: Infinity })
-    const notApplied = [...outcomes.values()].filter((outcome) => outcome !== 'applied').length
-    const told = { partitions: elections.size, slices: outcomes.size, slicesNotApplied: notApplied }
-    logger.info(told, 'electing preferred leaders')
+    await apply(elections, () => 'the preferred leader is back (auto.leader.rebalance.enable)', {
+      timers,
+      maxSlices: Infinity,
+    })
   }
   const pauseMs = (): number => config.current.get('leader.imbalance.check.interval.seconds') * 1000
   return periodicController(timers, pauseMs, look, (err) => {

@@ -86,8 +86,8 @@ async function seal({ store, slices, logger }: MirrorControllerOptions): Promise
       logger.info({ mirror: copy.mirrorName, topic: copy.name, offsetGap: due.offsetGap }, 'promoting a topic')
       for (const { key, slice, entry: from } of copy.located) {
         if (from.mirror?.state !== 'following') continue
-        const to = { ...from, mirror: sealing(from.mirror, due), partitionEpoch: from.partitionEpoch + 1 }
-        edits.of(slice).changes.set(key, { from, to })
+        const to = { ...from, mirror: sealing(from.mirror, due) }
+        edits.change(slice, { key, from, to, reason: 'the copy is promoted' })
       }
     }
     const outcomes = await slices.edit(edits, { decidedOn: view.slices })

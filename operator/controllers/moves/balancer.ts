@@ -98,7 +98,7 @@ export class Balancer {
     // Copies outlive their rebalance's status in a restart of `ottla start`.
     if (changes.size > 0 && !isActive(rebalance))
       this.#run ??= new RebalanceRun({ id: this.#newId('earlier'), moveCount: changes.size })
-    await confirmed.apply(changes)
+    await confirmed.apply(changes, () => 'a move of the rebalance is cancelled')
     this.#pacing.holdOff()
     return changes.size === 0
   }

@@ -86,7 +86,8 @@ export class MovePass {
     const isDiskFull = (brokerId: number): boolean => brokers.leaderProblem(brokerId) === 'diskFull'
     const steps = nextSteps(moves, { ...facts, entries, reports, isDiskFull }, isRebalance)
     await this.#dropPinned(steps)
-    await this.apply(steps.changes)
+    const goals = new Map([...steps.starting, ...steps.running].map(({ partition, goal }) => [partition, goal]))
+    await this.apply(steps.changes, (key) => `the operator moves the partition (${String(goals.get(key))})`)
     const starting = steps.starting.filter(({ partition }) => steps.changes.has(partition))
     for (const [goal, own] of Map.groupBy(starting, (move) => move.goal))
       this.#sources.logger.info({ goal, partitions: own.length, queued: steps.queued.length }, 'reassigning replicas')
@@ -94,9 +95,9 @@ export class MovePass {
   }
 
   /** Errors: StoreError. */
-  async apply(changes: ReadonlyMap<string, PartitionEntry>): Promise<void> {
+  async apply(changes: ReadonlyMap<string, PartitionEntry>, reasonOf: (key: string) => string): Promise<void> {
     if (changes.size > 0)
-      await this.#assignment.apply(changes, { timers: this.#sources.timers, maxSlices: HANDOVERS_PER_PASS })
+      await this.#assignment.apply(changes, reasonOf, { timers: this.#sources.timers, maxSlices: HANDOVERS_PER_PASS })
   }
 
   /** Reads the Topics after the entries: the watch may not show yet that a user put the replicas there. */

@@ -58,7 +58,7 @@ export class Upkeep {
     }
     const draining = new Set(leaving.keys().filter((brokerId) => pass.brokers.isDraining(brokerId)))
     const elections = drainElections(pass.entries, pass.facts, draining)
-    await pass.apply(elections)
+    await pass.apply(elections, () => 'the leader is being drained')
     if (elections.size > 0 || !this.hasMoves) return elections.size > 0
     const steps = await pass.advance(this.#moves, false)
     this.#moves = unfinished(steps)

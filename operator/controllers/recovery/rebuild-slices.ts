@@ -41,7 +41,8 @@ export async function rebuildEntries(
       const stored = located.get(index)
       const entry = rebuiltEntry(topic, index, stored?.entry, facts)
       if (stored === undefined) births.push([key, entry])
-      else if (entry !== stored.entry) edits.of(stored.slice).changes.set(key, { from: stored.entry, to: entry })
+      else if (entry !== stored.entry)
+        edits.change(stored.slice, { key, from: stored.entry, to: entry, reason: 'the metadata is being recovered' })
     }
   }
   const isEmpty = (name: string): boolean => Object.keys(view.slice(name)?.spec.entries ?? {}).length === 0

@@ -31,6 +31,7 @@ import { newRecoveryId, recoveryIdOf } from '../../../crds/rules/recovery.ts'
 import { refOf } from '../../../crds/types/resource.ts'
 import { topicsByName } from '../../../crds/types/topic.ts'
 import type { TopicManifest } from '../../../crds/types/volume-contents.ts'
+import { logEntryChanges } from '../../../store/entry-changes.ts'
 import type { ResourceStore } from '../../../store/resource-store.ts'
 import { movedTo, rebuiltTopic } from '../../planner/rebuild/rebuilt-topic.ts'
 import { topicsToRecover } from '../../planner/rebuild/topic-evidence.ts'
@@ -171,8 +172,8 @@ export class RecoveryController {
   }
 
   async #apply(edits: SliceEdits, view: SliceView): Promise<boolean> {
-    const { store } = this.#options
-    const outcomes = await edits.apply(store, store.namespace, view)
+    const { store, logger } = this.#options
+    const outcomes = await edits.apply(store, view, (written) => logEntryChanges(logger, written))
     return [...outcomes.values()].every((outcome) => outcome === 'applied')
   }
 

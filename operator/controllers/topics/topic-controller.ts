@@ -16,7 +16,6 @@ import { BrokerFacts } from '../broker-facts.ts'
 import type { Notice, Notices } from '../notices.ts'
 import { pinPartitions } from './pinned-partitions.ts'
 import { placedRecord } from './placement-guard.ts'
-import { tellOfRecoveries } from '../recovery-log.ts'
 import { HANDOVERS_PER_PASS, outcomeOf, SliceEdits } from '../slice-edits.ts'
 import type { SliceCache } from '../slice-cache.ts'
 import type { LocatedEntry, SliceView } from '../slice-view.ts'
@@ -192,7 +191,7 @@ export class TopicController {
 
   /** Step 3. `view`, which came from a consistent read, learns how the slices are afterwards. */
   async #edit(plans: readonly TopicPlan[], view: SliceView, brokers: BrokerFacts): Promise<void> {
-    const { slices: cache, timers, logger } = this.#options
+    const { slices: cache, timers } = this.#options
     await forEachConcurrently(plans, REQUESTS_AT_ONCE, (plan) => this.#confirm(plan, view))
     const edits = new SliceEdits()
     const touched = new Map<TopicPlan, Set<string>>()
@@ -201,7 +200,6 @@ export class TopicController {
     }
     const pace = { timers, brokers, maxSlices: HANDOVERS_PER_PASS }
     const outcomes = await cache.edit(edits, { decidedOn: view, pace })
-    tellOfRecoveries(edits, outcomes, logger)
     for (const [plan, slices] of touched) {
       for (const slice of slices) {
         const outcome = outcomes.get(slice)

@@ -31,12 +31,12 @@ export function addEdits(plan: TopicPlan, view: SliceView, edits: SliceEdits): S
   const own = new Set(ownEntries(located, plan.topicId, plan.topic.status))
   for (const each of own) {
     const { slice, key, entry: from } = each
-    const moved = plan.moves?.change(each) ?? from
+    const { to: moved = from, reason = "the topic's config changed" } = plan.moves?.change(each) ?? {}
     // Who may lead follows from the minimum by which records were committed: another one comes with the next leader.
     const minIsr = from.leader === NO_LEADER ? from.minIsr : (plan.minIsr ?? from.minIsr)
     const resized = minIsr === from.minIsr ? moved : withInSyncReplicas({ ...moved, minIsr }, moved.isr)
     const to = plan.isTiered === true && from.tiered !== true ? { ...resized, tiered: true } : resized
-    if (to !== from) of(slice).changes.set(key, { from, to: { ...to, partitionEpoch: from.partitionEpoch + 1 } })
+    if (to !== from) of(slice).changes.set(key, { key, from, to, reason })
   }
   for (const other of located) {
     // The same entry in two slices: the one that the record does not name goes.

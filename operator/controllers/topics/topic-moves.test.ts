@@ -66,7 +66,7 @@ describe('the moves of a topic', () => {
     }
     const brokers = new BrokerFacts([brokerOf(0, 0), brokerOf(1, 50)])
     const moves = planMoves(topic, brokers, () => loadOf([]), false)
-    const { leader, isr } = moves.change({ key: 't-0', partition: 0, slice: 's', entry })
+    const { leader, isr } = moves.change({ key: 't-0', partition: 0, slice: 's', entry })?.to ?? entry
     assert.deepEqual([leader, isr], [1, [1]])
   })
 })

@@ -1,4 +1,3 @@
-import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import { isReassigned, originOf, targetOf } from '../../../crds/rules/replica-moves.ts'
 import type { Topic } from '../../../crds/types/topic.ts'
 import {
@@ -8,6 +7,7 @@ import {
   reassignCommandOf,
   type ReassignCommand,
 } from '../../../crds/rules/topic-commands.ts'
+import type { EntryChange } from '../../../store/entry-changes.ts'
 import { resizeProblem, resizeReplicas, type PlacementLoad } from '../../planner/placement.ts'
 import { electPreferred } from '../../planner/preferred-leader.ts'
 import { canElectUncleanly, electUncleanly } from '../../planner/recovery.ts'
@@ -22,8 +22,8 @@ import type { TopicProblem } from './topic-status.ts'
  * last made for, so that partitions that were moved to more or fewer by a command stay as they are.
  */
 export interface TopicMoves {
-  /** The entry as it is to be; the same object where nothing is to be changed, or can be for now. */
-  change(located: LocatedEntry): PartitionEntry
+  /** The entry as it is to be, and why; undefined where nothing is to be changed, or can be for now. */
+  change(located: LocatedEntry): Pick<EntryChange, 'to' | 'reason'> | undefined
   /** Annotations whose commands are done, or can't be read, with the entries as they are now. */
   doneCommands(entries: readonly LocatedEntry[]): string[]
   /** The partitions that a valid command reassigns, or whose move it cancels. */
@@ -79,14 +79,16 @@ export function planMoves(
       }
       const moved = target === undefined ? entry : retarget(entry, target, epochOf, canLead)
       // One that has to wait may wait for a leader.
-      if (moved !== entry) return moved
+      if (moved !== entry) return { to: moved, reason: moveReason(command) }
       const isElected = elect?.partitions.includes(partition) ?? false
       if (allowsUnclean || (isElected && elect?.type === 'Unclean')) {
         const led = electUncleanly(key, entry, brokers)
-        if (led !== entry) return led
+        const reason = allowsUnclean ? 'unclean.leader.election.enable is true' : 'an unclean election was requested'
+        if (led !== entry) return { to: led, reason }
       }
       const mayGetBack = (brokerId: number): boolean => canLead(brokerId) && !brokers.isDraining(brokerId)
-      return isElected && elect?.type === 'Preferred' ? electPreferred(entry, mayGetBack) : entry
+      const to = isElected && elect?.type === 'Preferred' ? electPreferred(entry, mayGetBack) : entry
+      return to === entry ? undefined : { to, reason: 'a preferred election was requested' }
     },
     doneCommands(entries) {
       const done: string[] = []
@@ -101,6 +103,11 @@ export function planMoves(
       return done
     },
   }
+}
+
+function moveReason(command: readonly number[] | null | undefined): string {
+  if (command === undefined) return 'the replication factor changed'
+  return command === null ? 'the reassignment was cancelled' : 'a reassignment was requested'
 }
 
 function isCommanded(command: ReassignCommand | undefined, partition: number): boolean {
