@@ -28,7 +28,7 @@ run() {
   setup) node e2e/setup.ts "$@" ;;
   conformance) npm run -s test:conformance -- "$@" ;;
   simulation) node simulation/main.ts --seed 1 --runs 150 "$@" && node simulation/main.ts --mixed --seed 1 --runs 20 "$@" &&
-    OTTLA_RESTORE_SEEDS=5 mocha simulation/recovery/bucket-trust.test.ts ;;
+    node simulation/main.ts --drills --runs 5 "$@" && node simulation/main.ts --backups --runs 10 "$@" ;;
   fresh-seeds) node simulation/main.ts --seed "$(date +%s)" --runs 40 "$@" ;;
   fresh-codec) OTTLA_TEST_SEED=$RANDOM mocha broker/protocol/codec-property.test.ts "$@" ;;
   allocation) OTTLA_WIDE_FLEET=1 mocha e2e/allocation.test.ts "$@" ;;

@@ -15,9 +15,10 @@ import { StoreError, type ResourceStore } from '../store/resource-store.ts'
 import { reassignApi } from './admin.ts'
 import type { World } from './broker-node.ts'
 import type { SimClient } from './client.ts'
+import type { PartRun, SimCluster } from './cluster.ts'
 import { FaultyStore, NO_STORE_FAULTS } from './faulty-store.ts'
 import type { Ledger } from './invariants.ts'
-import { Steps } from './steps.ts'
+import type { Steps } from './steps.ts'
 import type { TopicPlan } from './topic-plan.ts'
 
 export const SKEWED_TOPIC = { name: 'skewed', partitions: 3, isCompacted: false }
@@ -39,9 +40,9 @@ export function drawBalancingConfigs(random: Random): Record<string, string> {
   }
 }
 
-export class BalancingRun {
+export class BalancingRun implements PartRun {
   /** Nothing is skewed or requested any more. */
-  isDone = false
+  #isDone = false
   readonly #world: World
   readonly #ledger: Ledger
   /** Whether an admin changes the replication factors of the other topics. */
@@ -55,10 +56,10 @@ export class BalancingRun {
   #balance: ClusterBalance | undefined
   #lastMove = { key: '', atMs: 0 }
 
-  constructor(world: World, ledger: Ledger, hasAdminMoves: boolean) {
+  constructor({ world, ledger, hasMoves }: SimCluster) {
     this.#world = world
     this.#ledger = ledger
-    this.#hasAdminMoves = hasAdminMoves
+    this.#hasAdminMoves = hasMoves
     world.store.onOpen((store) => {
       store.watch('ClusterBalance', (event) => (this.#balance = event.type === 'put' ? event.object : undefined))
       store.watch('Topic', (event) => {
@@ -83,7 +84,7 @@ export class BalancingRun {
     const moves = Array.from({ length: partitions }, (_, partitionIndex) => ({ partitionIndex, replicas: crowded }))
     const skew = { timeoutMs: 5000, topics: [{ name, partitions: moves }] }
     const hasRequests = random.next() < 0.7
-    for (let round = 0; !this.isDone; round++) {
+    for (let round = 0; !this.#isDone; round++) {
       if (round % 5 === 0) await client.call(client.anyBroker(), reassignApi, skew, () => true, 10_000)
       await client.sleep(randomInt(random, 500, 10_000))
       try {
@@ -98,10 +99,14 @@ export class BalancingRun {
     }
   }
 
-  finish(hasFailed: () => boolean): Promise<void> {
+  heal(): void {
+    this.#isDone = true
+  }
+
+  finish(steps: Steps): Promise<void> {
     const { scheduler } = this.#world.network
     const startMs = scheduler.nowMs
-    return new Steps(scheduler, this.#ledger, hasFailed).until('moves end once faults stop', () => {
+    return steps.until('moves end once faults stop', () => {
       const moving = this.#entries.entries().find(([, entry]) => isReassigned(entry))
       if (moving !== undefined) return `still moving: ${JSON.stringify(moving)}`
       const { spec = {}, status } = this.#balance ?? {}

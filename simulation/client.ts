@@ -5,6 +5,7 @@ import { metadataApi } from '../broker/protocol/messages/03-metadata.ts'
 import { findCoordinatorApi } from '../broker/protocol/messages/10-find-coordinator.ts'
 import type { PeerApi, PeerConnection, PeerNetwork } from '../broker/peers/peer-network.ts'
 import { randomInt, type Random } from '../common/random.ts'
+import { InvariantViolation } from './invariants.ts'
 import { endpointOf } from './network.ts'
 import type { SimProcess } from './sim-process.ts'
 import type { Trace } from './trace.ts'
@@ -70,12 +71,12 @@ export class SimClient {
       if (found !== undefined && found !== false) return found
       await this.sleep(intervalMs)
     }
-    throw new Error(`not within ${patienceMs} ms: ${what} ${JSON.stringify(await describe())}`)
+    throw new InvariantViolation(what, `not within ${patienceMs} ms: ${what} ${JSON.stringify(await describe())}`)
   }
 
   /** Also leaves time for all brokers to see the change. */
-  async untilSeen(holds: () => boolean): Promise<void> {
-    await this.until(String(holds), holds, { intervalMs: 200 })
+  async untilSeen(holds: () => boolean, what = String(holds)): Promise<void> {
+    await this.until(what, holds, { intervalMs: 200 })
     await this.sleep(1000)
   }
 

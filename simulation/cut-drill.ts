@@ -2,27 +2,13 @@
  * The liveness check of rule R36: one lasting fault between the brokers of a healthy cluster. While it lasts, writes must
  * resume and leaders must then stay put; or, where routing around it cannot help, nobody may be isolated.
  */
-import type { TopicPlan } from './topic-plan.ts'
+import type { SimCluster } from './cluster.ts'
 import { invariant } from '../common/invariant.ts'
 import { randomInt } from '../common/random.ts'
 import { isIsolated } from '../crds/rules/broker-health.ts'
-import type { BrokerNode, World } from './broker-node.ts'
-import type { Ledger } from './invariants.ts'
-import type { Probe } from './probe.ts'
-import type { Workload } from './workload.ts'
 
 export const CUTS = ['bothWays', 'oneWay', 'oneLink', 'ingress', 'egress', 'intermittent', 'all', 'overload'] as const
 export type Cut = (typeof CUTS)[number]
-
-export interface DrillTargets {
-  readonly world: World
-  readonly brokers: readonly BrokerNode[]
-  readonly topics: readonly TopicPlan[]
-  readonly ledger: Ledger
-  readonly workload: Workload
-  readonly probe: Probe
-  readonly hasFailed: () => boolean
-}
 
 const WARM_UP_MS = 8000
 /** Simulated time from the cut until leaders and ISRs have changed. A cut that only one end notices takes longer. */
@@ -33,7 +19,7 @@ const RESUME_MS = 12_000
 const DURATION_MS = 45_000
 const REJOIN_MS = 60_000
 
-export async function runCutDrill(cut: Cut, targets: DrillTargets): Promise<void> {
+export async function runCutDrill(cut: Cut, targets: SimCluster): Promise<void> {
   const { world, topics, ledger, workload, probe, hasFailed } = targets
   const { scheduler } = world.network
   const keys = topics.flatMap(({ name, partitions }) => Array.from({ length: partitions }, (_, i) => `${name}-${i}`))
@@ -73,7 +59,7 @@ export async function runCutDrill(cut: Cut, targets: DrillTargets): Promise<void
   watch?.close()
 }
 
-function begin(cut: Cut, { world: { network, random, trace }, brokers }: DrillTargets): void {
+function begin(cut: Cut, { world: { network, random, trace }, brokers }: SimCluster): void {
   const victim = brokers[randomInt(random, 0, brokers.length - 1)]
   invariant(victim !== undefined, 'a drill needs brokers')
   const { name, process } = victim

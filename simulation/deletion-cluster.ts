@@ -31,9 +31,9 @@ export class DeletionCluster {
   /** What Kubernetes is deleting around the Topics. */
   teardown: string | undefined
 
-  constructor(seed: number, brokerCount: number) {
+  constructor(seed: number, brokerCount: number, traceLines = 20) {
     const random = new SeededRandom(seed)
-    const trace = new Trace(this.scheduler, 1)
+    const trace = new Trace(this.scheduler, traceLines)
     this.world = {
       network: new SimNetwork(this.scheduler, random),
       store: new StoreServer(this.scheduler, trace, random),

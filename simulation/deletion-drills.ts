@@ -9,6 +9,7 @@ import { annotate } from '../store/annotations.ts'
 import type { Kind } from '../store/resource-store.ts'
 import { DeletionCluster } from './deletion-cluster.ts'
 import { NO_STORE_FAULTS } from './faulty-store.ts'
+import { runScript, type RunOptions, type SimulationResult } from './result.ts'
 
 const STATE = clusterStateRef(LOCAL_NAMESPACE)
 const TOPIC = 'orders'
@@ -16,29 +17,17 @@ const TOPIC = 'orders'
 const BYSTANDER = 'bystander'
 /** Longer than any scan, retry and delay on the way to erasing a directory. */
 const SETTLE_MS = 20_000
-const LIMIT_MS = 3_600_000
 
 const DRILLS = { brokerDown, teardown, onlyTopicsLeft, restoredRecord, strayRemoval, internalTopic }
 export type DeletionDrill = keyof typeof DRILLS
 export const DELETION_DRILLS = Object.keys(DRILLS) as DeletionDrill[]
 
-/** Needs three brokers or more. */
-export async function runDeletionDrill(
-  drill: DeletionDrill,
-  seed: number,
-  brokers: number,
-): Promise<{ violation: Error | undefined }> {
-  const cluster = new DeletionCluster(seed, brokers)
-  let result: { violation: Error | undefined } | undefined
-  cluster
+export function runDeletionDrill(drill: DeletionDrill, { seed, traceLines }: RunOptions): Promise<SimulationResult> {
+  const cluster = new DeletionCluster(seed, 3 + (seed % 3), traceLines)
+  const script = cluster
     .start([TOPIC, BYSTANDER])
     .then(() => survives(cluster, BYSTANDER, () => DRILLS[drill](cluster)))
-    .then(
-      () => (result = { violation: undefined }),
-      (error: unknown) => (result = { violation: error instanceof Error ? error : new Error(String(error)) }),
-    )
-  await cluster.scheduler.run(LIMIT_MS, () => result !== undefined)
-  return result ?? { violation: new Error('the drill does not end') }
+  return runScript(script, cluster.world)
 }
 
 /** Checks that no broker has less of a topic after `events` than before. */

@@ -1,12 +1,13 @@
 /** Violations of the journal's rules (docs/design/storage.md). */
+import type { Mutation } from './mutation.ts'
 
-export const JOURNAL_MUTATIONS = [
+export const JOURNAL_MUTATIONS: readonly Mutation[] = [
   {
     name: 'journal writes are not synchronous',
     file: 'broker/storage/write/journal/journal.ts',
     find: "'create-durable'",
     replace: "'create'",
-    brokers: 1,
+    scenario: 'random/oneBroker',
     seeds: 30,
   },
   {
@@ -14,7 +15,7 @@ export const JOURNAL_MUTATIONS = [
     file: 'broker/storage/write/journal/journal.ts',
     find: 'await this.#syncLogsOf(old, (share) => this.#noteRetired(share))',
     replace: '',
-    brokers: 1,
+    scenario: 'random/oneBroker',
     seeds: 30,
   },
   {
@@ -22,7 +23,7 @@ export const JOURNAL_MUTATIONS = [
     file: 'broker/storage/recovery/journal-replay.ts',
     find: 'segment.add(entry)',
     replace: '',
-    brokers: 1,
+    scenario: 'random/oneBroker',
     seeds: 30,
   },
 ]

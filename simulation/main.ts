@@ -1,131 +1,140 @@
-/**
- * `npm run simulate -- [--seed N] [--runs N] [--brokers N] [--restores] [--shares] [--streams] [--tiered] [--mirrored] [--old-source] [--mixed] [--balanced] [--plain] [--copied] [--backups] [--trace]`. Several runs are shared out to as many processes as there
- * are cores, one seed at a time.
- */
+/** `npm run simulate`, whose options README.md lists. Several runs are shared out to one process per core. */
 import { fork } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { parseArgs } from 'node:util'
-import type { SimulationResult } from './simulation.ts'
-import { InvariantViolation } from './invariants.ts'
+import { describeFailure } from './failure.ts'
+import { drawParts, PART_NAMES } from './parts.ts'
+import type { SimulationResult } from './result.ts'
+import { DRILLS, runScenario, SCENARIOS } from './scenarios.ts'
+import { simulate } from './simulation.ts'
+
+/** Without a scenario, it is a random run of the parts that the flags and the seed choose. */
+interface Job {
+  readonly seed: number
+  readonly scenario: string | undefined
+}
 
 interface Outcome {
   readonly isOk: boolean
   readonly text: string
 }
 
+const SHORTHANDS = { backups: 'random/backups', copied: 'random/copied', 'old-source': 'mirroring/oldSource' }
+const SWITCHES = [...PART_NAMES, ...Object.keys(SHORTHANDS), 'plain', 'restores']
+
 const { values } = parseArgs({
   options: {
+    ...Object.fromEntries(SWITCHES.map((name) => [name, { type: 'boolean' } as const])),
     seed: { type: 'string', default: '1' },
     runs: { type: 'string', default: '1' },
+    jobs: { type: 'string', default: String(availableParallelism()) },
     brokers: { type: 'string' },
-    shares: { type: 'boolean', default: false },
-    streams: { type: 'boolean', default: false },
-    restores: { type: 'boolean', default: false },
-    tiered: { type: 'boolean', default: false },
-    mirrored: { type: 'boolean', default: false },
-    'old-source': { type: 'boolean', default: false },
-    mixed: { type: 'boolean', default: false },
-    balanced: { type: 'boolean', default: false },
-    plain: { type: 'boolean', default: false },
-    copied: { type: 'boolean', default: false },
-    backups: { type: 'boolean', default: false },
+    scenario: { type: 'string' },
+    drills: { type: 'boolean', default: false },
     trace: { type: 'boolean', default: false },
   },
 })
+const switches = new Set(SWITCHES.filter((name) => name in values))
+const brokers = values.brokers === undefined ? undefined : integer('brokers', 1)
 
-const PARTS = [
-  'tiered',
-  'shares',
-  'streams',
-  'mirrored',
-  'old-source',
-  'mixed',
-  'balanced',
-  'plain',
-  'copied',
-  'backups',
-  'restores',
-] as const
-
-if (values.balanced && (values.copied || values.restores)) {
-  console.error('--balanced cannot be combined with --copied or --restores, whose runs move no replicas')
+function refuse(reason: string): never {
+  console.error(reason)
   process.exit(2)
 }
 
-async function runSeed(seed: number): Promise<Outcome> {
-  const isPlain = !PARTS.some((name) => values[name]) && values.brokers === undefined
-  const isCopied = values.copied || (isPlain && seed % 32 === 4)
-  // A process that only shares out seeds need not load a broker.
-  const simulate =
-    values.backups || (isPlain && seed % 33 === 9)
-      ? (await import('./backup/backup-run.ts')).simulateBackup
-      : isCopied
-        ? (await import('./recovery/copy-run.ts')).simulateCopy
-        : (await import('./simulation.ts')).simulate
-  const result = await simulate({
-    seed,
-    hasRestores: values.restores,
-    ...(values.plain && { transactions: false, shares: false, tiering: false, mirroring: false }),
-    ...(values.shares && { shares: true }),
-    ...(values.streams && { hasStreams: true }),
-    ...(values.tiered && { tiering: true }),
-    ...(values.mirrored && { mirroring: true }),
-    ...(values['old-source'] && { mirroring: 'oldSource' as const, brokers: 3 }),
-    ...(values.mixed && { isMixed: true }),
-    isBalanced: values.balanced || (isPlain && seed % 32 === 17),
-    ...(values.trace ? { traceLines: 1_000_000 } : {}),
-    ...(values.brokers === undefined ? {} : { brokers: Number(values.brokers) }),
+function integer(name: 'seed' | 'runs' | 'jobs' | 'brokers', least: number): number {
+  const value = Number(values[name])
+  return Number.isSafeInteger(value) && value >= least
+    ? value
+    : refuse(`--${name} takes an integer of at least ${least}`)
+}
+
+function scenariosOf(seed: number): (string | undefined)[] {
+  if (values.drills) return [...DRILLS.keys()]
+  const wanted = values.scenario ?? Object.entries(SHORTHANDS).find(([flag]) => switches.has(flag))?.[1]
+  if (wanted !== undefined) {
+    const names = [...SCENARIOS.keys()]
+    const found = names.filter((name) => name === wanted || name.startsWith(`${wanted}/`))
+    return found.length > 0 ? found : refuse(`there is no scenario ${wanted}, only:\n${names.join('\n')}`)
+  }
+  if (switches.size > 0 || brokers !== undefined) return [undefined]
+  return [seed % 33 === 9 ? SHORTHANDS.backups : seed % 32 === 4 ? SHORTHANDS.copied : undefined]
+}
+
+function start({ seed, scenario }: Job): Promise<SimulationResult> {
+  const options = { seed, ...(values.trace && { traceLines: 1_000_000 }) }
+  if (scenario !== undefined) return runScenario(scenario, options)
+  const hasRestores = switches.has('restores')
+  const drawn = switches.has('plain') ? [] : drawParts(seed, brokers, hasRestores)
+  return simulate({
+    ...options,
+    brokers,
+    hasRestores,
+    parts: [...PART_NAMES.filter((name) => switches.has(name)), ...drawn],
   })
-  const isOk = result.violation === undefined
-  const trace = values.trace || !isOk ? `${result.trace.join('\n')}\n` : ''
-  return { isOk, text: trace + (isOk ? `seed ${seed}: ok, ${result.summary}, trace ${result.hash}` : report(result)) }
 }
 
-function report({ seed, violation, summary }: SimulationResult): string {
-  const what =
-    violation instanceof InvariantViolation ? `${violation.invariant}: ${violation.message}` : violation?.stack
-  const flags = PARTS.map((name) => (values[name] ? ` --${name}` : '')).join('')
-  return `seed ${seed}: FAILED: ${what ?? ''} (${summary})\nto repeat: npm run simulate -- --seed ${seed}${flags} --trace`
+function titleOf({ seed, scenario }: Job): string {
+  return scenario === undefined ? `seed ${seed}` : `${scenario}, seed ${seed}`
 }
 
-/** Runs seeds in a process of its own, as long as `nextSeed` gives any. */
-function runWorker(nextSeed: () => number | undefined, take: (outcome: Outcome) => void): Promise<undefined> {
+async function runJob(job: Job): Promise<Outcome> {
+  const { violation, trace, summary, hash } = await start(job)
+  const isOk = violation === undefined
+  const lines = values.trace || !isOk ? [...trace] : []
+  lines.push(`${titleOf(job)}: ${[isOk ? 'ok' : 'FAILED', summary ?? [], `trace ${hash}`].flat().join(', ')}`)
+  if (!isOk) {
+    const chosen =
+      job.scenario === undefined
+        ? [...switches, ...(brokers === undefined ? [] : [`brokers ${brokers}`])]
+        : [`scenario ${job.scenario}`]
+    lines.push(
+      describeFailure(violation),
+      `to repeat: npm run simulate -- --${[`seed ${job.seed}`, ...chosen, 'trace'].join(' --')}`,
+    )
+  }
+  return { isOk, text: lines.join('\n') }
+}
+
+/** Runs jobs in a process of its own, as long as the queue has any. */
+function runWorker(queue: Job[], take: (outcome: Outcome) => void): Promise<undefined> {
   const worker = fork(import.meta.filename, process.argv.slice(2))
   const { promise, resolve, reject } = Promise.withResolvers<undefined>()
-  let seed: number | undefined
+  let job: Job | undefined
   const next = (): void => {
-    seed = nextSeed()
-    if (seed === undefined) worker.disconnect()
-    else worker.send(seed)
+    job = queue.shift()
+    if (job === undefined) worker.disconnect()
+    else worker.send(job)
   }
   worker.on('message', (outcome) => {
     take(outcome as Outcome)
     next()
   })
   worker.on('exit', (code, signal) => {
-    if (seed === undefined) resolve(undefined)
-    else reject(new Error(`the process of seed ${seed} ended with ${signal ?? code ?? 'nothing'}`))
+    if (job === undefined) resolve(undefined)
+    else reject(new Error(`the process of ${titleOf(job)} ended with ${signal ?? code ?? 'nothing'}`))
   })
   next()
   return promise
 }
 
 async function main(): Promise<void> {
-  const first = Number(values.seed)
-  const end = first + Number(values.runs)
-  let seed = first
+  if (switches.has('balanced') && (switches.has('copied') || switches.has('restores')))
+    refuse('--balanced cannot be combined with --copied or --restores, whose runs move no replicas')
+  const seeds = Array.from({ length: integer('runs', 1) }, (_, index) => integer('seed', 0) + index)
+  const queue = seeds.flatMap((seed) => scenariosOf(seed).map((scenario) => ({ seed, scenario })))
+  const count = queue.length
   let failures = 0
-  const nextSeed = (): number | undefined => (seed < end ? seed++ : undefined)
   const take = ({ isOk, text }: Outcome): void => {
     if (!isOk) failures++
     console.log(text)
   }
-  const workers = Math.min(end - first, availableParallelism())
-  if (workers > 1) await Promise.all(Array.from({ length: workers }, () => runWorker(nextSeed, take)))
-  else for (let next = nextSeed(); next !== undefined; next = nextSeed()) take(await runSeed(next))
-  if (end - first > 1) console.log(`${end - first} runs, ${failures} failed`)
+  const workers = Math.min(count, integer('jobs', 1))
+  if (workers > 1) await Promise.all(Array.from({ length: workers }, () => runWorker(queue, take)))
+  else for (const job of queue) take(await runJob(job))
+  if (count > 1) console.log(`${count} runs, ${failures} failed`)
   process.exitCode = failures === 0 ? 0 : 1
 }
 
 if (process.send === undefined) await main()
-else process.on('message', (seed) => void runSeed(Number(seed)).then((outcome) => process.send?.(outcome)))
+else process.on('message', (job) => void runJob(job as Job).then((outcome) => process.send?.(outcome)))

@@ -5,36 +5,54 @@
 import { ErrorCode } from '../broker/protocol/error-codes.ts'
 import { batchPositions } from '../broker/protocol/records/record-batch.ts'
 import { decodeRecords } from '../broker/protocol/records/record.ts'
+import { invariant } from '../common/invariant.ts'
+import { INTERNAL_TOPICS } from '../crds/types/topic.ts'
+import type { PartRun, SimCluster } from './cluster.ts'
 import { keyOf, type TopicPartition } from './invariants.ts'
 import type { Copy } from './mirroring/copy.ts'
-import type { MirroringRun } from './mirroring/mirroring-run.ts'
-import type { CommittedLog, ShareContext } from './share/context.ts'
-import type { ShareRun } from './share/share-run.ts'
+import { MirroringRun } from './mirroring/mirroring-run.ts'
+import type { CommittedLog } from './share/context.ts'
+import { deadLetterPlan } from './share/dead-letters.ts'
+import { ShareRun } from './share/share-run.ts'
+import type { Steps } from './steps.ts'
 import { fetch } from './transactions/apis.ts'
 import { dropAborted } from './transactions/consumer.ts'
-import { COMPACTED } from './transactions/context.ts'
-import type { TransactionHistory } from './transactions/history.ts'
+import { COMPACTED, COORDINATOR_PARTITIONS } from './transactions/context.ts'
+import { TransactionRun } from './transactions/transaction-run.ts'
 
-export class Mixing implements CommittedLog {
-  readonly #context: ShareContext
-  readonly #shares: ShareRun
-  readonly #mirroring: MirroringRun
+export class Mixing implements PartRun, CommittedLog {
+  readonly #context: SimCluster
   /** By partition key. */
   readonly #offsets = new Map<string, Set<number>>()
 
-  constructor(context: ShareContext, shares: ShareRun, mirroring: MirroringRun, transactions: TransactionHistory) {
-    this.#context = context
-    this.#shares = shares
-    this.#mirroring = mirroring
-    void shares.startGroup(COMPACTED, { transactions, log: this })
+  constructor(cluster: SimCluster) {
+    this.#context = cluster
   }
 
-  shareCopy(topicName: string): void {
-    void this.#shares.startGroup(topicName, { log: this })
+  /** Also moves the partitions in which coordinators and share groups keep their state. */
+  startWorkload({ part, admin, brokers, hasMoves, newClient }: SimCluster): void {
+    const shares = part(ShareRun)
+    const transactions = part(TransactionRun)?.history
+    invariant(shares !== undefined && transactions !== undefined, 'a mixed run has share groups and transactions')
+    shares.startGroup(COMPACTED, { transactions, log: this })
+    this.#mirroring.onTopic = (name) => shares.startGroup(name, { log: this })
+    const letters = deadLetterPlan(brokers.length)
+    const internal = [...INTERNAL_TOPICS].map((name) => ({ ...letters, name, partitions: COORDINATOR_PARTITIONS }))
+    for (const plan of hasMoves ? [letters, ...internal] : []) void admin.administer(newClient(), plan, brokers.length)
   }
 
   /** For a healed cluster whose transactions and promotions have ended. */
-  async readAll(): Promise<void> {
+  finish(steps: Steps): Promise<void> {
+    return steps.complete('shared topics can be read', this.#readAll())
+  }
+
+  get #mirroring(): MirroringRun {
+    const mirroring = this.#context.part(MirroringRun)
+    invariant(mirroring !== undefined, 'a mixed run has a Mirror')
+    return mirroring
+  }
+
+  async #readAll(): Promise<void> {
     await this.#read(COMPACTED, 0, true)
     for (const { sourceTopic, partition, isCompacted } of this.#mirroring.copies)
       await this.#read(sourceTopic.name, partition, isCompacted)

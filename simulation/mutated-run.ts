@@ -1,17 +1,16 @@
 /**
- * `node simulation/mutated-run.ts INDEX`: runs seeds with one mutation until one fails, and prints what was found, as JSON.
- * A process of its own, since loaded code stays loaded.
+ * `node simulation/mutated-run.ts NAME`: runs seeds with one mutation until one violates its invariant, and prints the failures as
+ * JSON. A process of its own, since loaded code stays loaded.
  */
 import { registerHooks } from 'node:module'
-import { join } from 'node:path'
-import { pathToFileURL } from 'node:url'
+import { editsOf, type Failure } from './mutation.ts'
 import { MUTATIONS } from './mutations.ts'
 
-const index = Number(process.argv[2])
-const mutation = MUTATIONS[index]
-if (mutation === undefined) throw new Error(`there is no mutation ${index}`)
-const edits = mutation.also === undefined ? [mutation] : [mutation, mutation.also]
-const unapplied = new Map(edits.map((edit) => [pathToFileURL(join(import.meta.dirname, '..', edit.file)).href, edit]))
+const DEFAULT_SEEDS = 5
+
+const mutation = MUTATIONS.find(({ name }) => name === process.argv[2])
+if (mutation === undefined) throw new Error(`there is no mutation "${process.argv[2]}"`)
+const unapplied = new Map(editsOf(mutation).map((edit) => [new URL(`../${edit.file}`, import.meta.url).href, edit]))
 
 registerHooks({
   load(loaded, context, nextLoad) {
@@ -26,35 +25,15 @@ registerHooks({
   },
 })
 
-const { simulate } = await import('./simulation.ts')
-const { runDeletionDrill } = await import('./deletion-drills.ts')
-const { violationOfBucketDrill } = await import('./recovery/bucket-drills.ts')
-const { runWatchDrill } = await import('./watch-drills.ts')
-const { simulateCopy } = await import('./recovery/copy-run.ts')
-const { simulateBackup } = await import('./backup/backup-run.ts')
-const run = mutation.isBackedUp === true ? simulateBackup : mutation.isCopied === true ? simulateCopy : simulate
+const { runScenario } = await import('./scenarios.ts')
+const { describeFailure, invariantOf } = await import('./failure.ts')
 if (unapplied.size > 0) throw new Error(`${[...unapplied.keys()].join()} was not loaded`)
-let found: { seed: number; violation: string } | undefined
-for (let seed = 1; seed <= mutation.seeds && found === undefined; seed++) {
-  const { violation } =
-    mutation.restore !== undefined
-      ? await violationOfBucketDrill(mutation.restore, seed)
-      : mutation.deletion !== undefined
-        ? await runDeletionDrill(mutation.deletion, seed, mutation.brokers)
-        : mutation.watch !== undefined
-          ? await runWatchDrill(mutation.watch, seed)
-          : await run({
-              seed,
-              brokers: mutation.brokers,
-              cut: mutation.cut,
-              outage: mutation.outage,
-              isMixed: false,
-              hasStreams: mutation.hasStreams ?? false,
-              shares: mutation.shares ?? false,
-              transactions: mutation.transaction ?? false,
-              tiering: mutation.tiering ?? false,
-              mirroring: mutation.mirroring ?? false,
-            })
-  if (violation !== undefined) found = { seed, violation: violation.message.slice(0, 200) }
+const failures: Failure[] = []
+for (let seed = 1; seed <= (mutation.seeds ?? DEFAULT_SEEDS); seed++) {
+  const { violation } = await runScenario(mutation.scenario, { seed })
+  if (violation === undefined) continue
+  const invariant = invariantOf(violation)
+  failures.push({ seed, invariant, text: describeFailure(violation) })
+  if (mutation.invariant === undefined || invariant === mutation.invariant) break
 }
-console.log(JSON.stringify(found ?? null))
+console.log(JSON.stringify(failures))

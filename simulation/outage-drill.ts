@@ -6,17 +6,12 @@ import { invariant } from '../common/invariant.ts'
 import { randomInt } from '../common/random.ts'
 import { isFenced } from '../crds/types/broker.ts'
 import type { BrokerNode } from './broker-node.ts'
-import type { DrillTargets } from './cut-drill.ts'
+import type { SimCluster } from './cluster.ts'
 import type { OperatorNode } from './operator-node.ts'
-import type { TransactionHistory } from './transactions/history.ts'
+import { TransactionRun } from './transactions/transaction-run.ts'
 
 export const OUTAGES = ['absent', 'slow', 'verySlow', 'flapping', 'noMajority', 'late', 'oldReports', 'allCut'] as const
 export type Outage = (typeof OUTAGES)[number]
-
-export interface OutageTargets extends DrillTargets {
-  readonly operators: readonly OperatorNode[]
-  readonly transactions: TransactionHistory | undefined
-}
 
 const WARM_UP_MS = 8000
 /** From the moment at which all can reach the store again. */
@@ -31,18 +26,18 @@ const REJOIN_MS = 60_000
 /** What the Kubernetes client gives a write. */
 const WRITE_TIMEOUT_MS = 3500
 
-export function runOutageDrill(outage: Outage, targets: OutageTargets): Promise<void> {
+export function runOutageDrill(outage: Outage, targets: SimCluster): Promise<void> {
   return new OutageDrill(outage, targets).run()
 }
 
 class OutageDrill {
   readonly #outage: Outage
-  readonly #targets: OutageTargets
+  readonly #targets: SimCluster
   readonly #victim: BrokerNode
   readonly #peers: readonly BrokerNode[]
   #isVictimFenced = false
 
-  constructor(outage: Outage, targets: OutageTargets) {
+  constructor(outage: Outage, targets: SimCluster) {
     const { brokers, world } = targets
     const victim = brokers[randomInt(world.random, 0, brokers.length - 1)]
     invariant(victim !== undefined, 'a drill needs brokers')
@@ -200,7 +195,8 @@ class OutageDrill {
   }
 
   async #expectProgress(): Promise<void> {
-    const { topics, workload, ledger, transactions } = this.#targets
+    const { topics, workload, ledger } = this.#targets
+    const transactions = this.#targets.part(TransactionRun)?.history
     const keys = topics.flatMap(({ name, partitions }) => Array.from({ length: partitions }, (_, i) => `${name}-${i}`))
     const { commitCount } = ledger
     const transactionCount = transactions?.counts.committed

@@ -2,6 +2,9 @@
  * One run: a cluster of production code on simulated time, its clients, what goes wrong, and what must hold. Everything that
  * happens follows from the seed.
  */
+import type { PartRun, SimCluster } from './cluster.ts'
+import { drawParts, resolveParts, type Part, type PartName } from './parts.ts'
+import type { RunOptions, SimulationResult } from './result.ts'
 import type { TopicPlan } from './topic-plan.ts'
 import { groupPartition } from '../broker/coordinator/group/group-coordinator.ts'
 import { silentLogger, type Logger } from '../common/logger.ts'
@@ -9,77 +12,46 @@ import { randomInt, SeededRandom, type Random } from '../common/random.ts'
 import { clusterStateRef } from '../crds/types/cluster-state.ts'
 import { partitionKey } from '../crds/types/partition-slice.ts'
 import { LOCAL_NAMESPACE } from '../crds/types/resource.ts'
-import { GROUP_METADATA_TOPIC, INTERNAL_TOPICS } from '../crds/types/topic.ts'
+import { GROUP_METADATA_TOPIC } from '../crds/types/topic.ts'
 import { Admin } from './admin.ts'
-import { BalancingRun, drawBalancingConfigs, drawMovePolicy, SKEWED_TOPIC } from './balancing-run.ts'
+import { BalancingRun, drawMovePolicy, SKEWED_TOPIC } from './balancing-run.ts'
 import { BrokerNode, CLUSTER_ID, type World } from './broker-node.ts'
 import { SimClient } from './client.ts'
-import { CUTS, runCutDrill, type Cut } from './cut-drill.ts'
+import { CUTS, runCutDrill } from './cut-drill.ts'
 import { FaultPlan } from './faults.ts'
 import { NO_STORE_FAULTS } from './faulty-store.ts'
 import { InvariantViolation, Ledger, type KnownRecords } from './invariants.ts'
-import type { MirroringDrill } from './mirroring/drills.ts'
-import { MirroringRun } from './mirroring/mirroring-run.ts'
-import { Mixing } from './mixing.ts'
 import { SimNetwork } from './network.ts'
 import { OperatorNode } from './operator-node.ts'
-import { OUTAGES, runOutageDrill, type Outage } from './outage-drill.ts'
+import { OUTAGES, runOutageDrill } from './outage-drill.ts'
 import { Probe } from './probe.ts'
 import { Scheduler } from './scheduler.ts'
-import { SHARE_BROKER_CONFIGS } from './share/context.ts'
-import { deadLetterPlan } from './share/dead-letters.ts'
-import type { ShareDrill } from './share/drills.ts'
-import { ShareRun } from './share/share-run.ts'
 import { SimProcess } from './sim-process.ts'
 import { Steps } from './steps.ts'
 import { StoreServer } from './store-server.ts'
-import { STREAMS_BROKER_CONFIGS } from './streams/application.ts'
-import { StreamsRun } from './streams/streams-run.ts'
 import { SimBucket } from './tiering/bucket.ts'
-import { TIERING_DRILL_CONFIGS } from './tiering/drill-cluster.ts'
-import type { TieringDrill } from './tiering/drills.ts'
-import { drawBrokerConfigs, drawTieredTopic } from './tiering/plan.ts'
-import { TieringRun } from './tiering/tiering-run.ts'
+import { drawTieredTopic } from './tiering/plan.ts'
 import { Trace } from './trace.ts'
 import { COORDINATOR_PARTITIONS } from './transactions/context.ts'
-import type { TransactionDrill } from './transactions/drills.ts'
-import { TransactionRun } from './transactions/transaction-run.ts'
 import { Workload } from './workload.ts'
 
-export interface SimulationOptions {
-  readonly seed: number
-  /** How many lines of the trace are kept. */
-  readonly traceLines?: number
+export interface SimulationOptions extends RunOptions {
   /** Default: drawn from the seed. */
-  readonly brokers?: number
+  readonly brokers?: number | undefined
+  /** Default: drawn from the seed. */
+  readonly parts?: readonly PartName[]
   /** Whether the store may go back to a backup; default: no. */
   readonly hasRestores?: boolean
-  /** Runs only this cut drill, without random faults. Needs three brokers or more. */
-  readonly cut?: Cut | undefined
-  /** Runs only this outage drill, without random faults. Needs three brokers or more. */
-  readonly outage?: Outage | undefined
-  /** Whether transactional clients run; default: with every third seed. Or a drill to run alone, on three brokers. */
-  readonly transactions?: boolean | TransactionDrill
-  /** Whether share groups read the topics; default: with seeds 13 to 15 of every 16. Or a drill to run alone, on three brokers. */
-  readonly shares?: boolean | ShareDrill
-  /** Whether topics are tiered; default: with every fourth seed. Or a drill to run alone, on three brokers. */
-  readonly tiering?: boolean | TieringDrill
-  /** Whether a Mirror copies topics; default: with seeds 8 to 11 of every 16. Or a drill to run alone, on three brokers. */
-  readonly mirroring?: boolean | MirroringDrill
-  /** Whether all four run, on three brokers or more, with reassignments; default: with every 27th seed, unless one of them is set. */
-  readonly isMixed?: boolean
-  /** Whether a streams group runs; default: with seed 5 of every 7, unless one of the four is set. */
-  readonly hasStreams?: boolean
-  /** Whether the operator balances and heals, by default on four or five brokers; default: no. */
-  readonly isBalanced?: boolean
+  readonly drill?: Drill
 }
 
-export interface SimulationResult {
-  readonly seed: number
-  readonly hash: string
-  readonly violation: Error | undefined
-  readonly trace: readonly string[]
-  readonly summary: string
+/** A script in place of the random faults and the admin. */
+export interface Drill {
+  readonly run: (cluster: SimCluster) => Promise<void>
+  /** Whether the plain clients and those of the parts run meanwhile; default: no. */
+  readonly hasWorkload?: boolean
+  /** Override those of the run and its parts. */
+  readonly brokerConfigs?: Readonly<Record<string, string>> | undefined
 }
 
 const SAFETY_MS = 60_000
@@ -114,49 +86,26 @@ class Run {
   readonly #brokers: readonly BrokerNode[]
   readonly #operators: readonly OperatorNode[]
   readonly #topics: readonly TopicPlan[]
-  /** Whether replicas are moved in this run. */
-  readonly #hasMoves: boolean
-  /** Whether the first topic is deleted and made again. */
-  readonly #hasDeletions: boolean
-  /** Whether the oldest records of other topics are deleted. */
-  readonly #hasTrims: boolean
+  readonly #cluster: SimCluster
   /** Whether records count before they are flushed, as in Kafka. */
   readonly #isFlushRelaxed: boolean
-  readonly #shares: boolean | ShareDrill
-  readonly #transactions: boolean | TransactionDrill
-  readonly #tiering: boolean | TieringDrill
-  readonly #mirroring: boolean | MirroringDrill
-  readonly #isDrill: boolean
-  readonly #isMixed: boolean
-  readonly #hasStreams: boolean
+  readonly #hasWorkload: boolean
+  readonly #parts: ReadonlyMap<PartName, Part>
+  readonly #partRuns: PartRun[] = []
   readonly #clients: SimClient[] = []
-  readonly #balancing: BalancingRun | undefined
-  #tieringRun: TieringRun | undefined
-  #mixing: Mixing | undefined
   #violation: Error | undefined
 
   constructor(options: SimulationOptions) {
     this.#options = options
     const random = new SeededRandom(options.seed)
     this.#random = random
-    const isDrill = [options.transactions, options.tiering, options.shares, options.mirroring].some(
-      (part) => typeof part === 'string',
-    )
-    this.#isDrill = isDrill
-    // Atomicity is not promised after a restore.
-    const mayTransact = options.hasRestores !== true && !isDrill
-    const hasAdmin = (options.cut ?? options.outage) === undefined
-    const mayTier = !isDrill && hasAdmin
-    const isDrawn = (options.transactions ?? options.tiering ?? options.shares ?? options.mirroring) === undefined
-    const isMixed = options.isMixed ?? (options.seed % 27 === 0 && isDrawn && mayTransact && mayTier)
-    this.#isMixed = isMixed
-    this.#hasStreams = options.hasStreams ?? (options.seed % 7 === 5 && isDrawn && mayTransact && mayTier)
-    this.#transactions = isMixed || (options.transactions ?? (options.seed % 3 === 0 && mayTransact))
-    // Only a tiered run draws anything for tiering.
-    this.#tiering = isMixed || (options.tiering ?? (options.seed % 4 === 3 && mayTier))
-    this.#shares = isMixed || (options.shares ?? (options.seed % 16 >= 13 && mayTransact && mayTier))
-    this.#mirroring =
-      isMixed || (options.mirroring ?? (Math.floor(options.seed / 4) % 4 === 2 && mayTransact && mayTier))
+    const parts = resolveParts(options.parts ?? drawParts(options.seed, options.brokers, options.hasRestores))
+    this.#parts = parts
+    const hasAdmin = options.drill === undefined
+    this.#hasWorkload = hasAdmin || options.drill.hasWorkload === true
+    const isMixed = parts.has('mixed')
+    const isBalanced = parts.has('balanced')
+    const hasOtherTopics = parts.has('transactions') || parts.has('mirrored')
     const trace = new Trace(this.#scheduler, options.traceLines ?? 200)
     this.#trace = trace
     this.#ledger = new Ledger((violation) => this.fail(violation))
@@ -169,18 +118,17 @@ class Run {
       },
     }
     // Where few records come, logs often part at the offsets at which others begin or end.
-    const isQuiet = random.next() < 0.4 || this.#transactions === true || this.#mirroring === true
-    this.#workload = new Workload(this.#ledger, outside, isQuiet ? (this.#shares ? 800 : 4000) : 250)
+    const isQuiet = random.next() < 0.4 || hasOtherTopics
+    this.#workload = new Workload(this.#ledger, outside, isQuiet ? (parts.has('shares') ? 800 : 4000) : 250)
     const network = new SimNetwork(this.#scheduler, random)
-    const { isBalanced = false } = options
     const brokerCounts = isBalanced ? [4, 4, 4, 5, 5] : [isMixed ? 4 : 1, 3, 3, 3, 4]
     const brokerCount = options.brokers ?? brokerCounts[randomInt(random, 0, 4)] ?? 3
     this.#ledger.hasCopies = brokerCount > 1
-    this.#hasMoves = hasAdmin && brokerCount > 1 && (isMixed || random.next() < 0.4)
-    this.#hasDeletions = hasAdmin && random.next() < 0.3
-    this.#hasTrims = hasAdmin && random.next() < 0.3
-    this.#isFlushRelaxed = !isDrill && random.next() < 0.15
-    const segmentMs = !isDrill && random.next() < 0.5 ? randomInt(random, 500, 10_000) : undefined
+    const hasMoves = hasAdmin && brokerCount > 1 && (isMixed || random.next() < 0.4)
+    const hasDeletions = hasAdmin && random.next() < 0.3
+    const hasTrims = hasAdmin && random.next() < 0.3
+    this.#isFlushRelaxed = this.#hasWorkload && random.next() < 0.15
+    const segmentMs = this.#hasWorkload && random.next() < 0.5 ? randomInt(random, 500, 10_000) : undefined
     const replicas = Math.min(3, brokerCount)
     const minIsr = replicas === 3 ? 2 : 1
     this.#world = {
@@ -201,16 +149,14 @@ class Run {
         ...(segmentMs !== undefined && { 'log.roll.ms': String(segmentMs) }),
         // Small journals rotate and fill up within a run.
         'ottla.journal.bytes': String([0, 2 ** 20, 2 ** 16, 2 ** 18, 2 ** 22][options.seed % 5]),
-        ...(this.#shares !== false && SHARE_BROKER_CONFIGS),
-        ...(this.#hasStreams && STREAMS_BROKER_CONFIGS),
         'log.cleaner.backoff.ms': '1000',
         'log.cleaner.min.cleanable.ratio': '0.1',
         'offsets.topic.replication.factor': String(replicas),
-        ...(this.#tiering !== false && (isDrill ? TIERING_DRILL_CONFIGS : drawBrokerConfigs(random))),
-        ...(isBalanced && drawBalancingConfigs(random)),
+        ...Object.fromEntries(parts.values().flatMap((part) => Object.entries(part.brokerConfigs?.(random) ?? {}))),
+        ...options.drill?.brokerConfigs,
       },
       movePolicy: isBalanced ? drawMovePolicy(random) : undefined,
-      bucket: this.#tiering === false ? undefined : new SimBucket(this.#scheduler, random, trace),
+      bucket: parts.has('tiered') ? new SimBucket(this.#scheduler, random, trace) : undefined,
       loggerOf: (name) => traceLogger(trace, name),
     }
     this.#brokers = Array.from({ length: brokerCount }, (_, id) => new BrokerNode(id, this.#world))
@@ -218,8 +164,7 @@ class Run {
       { length: random.next() < 0.3 ? 2 : 1 },
       (_, i) => new OperatorNode(`operator-${i}`, this.#world),
     )
-    // Transactions and mirroring bring their own topics.
-    const topicCount = isDrill ? 0 : randomInt(random, 1, this.#transactions || this.#mirroring || isBalanced ? 1 : 2)
+    const topicCount = this.#hasWorkload ? randomInt(random, 1, hasOtherTopics || isBalanced ? 1 : 2) : 0
     const topics = Array.from({ length: topicCount }, (_, i) => ({
       name: `topic-${i}`,
       partitions: randomInt(random, 1, 2),
@@ -228,8 +173,25 @@ class Run {
       isCompacted: segmentMs !== undefined && random.next() < 0.5,
     }))
     if (isBalanced) topics.push({ ...SKEWED_TOPIC, replicas, minIsr })
-    this.#balancing = isBalanced ? new BalancingRun(this.#world, this.#ledger, this.#hasMoves) : undefined
-    this.#topics = this.#tiering === false ? topics : topics.map((plan) => drawTieredTopic(random, plan, true))
+    this.#topics = parts.has('tiered') ? topics.map((plan) => drawTieredTopic(random, plan, true)) : topics
+    const hasFailed = (): boolean => this.#violation !== undefined
+    this.#cluster = {
+      world: this.#world,
+      brokers: this.#brokers,
+      operators: this.#operators,
+      ledger: this.#ledger,
+      probe: new Probe({ brokers: this.#brokers, store: this.#world.store, ledger: this.#ledger }),
+      steps: new Steps(this.#scheduler, (error) => this.fail(error), hasFailed),
+      admin: this.#admin,
+      workload: this.#workload,
+      topics: this.#topics,
+      hasMoves,
+      hasDeletions,
+      hasTrims,
+      newClient: () => this.#client(),
+      hasFailed,
+      part: (type) => this.#partRuns.flatMap((run) => (run instanceof type ? [run] : []))[0],
+    }
     const flushing = this.#isFlushRelaxed ? 'flushed later, ' : ''
     const rolling = segmentMs === undefined ? '' : `segments of ${segmentMs} ms, `
     trace.add(
@@ -256,41 +218,28 @@ class Run {
       })
     })
     void this.#begin()
-    const probe = new Probe({ brokers: this.#brokers, store, ledger: this.#ledger })
-    const hasFailed = (): boolean => this.#violation !== undefined
-    const tiering = this.#startTiering(probe, hasFailed)
-    const transactions = this.#startTransactions(probe, hasFailed)
-    const shares = this.#startShares(probe, hasFailed, transactions)
-    const mirroring = this.#startMirroring(probe, hasFailed)
-    if (this.#isMixed && transactions && shares && mirroring) this.#startMixing(probe, transactions, shares, mirroring)
-    const streams = this.#hasStreams ? new StreamsRun(this.#ledger, () => this.#client()) : undefined
-    void streams?.startWorkload(this.#brokers.length)
+    const cluster = this.#cluster
+    const { probe, steps, hasFailed } = cluster
+    const runs = this.#partRuns
+    for (const part of this.#parts.values()) runs.push(new part.Run(cluster))
+    if (this.#hasWorkload) for (const run of runs) run.startWorkload?.(cluster)
     const look = (): void => {
       probe.look()
-      tiering?.invariants.look()
+      for (const run of runs) run.look?.()
       this.#scheduler.schedule(PROBE_INTERVAL_MS, look)
     }
     look()
-    if (typeof this.#transactions === 'string') await transactions?.runDrill(this.#transactions)
-    if (typeof this.#tiering === 'string') await tiering?.runDrill(this.#tiering)
-    if (typeof this.#shares === 'string') await shares?.runDrill(this.#shares)
-    if (typeof this.#mirroring === 'string') await mirroring?.runDrill(this.#mirroring)
-    const hasFaults = (this.#options.cut ?? this.#options.outage) === undefined && !this.#isDrill
-    const { cut, outage } = hasFaults ? this.#drawDrill() : this.#options
-    const cluster = { world: this.#world, brokers: this.#brokers, operators: this.#operators, topics: this.#topics }
-    const targets = { ...cluster, ledger: this.#ledger, workload: this.#workload, probe, hasFailed }
-    if (cut !== undefined) await runCutDrill(cut, targets)
-    if (outage !== undefined) await runOutageDrill(outage, { ...targets, transactions: transactions?.history })
-    const balancing = this.#balancing
-    const safetyMs = balancing === undefined ? SAFETY_MS : BALANCED_SAFETY_MS
-    const healMs = this.#scheduler.nowMs + (hasFaults ? safetyMs : 0)
+    const { drill } = this.#options
+    await (drill === undefined ? this.#runDrawnDrill() : drill.run(cluster))
+    const safetyMs = this.#parts.has('balanced') ? BALANCED_SAFETY_MS : SAFETY_MS
+    const healMs = this.#scheduler.nowMs + (drill === undefined ? safetyMs : 0)
     const faults = new FaultPlan({
       world: this.#world,
       brokers: this.#brokers,
       operators: this.#operators,
       hasRestores: this.#options.hasRestores === true,
       isFlushRelaxed: this.#isFlushRelaxed,
-      hasOlderDisks: this.#isMixed,
+      hasOlderDisks: this.#parts.has('mixed'),
       restoreStore: async () => {
         const isOpen = store.restore()
         this.#ledger.storeWentBack()
@@ -302,33 +251,19 @@ class Run {
     await this.#scheduler.run(healMs, hasFailed)
     if (!hasFailed()) {
       faults.heal()
-      mirroring?.heal()
       this.#admin.isDone = true
-      shares?.heal()
-      streams?.heal()
-      if (tiering !== undefined) tiering.isDone = true
-      if (balancing !== undefined) balancing.isDone = true
+      for (const run of runs) run.heal?.()
       const isWhole = (): boolean => hasFailed() || probe.isWhole(this.#topics)
       if (!(await this.#scheduler.run(healMs + LIVENESS_MS, isWhole))) {
         this.#ledger.fail('a healed cluster becomes whole', probe.whatIsMissing(this.#topics).join('; '))
       }
     }
-    const steps = new Steps(this.#scheduler, this.#ledger, hasFailed)
-    if (!hasFailed()) await streams?.finish(steps)
+    for (const run of runs) if (!hasFailed()) await run.settle?.(steps)
     if (!hasFailed()) await this.#finish(probe)
-    if (!hasFailed()) await transactions?.finish()
-    if (!hasFailed()) await mirroring?.finish()
-    if (!hasFailed() && this.#mixing !== undefined)
-      await steps.complete('shared topics can be read', this.#mixing.readAll())
-    if (!hasFailed()) await shares?.finish()
-    if (!hasFailed()) await tiering?.finish()
-    if (!hasFailed()) await balancing?.finish(hasFailed)
-    const extras = [transactions, tiering, shares, streams, mirroring, balancing]
-      .map((run) => (run === undefined ? '' : `, ${run.summary}`))
-      .join('')
+    for (const run of runs) if (!hasFailed()) await run.finish?.(steps)
+    const extras = runs.map(({ summary }) => (summary === undefined ? '' : `, ${summary}`)).join('')
     const { acknowledgedCount, readCount, commitCount } = this.#ledger
     return {
-      seed: this.#options.seed,
       hash: this.#trace.hash,
       violation: this.#violation,
       trace: this.#trace.lastLines,
@@ -336,77 +271,22 @@ class Run {
     }
   }
 
-  #startTiering(probe: Probe, hasFailed: () => boolean): TieringRun | undefined {
-    const { bucket } = this.#world
-    if (bucket === undefined) return undefined
-    const cluster = { world: this.#world, bucket, brokers: this.#brokers, ledger: this.#ledger, probe }
-    this.#tieringRun = new TieringRun({ ...cluster, newClient: () => this.#client() }, hasFailed)
-    for (const plan of this.#topics) this.#tieringRun.startWorkload(plan, true)
-    return this.#tieringRun
-  }
-
-  #startShares(probe: Probe, hasFailed: () => boolean, transactions: TransactionRun | undefined): ShareRun | undefined {
-    if (this.#shares === false) return undefined
-    const cluster = { world: this.#world, brokers: this.#brokers, ledger: this.#ledger, probe }
-    const run = new ShareRun({ ...cluster, newClient: () => this.#client() }, hasFailed)
-    const [topic] = this.#topics
-    if (topic !== undefined) void run.startWorkload(topic, this.#hasDeletions, transactions?.history)
-    return run
-  }
-
-  #startTransactions(probe: Probe, hasFailed: () => boolean): TransactionRun | undefined {
-    if (this.#transactions === false) return undefined
-    const cluster = { world: this.#world, brokers: this.#brokers, ledger: this.#ledger, probe }
-    const run = new TransactionRun({ ...cluster, newClient: () => this.#client() }, hasFailed)
-    if (this.#transactions === true) {
-      run.startWorkload(async (untiered) => {
-        const plan = untiered.isCompacted ? untiered : (this.#tieringRun?.tierWithoutLoss(untiered) ?? untiered)
-        await this.#admin.createTopic(this.#client(), plan)
-        if (this.#hasMoves) void this.#admin.administer(this.#client(), plan, this.#brokers.length)
-        if (this.#hasTrims && plan.isCompacted)
-          void this.#admin.trim(this.#client(), plan, this.#ledger, this.#workload)
-      })
-    }
-    return run
-  }
-
-  #startMirroring(probe: Probe, hasFailed: () => boolean): MirroringRun | undefined {
-    if (this.#mirroring === false) return undefined
-    const cluster = { world: this.#world, brokers: this.#brokers, operators: this.#operators, ledger: this.#ledger }
-    const run = new MirroringRun({ ...cluster, probe, newClient: () => this.#client() }, hasFailed)
-    if (this.#mirroring === true) {
-      run.startWorkload((plan) => {
-        if (this.#hasMoves) void this.#admin.administer(this.#client(), plan, this.#brokers.length)
-        this.#mixing?.shareCopy(plan.name)
-        if (!plan.isCompacted)
-          this.#tieringRun?.startWorkload({ ...plan, configs: { 'local.retention.ms': '1' } }, false)
-      })
-    }
-    return run
-  }
-
-  /** Also moves the partitions in which coordinators and share groups keep their state. */
-  #startMixing(probe: Probe, transactions: TransactionRun, shares: ShareRun, mirroring: MirroringRun): void {
-    const cluster = { world: this.#world, brokers: this.#brokers, ledger: this.#ledger, probe }
-    this.#mixing = new Mixing({ ...cluster, newClient: () => this.#client() }, shares, mirroring, transactions.history)
-    const letters = deadLetterPlan(this.#brokers.length)
-    const internal = [...INTERNAL_TOPICS].map((name) => ({ ...letters, name, partitions: COORDINATOR_PARTITIONS }))
-    for (const plan of this.#hasMoves ? [letters, ...internal] : [])
-      void this.#admin.administer(this.#client(), plan, this.#brokers.length)
-  }
-
   /** Some runs begin with a cut or outage drill, if no admin moves leaders or pauses producers in them. */
-  #drawDrill(): Pick<SimulationOptions, 'cut' | 'outage'> {
-    if (this.#tiering !== false || this.#mirroring !== false || this.#balancing !== undefined) return {}
-    if (this.#brokers.length < 3 || this.#hasMoves || this.#hasDeletions || this.#hasTrims) return {}
-    if (this.#transactions === false && this.#random.next() < 0.5) {
-      return { cut: CUTS[randomInt(this.#random, 0, CUTS.length - 1)] }
+  async #runDrawnDrill(): Promise<void> {
+    const cluster = this.#cluster
+    const parts = this.#parts
+    if (parts.has('tiered') || parts.has('mirrored') || parts.has('balanced')) return
+    if (this.#brokers.length < 3 || cluster.hasMoves || cluster.hasDeletions || cluster.hasTrims) return
+    if (!parts.has('transactions') && this.#random.next() < 0.5) {
+      await runCutDrill(CUTS[randomInt(this.#random, 0, CUTS.length - 1)] ?? CUTS[0], cluster)
+    } else if (this.#options.seed % 2 === 0) {
+      await runOutageDrill(OUTAGES[randomInt(this.#random, 0, OUTAGES.length - 1)] ?? OUTAGES[0], cluster)
     }
-    return this.#options.seed % 2 === 0 ? { outage: OUTAGES[randomInt(this.#random, 0, OUTAGES.length - 1)] } : {}
   }
 
   async #begin(): Promise<void> {
     const { store } = this.#world
+    const { hasMoves, hasDeletions, hasTrims, part } = this.#cluster
     await store.start()
     const metadata = clusterStateRef(LOCAL_NAMESPACE)
     const spec = { clusterId: CLUSTER_ID, brokers: this.#brokers.length, config: {}, nextProducerId: 0 }
@@ -416,13 +296,13 @@ class Run {
     const admin = this.#client()
     for (const [index, plan] of this.#topics.entries()) {
       await this.#admin.createTopic(admin, plan)
-      if (plan.name === SKEWED_TOPIC.name) void this.#balancing?.administer(this.#client(), plan)
-      else if (this.#hasMoves) void this.#admin.administer(this.#client(), plan, this.#brokers.length)
+      if (plan.name === SKEWED_TOPIC.name) void part(BalancingRun)?.administer(this.#client(), plan)
+      else if (hasMoves) void this.#admin.administer(this.#client(), plan, this.#brokers.length)
       // What groups committed for a topic goes with it.
-      if (this.#hasDeletions && index === 0) void this.#admin.recreate(this.#client(), plan)
+      if (hasDeletions && index === 0) void this.#admin.recreate(this.#client(), plan)
       else {
         void this.#workload.commit(this.#client(), `group-${plan.name}`, plan)
-        if (this.#hasTrims) void this.#admin.trim(this.#client(), plan, this.#ledger, this.#workload)
+        if (hasTrims) void this.#admin.trim(this.#client(), plan, this.#ledger, this.#workload)
       }
       for (let partition = 0; partition < plan.partitions; partition++) {
         for (const isIdempotent of [true, false]) {
@@ -433,7 +313,7 @@ class Run {
       }
     }
     // Replicas that were moved, and topics that were made since, would be lost with the metadata.
-    if (this.#options.hasRestores === true && !this.#hasMoves && !this.#hasDeletions) this.#backUpLater()
+    if (this.#options.hasRestores === true && !hasMoves && !hasDeletions) this.#backUpLater()
   }
 
   /** Once everything that clients use is there; what came later would be gone with the metadata. */
@@ -447,7 +327,7 @@ class Run {
 
   /** The cluster takes records again; then everything is read, and the replicas are compared. */
   async #finish(probe: Probe): Promise<void> {
-    const hasFailed = (): boolean => this.#violation !== undefined
+    const { hasFailed } = this.#cluster
     const keys = this.#topics.flatMap(({ name, partitions }) =>
       Array.from({ length: partitions }, (_, partition) => `${name}-${partition}`),
     )
@@ -522,7 +402,7 @@ class Run {
         continue
       }
       // Retention may have moved the log start just now.
-      this.#tieringRun?.invariants.look()
+      for (const run of this.#partRuns) run.look?.()
       this.#ledger.readWhole(at, known, records, records.size, plan.isCompacted)
       return
     }

@@ -1,18 +1,18 @@
 /** Runs the simulation through steps that must end. A step that does not is a violation. */
 import { asError } from '../common/as-error.ts'
-import type { Ledger } from './invariants.ts'
+import { InvariantViolation } from './invariants.ts'
 import type { Scheduler } from './scheduler.ts'
 
 const LIMIT_MS = 120_000
 
 export class Steps {
   readonly #scheduler: Scheduler
-  readonly #ledger: Ledger
+  readonly #fail: (error: Error) => void
   readonly #hasFailed: () => boolean
 
-  constructor(scheduler: Scheduler, ledger: Ledger, hasFailed: () => boolean) {
+  constructor(scheduler: Scheduler, fail: (error: Error) => void, hasFailed: () => boolean) {
     this.#scheduler = scheduler
-    this.#ledger = ledger
+    this.#fail = fail
     this.#hasFailed = hasFailed
   }
 
@@ -20,7 +20,7 @@ export class Steps {
     let obstacle: string | undefined = `not within ${limitMs} ms`
     step.then(
       () => (obstacle = undefined),
-      (error: unknown) => this.#ledger.fail(invariant, asError(error).stack ?? ''),
+      (error: unknown) => this.#fail(asError(error)),
     )
     return this.until(invariant, () => obstacle, limitMs)
   }
@@ -28,6 +28,6 @@ export class Steps {
   async until(invariant: string, findObstacle: () => string | undefined, limitMs = LIMIT_MS): Promise<void> {
     await this.#scheduler.run(this.#scheduler.nowMs + limitMs, () => this.#hasFailed() || findObstacle() === undefined)
     const obstacle = findObstacle()
-    if (obstacle !== undefined) this.#ledger.fail(invariant, obstacle)
+    if (obstacle !== undefined) this.#fail(new InvariantViolation(invariant, obstacle))
   }
 }

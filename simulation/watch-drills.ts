@@ -7,6 +7,7 @@ import { LOCAL_NAMESPACE, type ObjectRef } from '../crds/types/resource.ts'
 import { NO_STORE_FAULTS } from './faulty-store.ts'
 import { OperatorNode } from './operator-node.ts'
 import { RecoveryDrill } from './recovery/recovery-drill.ts'
+import type { RunOptions, SimulationResult } from './result.ts'
 
 const TOPIC = 'orders'
 const BROKERS = 4
@@ -18,15 +19,12 @@ const DRILLS = { staleEntries, unseenFailover, unseenLostDisk, unseenRetainedTop
 export type WatchDrill = keyof typeof DRILLS
 export const WATCH_DRILLS = Object.keys(DRILLS) as WatchDrill[]
 
-export async function runWatchDrill(name: WatchDrill, seed: number): Promise<{ violation: Error | undefined }> {
+export function runWatchDrill(name: WatchDrill, options: RunOptions): Promise<SimulationResult> {
   const script = async (drill: RecoveryDrill): Promise<void> => {
     await DRILLS[name](drill, randomInt(drill.world.random, 0, BROKERS - 1))
     await drill.verify()
   }
-  return await RecoveryDrill.run(BROKERS, script, seed).then(
-    () => ({ violation: undefined }),
-    (error: unknown) => ({ violation: error instanceof Error ? error : new Error(String(error)) }),
-  )
+  return RecoveryDrill.simulate(BROKERS, script, options)
 }
 
 /** Brokers fail and rejoin their ISRs while the slice watch is silent. No failover waits for the recheck. */

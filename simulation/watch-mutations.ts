@@ -1,63 +1,54 @@
 /** One mutation for each step of rule R7, with the drill that has to find it. */
+import type { Mutation } from './mutation.ts'
 
-const CONTROLLERS = 'operator/controllers'
-const RUNS = { brokers: 4, seeds: 3 }
-
-export const WATCH_MUTATIONS = [
+export const WATCH_MUTATIONS: readonly Mutation[] = [
   {
     name: 'R7: entries are taken from the cache after the Brokers were read',
-    file: `${CONTROLLERS}/settlement-controller.ts`,
+    file: 'operator/controllers/settlement-controller.ts',
     find: '#unsettled(cached,',
     replace: '#unsettled([...slices.view.slices()],',
-    watch: 'lateBrokers',
-    ...RUNS,
+    scenario: 'watch/lateBrokers',
   },
   {
     name: 'R7: a slice that refused a patch is not read again',
-    file: `${CONTROLLERS}/slice-cache.ts`,
+    file: 'operator/controllers/slice-cache.ts',
     find: 'await this.#get(refused)',
     replace: '[]',
-    watch: 'staleEntries',
-    ...RUNS,
+    scenario: 'watch/staleEntries',
   },
   {
     name: 'R7: a broker is acknowledged from the cache',
-    file: `${CONTROLLERS}/brokers/broker-controller.ts`,
+    file: 'operator/controllers/brokers/broker-controller.ts',
     find: 'await this.#options.slices.read()',
     replace: 'this.#options.slices.view.copy()',
-    watch: 'unseenLostDisk',
-    ...RUNS,
+    scenario: 'watch/unseenLostDisk',
   },
   {
     name: 'R7: entries are created from the cache',
-    file: `${CONTROLLERS}/topics/topic-controller.ts`,
+    file: 'operator/controllers/topics/topic-controller.ts',
     find: 'await slices.read()',
     replace: 'slices.view.copy()',
-    watch: 'unseenRetainedTopic',
-    ...RUNS,
+    scenario: 'watch/unseenRetainedTopic',
   },
   {
     name: 'R7: a broker is reported as drained from the cache',
-    file: `${CONTROLLERS}/moves/move-pass.ts`,
+    file: 'operator/controllers/moves/move-pass.ts',
     find: 'isConsistent: true',
     replace: 'isConsistent: false',
-    watch: 'unseenDrain',
-    ...RUNS,
+    scenario: 'watch/unseenDrain',
   },
   {
     name: 'R7: the cache is never checked against the store',
-    file: `${CONTROLLERS}/controller-manager.ts`,
+    file: 'operator/controllers/controller-manager.ts',
     find: 'await this.#slices.read()',
     replace: '',
-    watch: 'unseenFailover',
-    ...RUNS,
+    scenario: 'watch/unseenFailover',
   },
   {
     name: 'R7: a consistent read misses the slices that the cache lacks',
-    file: `${CONTROLLERS}/slice-cache.ts`,
+    file: 'operator/controllers/slice-cache.ts',
     find: 'namesIn(view, listed).filter(',
     replace: 'namesIn(view, new Map()).filter(',
-    watch: 'unseenLostDisk',
-    ...RUNS,
+    scenario: 'watch/unseenLostDisk',
   },
-] as const
+]

@@ -3,12 +3,10 @@ import assert from 'node:assert/strict'
 // Loaded ahead, since a first import takes real time.
 import '../../broker/recovery/bucket/read-backup.ts'
 import { reachOf } from '../../broker/storage/remote/manifest.ts'
-import { asError } from '../../common/as-error.ts'
 import { randomInt } from '../../common/random.ts'
 import { CLUSTER_ID } from '../broker-node.ts'
 import { RecoveryDrill } from '../recovery/recovery-drill.ts'
-import type { SimulationOptions, SimulationResult } from '../simulation.ts'
-import type { Trace } from '../trace.ts'
+import type { RunOptions, SimulationResult } from '../result.ts'
 import { BackedUpTable, TOPIC } from './backed-up-table.ts'
 
 const CONFIG = {
@@ -198,14 +196,10 @@ async function run(table: BackedUpTable, disaster: Step): Promise<void> {
   await table.drill.until("the deleted topic's objects are erased", () => table.keys.length === 0)
 }
 
-export async function simulateBackup({ seed, traceLines = 40 }: SimulationOptions): Promise<SimulationResult> {
+export async function simulateBackup({ seed, traceLines = 40 }: RunOptions): Promise<SimulationResult> {
   const [disaster, isCompacted] = PLANS[seed % PLANS.length] ?? assert.fail('the seed is no natural number')
-  let trace: Trace | undefined
-  const script = (drill: RecoveryDrill): Promise<void> => {
-    trace = drill.world.trace
-    return run(new BackedUpTable(drill, isCompacted), DISASTERS[disaster])
-  }
-  const violation = await RecoveryDrill.run(3, script, seed, CONFIG, traceLines).then(() => undefined, asError)
-  const summary = `${disaster}${isCompacted ? ', compacted' : ''}`
-  return { seed, violation, summary, hash: trace?.hash ?? '', trace: trace?.lastLines ?? [] }
+  const script = (drill: RecoveryDrill): Promise<void> =>
+    run(new BackedUpTable(drill, isCompacted), DISASTERS[disaster])
+  const result = await RecoveryDrill.simulate(3, script, { seed, traceLines }, CONFIG)
+  return { ...result, summary: `${disaster}${isCompacted ? ', compacted' : ''}` }
 }

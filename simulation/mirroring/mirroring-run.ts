@@ -3,7 +3,9 @@
 import '../../broker/mirror/mirroring.ts'
 import { randomInt } from '../../common/random.ts'
 import { QUIET_MS } from '../../crds/types/mirror.ts'
-import { Steps } from '../steps.ts'
+import type { PartRun, SimCluster } from '../cluster.ts'
+import type { Steps } from '../steps.ts'
+import { TieringRun } from '../tiering/tiering-run.ts'
 import type { TopicPlan } from '../topic-plan.ts'
 import { audit } from './audit.ts'
 import { FOLLOWING_GROUP, type MirroredCluster } from './context.ts'
@@ -14,7 +16,9 @@ import { MirrorFaults } from './faults.ts'
 import { SourceKafka } from './source-kafka.ts'
 import { SourceWorkload } from './source-workload.ts'
 
-export class MirroringRun {
+export class MirroringRun implements PartRun {
+  /** Called for each topic that the Mirror creates. */
+  onTopic: ((name: string) => void) | undefined
   readonly #destination: Destination
   readonly #cluster: MirroredCluster
   readonly #steps: Steps
@@ -22,10 +26,10 @@ export class MirroringRun {
   readonly #faults: MirrorFaults
   #isFinishing = false
 
-  constructor(cluster: Omit<MirroredCluster, 'source'>, hasFailed: () => boolean) {
+  constructor(cluster: SimCluster) {
     this.#cluster = { ...cluster, source: new SourceKafka(cluster.world, cluster.ledger) }
     this.#destination = new Destination(this.#cluster)
-    this.#steps = new Steps(cluster.world.network.scheduler, cluster.ledger, hasFailed)
+    this.#steps = cluster.steps
     this.#faults = new MirrorFaults(this.#cluster, this.#workloads)
   }
 
@@ -41,9 +45,13 @@ export class MirroringRun {
     return this.#destination.clients.map(({ copy }) => copy)
   }
 
-  /** `onTopic` is called for each topic that the Mirror creates, with a plan of its first partition. */
-  startWorkload(onTopic: (plan: TopicPlan) => void): void {
+  startWorkload({ admin, brokers, hasMoves, part }: SimCluster): void {
     const { world, source, newClient } = this.#cluster
+    const onTopic = (plan: TopicPlan): void => {
+      if (hasMoves) void admin.administer(newClient(), plan, brokers.length)
+      this.onTopic?.(plan.name)
+      if (!plan.isCompacted) part(TieringRun)?.startClients({ ...plan, configs: { 'local.retention.ms': '1' } }, false)
+    }
     for (let count = randomInt(world.random, 1, 2); count > 0; count--) {
       const workload = new SourceWorkload(source, world.random, `mirrored-${count}`)
       this.#workloads.push(workload)

@@ -4,10 +4,10 @@ import { ownerKey } from '../../broker/recovery/bucket/backup-objects.ts'
 // Loaded ahead, since a first import takes real time.
 import '../../broker/recovery/bucket/read-backup.ts'
 import { resourceBackupKey } from '../../broker/recovery/bucket/resource-backups.ts'
-import { asError } from '../../common/as-error.ts'
 import { randomInt } from '../../common/random.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { CLUSTER_ID } from '../broker-node.ts'
+import type { RunOptions, SimulationResult } from '../result.ts'
 import {
   bucketOf,
   fill,
@@ -42,6 +42,7 @@ const DRILLS = {
   ...TRUST_DRILLS,
   olderVolume,
 
+  /** Brings back records and configs, and group offsets once, lowered to the restored records. */
   async lossOfEverything(old) {
     await fill(old)
     await old.createTopic('table', { partitions: 1, config: { 'cleanup.policy': 'compact' } })
@@ -74,6 +75,7 @@ const DRILLS = {
     await drill.verify()
   },
 
+  /** Leaves a later recovery to the volumes, stays the owner, and can be restored again. */
   async laterDisasters(old) {
     await fill(old)
     const drill = await loseEverything(old)
@@ -98,6 +100,7 @@ const DRILLS = {
     await (await loseEverything(drill)).verify(['orders'])
   },
 
+  /** Serves the records on the volumes after a recovery, although the bucket has lost its objects. */
   async lostObjects(drill) {
     await fill(drill)
     await drill.loseKubernetes()
@@ -108,6 +111,7 @@ const DRILLS = {
     await drill.until('the problem', () => problemsOf(drill).includes('ObjectMissing'))
   },
 
+  /** Remembers through a recovery that a topic has objects, although its tiering is off. */
   async turnedOff(drill) {
     await fill(drill)
     const value = { 'remote.storage.enable': 'false', 'remote.log.delete.on.disable': 'true' }
@@ -121,6 +125,7 @@ const DRILLS = {
     assert.equal((await drill.entries())['orders-0']?.tiered, true)
   },
 
+  /** Waits for a missing manifest, and does not restore the partition as empty. */
   async lostManifests(old) {
     await fill(old)
     await old.write('orders')
@@ -137,6 +142,7 @@ const DRILLS = {
     await drill.verify()
   },
 
+  /** Repeats no producer id and skips no record when a restored cluster is lost before its backup. */
   async lossBeforeFirstBackup(old) {
     await fill(old)
     await old.commit('orders', 5, 'ahead')
@@ -153,6 +159,7 @@ const DRILLS = {
     assert.ok((await second.state()).nextProducerId > nextProducerId + 1e10)
   },
 
+  /** Brings back share groups' start offsets, from the volumes and lowered from the bucket. */
   async shareGroups(old) {
     const startOffsets = (drill: RecoveryDrill) =>
       Promise.all(['behind', 'ahead'].map((group) => drill.shareStartOffset('orders', group)))
@@ -210,6 +217,7 @@ const DRILLS = {
     for (const group of groups) assert.equal(await drill.committed('orders', group), 2, group)
   },
 
+  /** Fences the old cluster, which goes on serving. */
   async oldClusterRuns(old) {
     await fill(old)
     await old.createTopic('audit', TIERED)
@@ -227,6 +235,7 @@ const DRILLS = {
     await old.verify()
   },
 
+  /** Keeps the backup from an empty cluster with the same id. */
   async emptyClusterWithSameId(old) {
     await fill(old)
     await old.loseKubernetes(0)
@@ -237,6 +246,7 @@ const DRILLS = {
     assert.ok(problemsOf(empty).includes('Fenced'))
   },
 
+  /** Lists the clusters in the bucket for a wrong id, and waits for the right one. */
   async wrongId(old) {
     await fill(old)
     await old.loseKubernetes(0)
@@ -248,6 +258,7 @@ const DRILLS = {
     await drill.verify()
   },
 
+  /** Leaves out a topic that was deleted after the last backup, and erases its objects. */
   async deletedAfterBackup(old) {
     await fill(old)
     await old.createTopic('audit', TIERED)
@@ -272,6 +283,7 @@ const DRILLS = {
     assert.equal(keysOf(drill, `/deleted/${auditId}`).length, 1)
   },
 
+  /** Withdraws the marker of a topic that has entries. */
   async markerOfLiveTopic(drill) {
     await fill(drill)
     const ordersId = await topicIdOf(drill, 'orders')
@@ -282,6 +294,7 @@ const DRILLS = {
     await (await loseEverything(drill)).verify()
   },
 
+  /** Keeps a tiered topic whose entries were lost. */
   async lostEntries(drill) {
     await fill(drill)
     const slices = await drill.store.list('PartitionSlice')
@@ -297,6 +310,7 @@ const DRILLS = {
     await (await loseEverything(drill)).verify()
   },
 
+  /** Takes no metadata from a broker that is cut off. */
   async staleBroker(drill) {
     await fill(drill)
     drill.broker(0).storeLink.isCut = true
@@ -311,6 +325,7 @@ const DRILLS = {
     }
   },
 
+  /** Takes no offsets from a deposed coordinator. */
   async deposedCoordinator(drill) {
     await fill(drill)
     const { promise: isReleased, resolve: release } = Promise.withResolvers<undefined>()
@@ -334,6 +349,7 @@ const DRILLS = {
     await (await loseEverything(drill)).verify()
   },
 
+  /** Gives a transactional id a new producer id after a recovery from an older copy. */
   async transactionalIdOfCopy(old) {
     await old.initProducer('app')
     await fill(old)
@@ -346,6 +362,7 @@ const DRILLS = {
     assert.equal(await drill.initProducer('app'), producerId)
   },
 
+  /** Saves the offsets and topics of a cluster that has the bucket back from a recovered copy. */
   async ownerAfterCopy(old) {
     await old.createTopic('plain', { partitions: 1 })
     await fill(old)
@@ -369,6 +386,7 @@ const DRILLS = {
     await (await loseEverything(drill)).verify()
   },
 
+  /** Reports the time of the last complete backup of resources, or since when there is none. */
   async resourceBackupAge(drill) {
     const reported = async (): Promise<number[]> => {
       await drill.client.sleep(SETTLE_MS)
@@ -391,6 +409,7 @@ const DRILLS = {
     assert.deepEqual(await reported(), [1000])
   },
 
+  /** Keeps the objects of a topic whose tiering was turned on again since the last periodic save. */
   async turnedOnAgain(old) {
     const configure = async (value: Record<string, string>): Promise<void> => {
       await old.store.patch('Topic', ORDERS, [{ op: 'add', path: '/spec/config', value }])
@@ -408,6 +427,7 @@ const DRILLS = {
     await drill.verify()
   },
 
+  /** Repeats no producer id when one copy is recovered twice. */
   async copyRecoveredTwice(old) {
     await fill(old)
     const copy = old.copy()
@@ -422,15 +442,8 @@ const DRILLS = {
 } satisfies Record<string, (drill: RecoveryDrill) => Promise<void>>
 
 export type BucketDrill = keyof typeof DRILLS
+export const BUCKET_DRILLS = Object.keys(DRILLS) as BucketDrill[]
 
-export function runBucketDrill(name: BucketDrill, seed = 1): Promise<void> {
-  return RecoveryDrill.run(3, (drill) => DRILLS[name](drill), seed, CONFIG)
-}
-
-/** As `mutated-run.ts` wants it. */
-export function violationOfBucketDrill(name: BucketDrill, seed: number): Promise<{ violation?: Error }> {
-  return runBucketDrill(name, seed).then(
-    () => ({}),
-    (error: unknown) => ({ violation: asError(error) }),
-  )
+export function runBucketDrill(name: BucketDrill, options: RunOptions): Promise<SimulationResult> {
+  return RecoveryDrill.simulate(3, DRILLS[name], options, CONFIG)
 }

@@ -71,6 +71,7 @@ async function replaceFollower(drill: RecoveryDrill): Promise<void> {
 }
 
 export const TRUST_DRILLS = {
+  /** Serves records and groups in a drill, and writes nothing to the bucket. */
   async readOnlyRestore(old) {
     await fill(old)
     await old.createTopic('table', BACKED_UP)
@@ -102,6 +103,7 @@ export const TRUST_DRILLS = {
     assert.deepEqual(writes, [])
   },
 
+  /** Keeps a drill a drill, and production production, whatever becomes of drillFrom. */
   async readOnlyRemoved(old) {
     await fill(old)
     const drill = await old.installAnother(READ_ONLY)
@@ -127,6 +129,7 @@ export const TRUST_DRILLS = {
     await flushOf(old)
   },
 
+  /** Keeps a drill's own records through failovers and a recovery, while production uploads others. */
   async drillBesideProduction(old) {
     await fill(old)
     await old.createTopic('table', BACKED_UP)
@@ -153,6 +156,7 @@ export const TRUST_DRILLS = {
     await drill.until('no problem', () => [old, drill].flatMap(problemsOf).length === 0)
   },
 
+  /** Follows production's log start only up to a drill's own records. */
   async expiryDuringDrill(old) {
     await configure(old, 'ottla.remote.delete.delay.ms', '500')
     await fill(old)
@@ -168,6 +172,7 @@ export const TRUST_DRILLS = {
     }
   },
 
+  /** Loses nothing after two flushes through a failover. */
   async flushThroughFailover(old) {
     await fillAndIdle(old)
     await old.createTopic('table', BACKED_UP)
@@ -179,6 +184,7 @@ export const TRUST_DRILLS = {
     await (await loseEverything(old)).verify()
   },
 
+  /** Names an outage, paused uploads, an offline partition and an unmarked topic that block a flush. */
   async flushBlocked(old) {
     const blocked = (reason: RegExp): Promise<void> => assert.rejects(flushOf(old, 6000), reason)
     await fillAndIdle(old)
@@ -210,6 +216,7 @@ export const TRUST_DRILLS = {
     await (await loseEverything(old)).verify()
   },
 
+  /** Does not flush the metadata of a broker that is behind. */
   async flushWithStaleCache(old) {
     await fillAndIdle(old)
     old.broker(0).storeLink.silentKind = 'GroupConfig'
@@ -219,6 +226,7 @@ export const TRUST_DRILLS = {
     await assert.rejects(flushOf(old, 6000), /broker 0: metadata: the broker's view is behind/)
   },
 
+  /** Flushes the records behind an open transaction once that ends. */
   async flushBehindTransaction(old) {
     const { client } = old
     await fillAndIdle(old)
@@ -236,6 +244,7 @@ export const TRUST_DRILLS = {
     assert.equal((await verdictOf(old)).topics[0]?.partitions[0]?.endOffset, 6)
   },
 
+  /** Flushes again what the bucket has lost of idle partitions. */
   async flushAfterLostFolders(old) {
     await fillAndIdle(old)
     await old.createTopic('table', BACKED_UP)
@@ -248,6 +257,7 @@ export const TRUST_DRILLS = {
     await (await loseEverything(old)).verify()
   },
 
+  /** Names the fault of the bucket that keeps a first backup from beginning. */
   async flushWithoutBucket(old) {
     refuse(old, () => true)
     await old.createTopic('table', BACKED_UP)
@@ -255,6 +265,7 @@ export const TRUST_DRILLS = {
     await assert.rejects(flushOf(old, 6000), /metadata: Unavailable: refused/)
   },
 
+  /** Does not take an unfinished first backup for damage. */
   async verifyDuringFirstBackup(old) {
     const hasObject = (): boolean => keysOf(old, '/backup/0').length > 0
     await fill(old)
@@ -266,6 +277,7 @@ export const TRUST_DRILLS = {
     assert.deepEqual([problems, topics.at(-1)?.backedUp], [[], true])
   },
 
+  /** Waits in a restore for the lost manifest of a backup that was uploaded only once. */
   async lostFirstManifest(old) {
     await fillAndIdle(old)
     await old.createTopic('table', BACKED_UP)
@@ -280,6 +292,7 @@ export const TRUST_DRILLS = {
     await restored.verify()
   },
 
+  /** Verifies a bucket without an alarm while records and a topic are deleted. */
   async verifyWhileDeleting(old) {
     await configure(old, 'ottla.remote.delete.delay.ms', '500')
     await fill(old)

@@ -151,18 +151,21 @@ async function expectFenced(drill: RecoveryDrill): Promise<void> {
 }
 
 export const COPY_DRILLS = {
+  /** Fences a copy from before a restart, which keeps its records. */
   async olderCopy(old) {
     const { copy } = await copyAndLose(old)
     const drill = await old.startCopy(copy)
     await expectFenced(drill)
   },
 
+  /** Does so if one of its volumes is new. */
   async olderCopyWithNewVolume(old) {
     const { copy } = await copyAndLose(old)
     const drill = await old.startCopy({ ...copy, volumes: copy.volumes.with(2, new MemoryDisk()) })
     await expectFenced(drill)
   },
 
+  /** Fences a snapshot of a cluster that ran on. */
   async olderSnapshot(old) {
     await fill(old)
     const copy = old.copy()
@@ -171,6 +174,7 @@ export const COPY_DRILLS = {
     await expectFenced(await old.startCopy(copy))
   },
 
+  /** Continues at the remote end after a recovery from an older copy. */
   async recoveredCopy(old) {
     const { copy, original } = await copyAndLose(old)
     const drill = await old.startCopy(copy, false)
@@ -180,6 +184,7 @@ export const COPY_DRILLS = {
     assert.deepEqual(problemsOf(drill), [])
   },
 
+  /** Keeps the records of a copy that has reused offsets and an epoch of the bucket. */
   async forkedCopy(old) {
     const drill = await fork(old, (await copyAndLose(old)).copy)
     const { leader } = (await drill.entries())['orders-0'] ?? assert.fail()
@@ -191,34 +196,41 @@ export const COPY_DRILLS = {
     assert.equal(node.broker?.replicas.partition('orders', 0)?.log.nextOffset, 0)
   },
 
+  /** Does so with a manifest of 0.3.0. */
   async forkedCopyWithOldManifest(old) {
     const { copy } = await copyAndLose(old)
     dropFingerprints(old)
     await fork(old, copy)
   },
 
+  /** Does so if all objects of that manifest have expired. */
   async forkedCopyWithOldEmptyManifest(old) {
     const { copy } = await copyAndLose(old, expireAll)
     dropFingerprints(old)
     await fork(old, copy, false)
   },
 
+  /** Does so although the manifest's log start is above them. */
   async forkedCopyOfExpiredRecords(old) {
     await fork(old, (await copyAndLose(old, expireAll)).copy, false)
   },
 
+  /** Does so if that log start is above the remote end, after DeleteRecords. */
   async forkedCopyOfDeletedRecords(old) {
     await fork(old, (await copyAndLose(old, deleteAll, true)).copy, false)
   },
 
+  /** Does so after the original has turned tiering off. */
   async forkedCopyOfUntieredTopic(old) {
     await fork(old, (await copyAndLose(old, turnOff)).copy, false)
   },
 
+  /** Does so through a claim. */
   async forkedCopyOfEarlierEpoch(old) {
     await fork(old, (await copyAndLose(old, restartOften)).copy)
   },
 
+  /** Does so through a claim, although the bucket no longer has those offsets. */
   async forkedCopyOfExpiredEpoch(old) {
     const { copy } = await copyAndLose(old, async (original) => {
       await write(original, 3)
@@ -242,7 +254,9 @@ export const COPY_DRILLS = {
     assert.deepEqual(problemsOf(drill), [])
   },
 
+  /** Fences a clone beside the original, for good. */
   clonedMachines: (original) => clone(original, true),
 
+  /** Fences a recovery from snapshots beside the original, for good. */
   clonedNamespace: (original) => clone(original, false),
 } satisfies Record<string, (drill: RecoveryDrill) => Promise<void>>

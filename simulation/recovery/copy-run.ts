@@ -7,13 +7,12 @@ import { ownerKey } from '../../broker/recovery/bucket/backup-objects.ts'
 import { readBatches } from '../../broker/storage/log/read-batches.ts'
 import { decodeDocument } from '../../broker/storage/remote/document.ts'
 import { RANGE_BYTES, type Manifest } from '../../broker/storage/remote/manifest.ts'
-import { asError } from '../../common/as-error.ts'
 import { randomInt, type Random } from '../../common/random.ts'
 import { CLUSTER_ID } from '../broker-node.ts'
 import { FaultPlan } from '../faults.ts'
 import { InvariantViolation } from '../invariants.ts'
 import type { SimProcess } from '../sim-process.ts'
-import type { SimulationOptions, SimulationResult } from '../simulation.ts'
+import type { RunOptions, SimulationResult } from '../result.ts'
 import type { BucketRequest, SimBucket } from '../tiering/bucket.ts'
 import { dropAborted } from '../transactions/consumer.ts'
 import { CONFIG } from './bucket-drills.ts'
@@ -39,20 +38,18 @@ const NOTHING_LOST = 'no acknowledged record is dropped or replaced before its r
 const LAST_REPLY_MS = 3000
 const PHASES = 3
 
-const valuesOf = (batches: Buffer): Map<number, string> => dropAborted(batches, [], 0).values
+const valuesOf = (batches: Buffer): ReadonlyMap<number, string> => dropAborted(batches, [], 0).values
 
-export async function simulateCopy({ seed, traceLines = 200 }: SimulationOptions): Promise<SimulationResult> {
+export async function simulateCopy({ seed, traceLines = 200 }: RunOptions): Promise<SimulationResult> {
   let run: CopyRun | undefined
   const config = { ...CONFIG, 'ottla.remote.delete.delay.ms': '500' }
-  const failure = await RecoveryDrill.run(
+  const result = await RecoveryDrill.simulate(
     3,
     (drill) => (run = new CopyRun(drill)).run(),
-    seed,
+    { seed, traceLines },
     config,
-    traceLines,
-  ).then(() => undefined, asError)
-  const { violation, summary, trace } = run ?? assert.fail(failure)
-  return { seed, violation: violation ?? failure, summary, hash: trace.hash, trace: trace.lastLines }
+  )
+  return run === undefined ? result : { ...result, violation: run.violation ?? result.violation, summary: run.summary }
 }
 
 class CopyRun {

@@ -37,6 +37,7 @@ async function recoverAboveAllEpochs(drill: RecoveryDrill): Promise<void> {
 }
 
 export const LAG_DRILLS = {
+  /** Recovers every record from snapshots that are older than a failover. */
   async laggingEpochs(drill) {
     await fill(drill)
     const saved = await snapshotOf(drill, 1)
@@ -47,6 +48,7 @@ export const LAG_DRILLS = {
     await recoverAboveAllEpochs(drill)
   },
 
+  /** Recovers above an epoch that has just leapt. */
   async leapingEpoch(drill) {
     await fill(drill)
     const slices = await drill.store.list('PartitionSlice')
@@ -56,6 +58,7 @@ export const LAG_DRILLS = {
     await recoverAboveAllEpochs(drill)
   },
 
+  /** Waits for the late broker that alone has a record, just after min.insync.replicas was lowered. */
   async loweredMinIsr(drill) {
     await fill(drill)
     // So that the entries change well after the Topic.
@@ -75,6 +78,7 @@ export const LAG_DRILLS = {
     await drill.verify()
   },
 
+  /** Takes no configs from a broker that was cut off before it saved its epochs. */
   async cutOffWhileLagging(drill) {
     await fill(drill)
     await drill.fail(2)

@@ -20,6 +20,7 @@ import { NO_STORE_FAULTS } from '../faulty-store.ts'
 import { Ledger } from '../invariants.ts'
 import { SimNetwork } from '../network.ts'
 import { OperatorNode } from '../operator-node.ts'
+import { runScript, type RunOptions, type SimulationResult } from '../result.ts'
 import { Scheduler } from '../scheduler.ts'
 import * as shareApis from '../share/apis.ts'
 import { SimProcess } from '../sim-process.ts'
@@ -37,6 +38,8 @@ const GROUP = 'readers'
 const PATIENCE_MS = 180_000
 export const STATE = clusterStateRef(LOCAL_NAMESPACE)
 export const BACKED_UP_KINDS = ['Broker', 'ClusterState', 'Lease', 'PartitionSlice', 'Topic'] as const
+
+type Script = (drill: RecoveryDrill) => Promise<void>
 
 /** By topic: the values that each of its partitions has acknowledged. */
 type Written = Map<string, { topicId: string; partitions: number; values: string[] }>
@@ -61,19 +64,28 @@ export class RecoveryDrill {
   #written: Written
 
   /** Runs `script` on simulated time, against a cluster that has just started. With `bucketConfig`, it has tiered storage. */
+  static simulate(
+    brokerCount: number,
+    script: Script,
+    { seed, traceLines }: RunOptions,
+    bucketConfig?: Record<string, string>,
+  ): Promise<SimulationResult> {
+    const drill = new RecoveryDrill(brokerCount, new SeededRandom(seed), bucketConfig, undefined, traceLines)
+    return runScript(
+      drill.#begin().then(() => script(drill)),
+      drill.world,
+    )
+  }
+
+  /** The same for a test, which fails by throwing. */
   static async run(
     brokerCount: number,
-    script: (drill: RecoveryDrill) => Promise<void>,
+    script: Script,
     seed = 1,
     bucketConfig?: Record<string, string>,
-    traceLines?: number,
   ): Promise<void> {
-    const drill = new RecoveryDrill(brokerCount, new SeededRandom(seed), bucketConfig, undefined, traceLines)
-    const finished = drill.#begin().then(() => script(drill))
-    let isFinished = false
-    void Promise.allSettled([finished]).then(() => (isFinished = true))
-    assert.ok(await drill.#scheduler.run(10 * PATIENCE_MS, () => isFinished), 'the script hangs')
-    await finished
+    const { violation } = await RecoveryDrill.simulate(brokerCount, script, { seed }, bucketConfig)
+    if (violation !== undefined) throw violation
   }
 
   private constructor(
@@ -277,9 +289,9 @@ export class RecoveryDrill {
           return offset >= read.highWatermark
         })
         // A write that timed out was sent again.
-        assert.deepEqual([...new Set(records.values())], values, `${name}-${index}`)
+        assert.deepEqual([...new Set(records.values())], values, `acknowledged records stay\n${name}-${index}`)
       }
-      assert.equal(await this.committed(name), values.length, `the group offset of ${name}`)
+      assert.equal(await this.committed(name), values.length, `committed group offsets stay\n${name}`)
     }
   }
 

@@ -3,16 +3,16 @@
 import '../../broker/share/share-manager.ts'
 import { randomInt } from '../../common/random.ts'
 import { Admin } from '../admin.ts'
-import { Steps } from '../steps.ts'
-import type { TopicPlan } from '../topic-plan.ts'
+import type { PartRun, SimCluster } from '../cluster.ts'
+import type { Steps } from '../steps.ts'
 import { INPUT } from '../transactions/context.ts'
-import type { TransactionHistory } from '../transactions/history.ts'
+import { TransactionRun } from '../transactions/transaction-run.ts'
 import type { GroupPlan, ShareContext } from './context.ts'
 import { deadLetterPlan, readDeadLetters } from './dead-letters.ts'
 import { runShareDrill, type ShareDrill } from './drills.ts'
 import { SimShareGroup } from './group.ts'
 
-export class ShareRun {
+export class ShareRun implements PartRun {
   readonly #context: ShareContext
   readonly #steps: Steps
   readonly #groups: SimShareGroup[] = []
@@ -20,9 +20,9 @@ export class ShareRun {
   #letterCount = 0
   #isHealed = false
 
-  constructor(context: ShareContext, hasFailed: () => boolean) {
-    this.#context = context
-    this.#steps = new Steps(context.world.network.scheduler, context.ledger, hasFailed)
+  constructor(cluster: SimCluster) {
+    this.#context = cluster
+    this.#steps = cluster.steps
   }
 
   get summary(): string {
@@ -31,27 +31,16 @@ export class ShareRun {
     return `${sum('delivered')} shared deliveries, ${sum('finished')} finished, ${this.#letterCount} dead letters`
   }
 
-  /** One group reads `topic`, and with `transactions` another one reads their input. A topic that is recreated gets no resets. */
-  async startWorkload(
-    topic: TopicPlan,
-    isRecreated: boolean,
-    transactions: TransactionHistory | undefined,
-  ): Promise<void> {
-    const { brokers, newClient } = this.#context
-    const plans = [
-      this.#drawPlan(topic.name, topic.isCompacted),
-      ...(transactions === undefined ? [] : [{ ...this.#drawPlan(INPUT, false), transactions }]),
-    ]
-    const groups = plans.map((plan) => this.#addGroup(plan))
-    await (this.#lettersCreated = new Admin().createTopic(newClient(), deadLetterPlan(brokers.length)))
-    for (const group of groups) await this.#start(group, !isRecreated)
+  /** One group reads the first topic, and another one the input of any transactions. A topic that is recreated gets no resets. */
+  startWorkload({ topics: [topic], hasDeletions, part }: SimCluster): void {
+    if (topic !== undefined) void this.#start(this.#drawPlan(topic.name, topic.isCompacted), !hasDeletions)
+    const transactions = part(TransactionRun)?.history
+    if (transactions !== undefined) this.startGroup(INPUT, { transactions })
   }
 
-  /** One more `read_committed` group, after `startWorkload`. */
-  async startGroup(topicName: string, checks: Pick<GroupPlan, 'transactions' | 'log'>): Promise<void> {
-    const group = this.#addGroup({ ...this.#drawPlan(topicName, false), ...checks })
-    await this.#lettersCreated
-    await this.#start(group, true)
+  /** One more `read_committed` group. */
+  startGroup(topicName: string, checks: Pick<GroupPlan, 'transactions' | 'log'>): void {
+    void this.#start({ ...this.#drawPlan(topicName, false), ...checks }, true)
   }
 
   /** Afterwards a worker finishes what the drill has left. */
@@ -95,15 +84,13 @@ export class ShareRun {
     }
   }
 
-  #addGroup(plan: GroupPlan): SimShareGroup {
+  async #start(plan: GroupPlan, mayReset: boolean): Promise<void> {
+    const { brokers, newClient, world } = this.#context
+    const { trace, random } = world
     const group = new SimShareGroup(this.#context, plan)
     group.isCalm = this.#isHealed
     this.#groups.push(group)
-    return group
-  }
-
-  async #start(group: SimShareGroup, mayReset: boolean): Promise<void> {
-    const { trace, random } = this.#context.world
+    await (this.#lettersCreated ??= new Admin().createTopic(newClient(), deadLetterPlan(brokers.length)))
     await group.configure()
     trace.add('shares', JSON.stringify({ ...group.plan, transactions: undefined }))
     group.startWorkers(randomInt(random, 2, 4))

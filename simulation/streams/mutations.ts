@@ -1,29 +1,45 @@
 /** Each breaks one rule of docs/design/streams-groups.md. Random runs on one broker have to find it. */
-const GROUP = 'broker/coordinator/group/streams/streams-group.ts'
+import type { Mutation } from '../mutation.ts'
 
-function mutation(name: string, file: string, find: string, replace: string) {
-  return { name, file, find, replace, hasStreams: true, brokers: 1, seeds: 30 }
-}
-
-export const STREAMS_MUTATIONS = [
-  mutation('G8: an active task is assigned before another process releases it', GROUP, 'key === active', 'false'),
-  mutation('G8: two threads of a process hold one task', GROUP, 'other.processId === processId', 'false'),
-  mutation(
-    'G10: any older epoch can commit',
-    'broker/coordinator/group/membership/owning-group.ts',
-    'if (epoch === member.memberEpoch) return',
-    'if (epoch <= member.memberEpoch) return',
-  ),
-  mutation(
-    "G10: a task's owner cannot commit with an older epoch",
-    GROUP,
-    'this.#keysByTopic.get(topicName)',
-    'undefined',
-  ),
-  mutation(
-    'a streams member that died before a load never expires',
-    'broker/coordinator/group/streams/streams-group-manager.ts',
-    'this.startSession(groupId, member.memberId)',
-    '',
-  ),
+export const STREAMS_MUTATIONS: readonly Mutation[] = [
+  {
+    name: 'G8: an active task is assigned before another process releases it',
+    file: 'broker/coordinator/group/streams/streams-group.ts',
+    find: 'key === active',
+    replace: 'false',
+    scenario: 'random/streams',
+    seeds: 30,
+  },
+  {
+    name: 'G8: two threads of a process hold one task',
+    file: 'broker/coordinator/group/streams/streams-group.ts',
+    find: 'other.processId === processId',
+    replace: 'false',
+    scenario: 'random/streams',
+    seeds: 30,
+  },
+  {
+    name: 'G10: any older epoch can commit',
+    file: 'broker/coordinator/group/membership/owning-group.ts',
+    find: 'if (epoch === member.memberEpoch) return',
+    replace: 'if (epoch <= member.memberEpoch) return',
+    scenario: 'random/streams',
+    seeds: 30,
+  },
+  {
+    name: "G10: a task's owner cannot commit with an older epoch",
+    file: 'broker/coordinator/group/streams/streams-group.ts',
+    find: 'this.#keysByTopic.get(topicName)',
+    replace: 'undefined',
+    scenario: 'random/streams',
+    seeds: 30,
+  },
+  {
+    name: 'a streams member that died before a load never expires',
+    file: 'broker/coordinator/group/streams/streams-group-manager.ts',
+    find: 'this.startSession(groupId, member.memberId)',
+    replace: '',
+    scenario: 'random/streams',
+    seeds: 30,
+  },
 ]

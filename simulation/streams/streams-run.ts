@@ -5,6 +5,7 @@ import { streamsGroupDescribeApi } from '../../broker/protocol/messages/89-strea
 import { randomInt } from '../../common/random.ts'
 import { Admin } from '../admin.ts'
 import type { SimClient } from '../client.ts'
+import type { PartRun, SimCluster } from '../cluster.ts'
 import type { Ledger } from '../invariants.ts'
 import type { Steps } from '../steps.ts'
 import { GROUP_ID, INPUT, PARTITIONS, TASKS } from './application.ts'
@@ -13,7 +14,7 @@ import { SimStreamsMember } from './member.ts'
 
 const DESCRIBE = { ...streamsGroupDescribeApi, apiVersion: 0 }
 
-export class StreamsRun {
+export class StreamsRun implements PartRun {
   readonly #ledger: Ledger
   readonly #newClient: () => SimClient
   readonly #admin: SimClient
@@ -22,7 +23,7 @@ export class StreamsRun {
   #startedCount = 0
   #isHealed = false
 
-  constructor(ledger: Ledger, newClient: () => SimClient) {
+  constructor({ ledger, newClient }: SimCluster) {
     this.#ledger = ledger
     this.#newClient = newClient
     this.#admin = newClient()
@@ -33,8 +34,12 @@ export class StreamsRun {
     return `${this.#history.holdingCount} streams tasks held, ${this.#history.fencedCommitCount} commits fenced`
   }
 
+  startWorkload({ brokers }: SimCluster): void {
+    void this.#runMembers(brokers.length)
+  }
+
   /** The first members join before the input topic exists. */
-  async startWorkload(brokerCount: number): Promise<void> {
+  async #runMembers(brokerCount: number): Promise<void> {
     this.#startMember()
     this.#startMember()
     const replicas = Math.min(3, brokerCount)
@@ -55,7 +60,7 @@ export class StreamsRun {
     this.#isHealed = true
   }
 
-  async finish(steps: Steps): Promise<void> {
+  async settle(steps: Steps): Promise<void> {
     const settle = async (): Promise<void> => {
       const options = { intervalMs: 500, patienceMs: 100_000, describe: () => this.#obstacle() }
       await this.#admin.until('the group settles', async () => (await this.#obstacle()) === undefined, options)

@@ -1,6 +1,8 @@
 /** The tiered part of a run: a drill or the random workload, and the checks during and after it. */
+import { invariant } from '../../common/invariant.ts'
 import { randomInt } from '../../common/random.ts'
-import { Steps } from '../steps.ts'
+import type { PartRun, SimCluster } from '../cluster.ts'
+import type { Steps } from '../steps.ts'
 import type { TopicPlan } from '../topic-plan.ts'
 import type { TieredCluster } from './context.ts'
 import { runTieringDrill, type TieringDrill } from './drills.ts'
@@ -8,35 +10,49 @@ import { TieringInvariants } from './invariants.ts'
 import { drawTieredTopic } from './plan.ts'
 import { fetchFrom, reread, switchTiering } from './workload.ts'
 
-export class TieringRun {
+export class TieringRun implements PartRun {
   readonly invariants: TieringInvariants
   readonly #cluster: TieredCluster
   readonly #steps: Steps
   /** Tiering is no longer turned on or off. */
-  isDone = false
+  #isDone = false
 
-  constructor(cluster: TieredCluster, hasFailed: () => boolean) {
-    this.#cluster = cluster
-    this.invariants = new TieringInvariants(cluster)
-    this.#steps = new Steps(cluster.world.network.scheduler, cluster.ledger, hasFailed)
+  constructor(cluster: SimCluster) {
+    const { bucket } = cluster.world
+    invariant(bucket !== undefined, 'a tiered run has a bucket')
+    this.#cluster = { ...cluster, bucket }
+    this.invariants = new TieringInvariants(this.#cluster)
+    this.#steps = cluster.steps
   }
 
   get summary(): string {
     return `${this.invariants.audit.objectCount} objects tiered`
   }
 
+  startWorkload({ topics }: SimCluster): void {
+    for (const plan of topics) this.startClients(plan, true)
+  }
+
+  look(): void {
+    this.invariants.look()
+  }
+
+  heal(): void {
+    this.#isDone = true
+  }
+
   /** Starts the clients of a topic that has yet to be created. Without `mayLose`, it keeps all its records. */
-  startWorkload(plan: TopicPlan, mayLose: boolean): void {
+  startClients(plan: TopicPlan, mayLose: boolean): void {
     const { newClient, world } = this.#cluster
     this.invariants.plans.set(plan.name, plan)
     for (let index = 0; index < plan.partitions; index++) void reread(newClient(), this.invariants, plan.name, index)
-    void switchTiering(newClient(), this.invariants, plan, mayLose && world.random.next() < 0.25, () => this.isDone)
+    void switchTiering(newClient(), this.invariants, plan, mayLose && world.random.next() < 0.25, () => this.#isDone)
   }
 
   /** Tiers a topic whose clients depend on all its records. */
   tierWithoutLoss(plan: TopicPlan): TopicPlan {
     const tiered = drawTieredTopic(this.#cluster.world.random, plan, false)
-    this.startWorkload(tiered, false)
+    this.startClients(tiered, false)
     return tiered
   }
 

@@ -1,7 +1,9 @@
 /** The transactional part of a run: a drill or the random workload, and the checks during and after it. */
+import type { PartRun, SimCluster } from '../cluster.ts'
+import { TieringRun } from '../tiering/tiering-run.ts'
 import type { TopicPlan } from '../topic-plan.ts'
 import { randomInt } from '../../common/random.ts'
-import { Steps } from '../steps.ts'
+import type { Steps } from '../steps.ts'
 import { audit } from './audit.ts'
 import { topicPlans, type TransactionContext } from './context.ts'
 import { runTransactionDrill, type TransactionDrill } from './drills.ts'
@@ -11,14 +13,14 @@ import { TransactionWorkload } from './workload.ts'
 
 const CHECK_INTERVAL_MS = 100
 
-export class TransactionRun {
+export class TransactionRun implements PartRun {
   readonly #context: TransactionContext
   readonly #steps: Steps
   #workload: Promise<TransactionWorkload> | undefined
 
-  constructor(cluster: Omit<TransactionContext, 'history'>, hasFailed: () => boolean) {
+  constructor(cluster: SimCluster) {
     this.#context = { ...cluster, history: new TransactionHistory(cluster.ledger) }
-    this.#steps = new Steps(cluster.world.network.scheduler, cluster.ledger, hasFailed)
+    this.#steps = cluster.steps
     this.#checkPeriodically()
   }
 
@@ -31,8 +33,14 @@ export class TransactionRun {
     return `${committed} transactions committed, ${aborted} aborted`
   }
 
-  startWorkload(createTopic: (plan: TopicPlan) => Promise<void>): void {
-    const { brokers, world } = this.#context
+  startWorkload(cluster: SimCluster): void {
+    const { brokers, world, admin, newClient } = cluster
+    const createTopic = async (untiered: TopicPlan): Promise<void> => {
+      const plan = untiered.isCompacted ? untiered : (cluster.part(TieringRun)?.tierWithoutLoss(untiered) ?? untiered)
+      await admin.createTopic(newClient(), plan)
+      if (cluster.hasMoves) void admin.administer(newClient(), plan, brokers.length)
+      if (cluster.hasTrims && plan.isCompacted) void admin.trim(newClient(), plan, cluster.ledger, cluster.workload)
+    }
     const plans = topicPlans(brokers.length, { 'delete.retention.ms': String(randomInt(world.random, 1000, 20_000)) })
     this.#workload = Promise.all(plans.map(createTopic)).then(() => {
       const workload = new TransactionWorkload(this.#context)
