@@ -1,130 +1,144 @@
 /** The commands of the `ottla` program, each loaded when it is asked for, and how what ends one becomes an exit code. */
 import { isNoSpace } from '../common/disk.ts'
+import { line } from './client/output.ts'
+import type { Arguments } from './shared/arguments.ts'
+import { lookUp, parseArguments, type Action, type CommandTable } from './shared/command.ts'
 import { CommandFailure, UsageError } from './shared/errors.ts'
 import { VERSION } from '../common/version.ts'
 
-const USAGE = `Usage: ottla COMMAND [options]
-
-Commands:
-  start      run brokers, controllers and their metadata store in one process
-  topic      list, describe, create, alter and delete topics; produce and consume records
-  group      list and describe groups with their lag; reset their offsets, or delete them
-  acl        list, add and delete ACLs
-  user       list, add and delete users with a password
-  cluster    show the brokers, and what is wrong with the cluster
-  brokers    list the brokers with their leaders and replicas; stop or start one to try a failover
-  rebalance  preview, run or cancel the moves that even out the brokers' disk use and traffic
-  health     exit with 0 if a broker is ready; for container health checks
-  broker     run one broker of a cluster on Kubernetes, in its pod
-  operator   run the operator, which reconciles Ottla's resources on Kubernetes
-  backup     save the resources and Secrets of Clusters on Kubernetes to a file or a bucket
-  restore    restore them from there, and reattach the brokers' volumes
-  bucket     upload everything to tiered storage now, or check what a restore from it would give back
-  mirror     show the progress of Mirrors, verify and promote their topics, and wait for their groups
-  import     convert a running Kafka's settings and users, or Strimzi's resources, to Ottla's
-  hook       what the Helm chart runs before an upgrade, and before it is uninstalled
-  completion print the completion script for bash, zsh or fish
-
-  --version  print the version
-  --help     this text; 'ottla COMMAND --help' lists a command's options
-
-The manual that messages point to is the docs directory of the checkout, or of the npm package (node_modules/ottla).
-`
+export const COMMANDS: CommandTable = {
+  start: {
+    summary: 'run brokers, controllers and their metadata store in one process',
+    load: async () => (await import('./start/start.ts')).startCommand,
+  },
+  topic: {
+    summary: 'list, describe, create, alter and delete topics; produce and consume records',
+    load: async () => (await import('./topic/topic-command.ts')).topicCommand,
+  },
+  group: {
+    summary: 'list and describe groups with their lag; reset their offsets, or delete them',
+    load: async () => (await import('./group/group-command.ts')).groupCommand,
+  },
+  acl: {
+    summary: 'list, add and delete ACLs',
+    load: async () => (await import('./acl/acl-command.ts')).aclCommand,
+  },
+  user: {
+    summary: 'list, add and delete users with a password',
+    load: async () => (await import('./user/user-command.ts')).userCommand,
+  },
+  cluster: {
+    summary: 'show the brokers, and what is wrong with the cluster',
+    load: async () => (await import('./cluster/cluster-command.ts')).clusterCommand,
+  },
+  brokers: {
+    summary: 'list the brokers with their leaders and replicas; stop or start one to try a failover',
+    load: async () => (await import('./brokers/brokers-command.ts')).brokersCommand,
+  },
+  rebalance: {
+    summary: "preview, run or cancel the moves that even out the brokers' disk use and traffic",
+    load: async () => (await import('./rebalance/rebalance-command.ts')).rebalanceCommand,
+  },
+  health: {
+    summary: 'exit with 0 if a broker is ready; for container health checks',
+    load: async () => (await import('./health/health-command.ts')).healthCommand,
+  },
+  broker: {
+    summary: 'run one broker of a cluster on Kubernetes, in its pod',
+    load: async () => (await import('./broker/broker-command.ts')).brokerCommand,
+  },
+  operator: {
+    summary: "run the operator, which reconciles Ottla's resources on Kubernetes",
+    load: async () => (await import('./operator/operator-command.ts')).operatorCommand,
+  },
+  backup: {
+    summary: 'save the resources and Secrets of Clusters on Kubernetes to a file or a bucket',
+    load: async () => (await import('./backup/backup-command.ts')).backupCommand,
+  },
+  restore: {
+    summary: "restore them from there, and reattach the brokers' volumes",
+    load: async () => (await import('./backup/restore-command.ts')).restoreCommand,
+  },
+  bucket: {
+    summary: 'upload everything to tiered storage now, or check what a restore from it would give back',
+    load: async () => (await import('./bucket/bucket-command.ts')).bucketCommand,
+  },
+  mirror: {
+    summary: 'show the progress of Mirrors, verify and promote their topics, and wait for their groups',
+    load: async () => (await import('./mirror/mirror-command.ts')).mirrorCommand,
+  },
+  import: {
+    summary: "convert a running Kafka's settings and users, or Strimzi's resources, to Ottla's",
+    load: async () => (await import('./import/import-command.ts')).importCommand,
+  },
+  hook: {
+    summary: 'what the Helm chart runs before an upgrade, and before it is uninstalled',
+    load: async () => (await import('./hook/hook-command.ts')).hookCommand,
+  },
+  completion: {
+    summary: 'print the completion script for bash, zsh or fish',
+    load: async () => (await import('./completion/completion-command.ts')).completionCommand,
+  },
+}
 
 /** Wrong usage, and anything else that the user has to change before another try makes sense. */
 const EXIT_USAGE = 2
 /** Nothing is wrong with the command: the same one may work later, for example once the disk has room. */
 const EXIT_FAILURE = 1
 
-async function runCommand(args: readonly string[]): Promise<number> {
-  const [command, ...rest] = args
-  switch (command) {
-    case 'start': {
-      const { start } = await import('./start/start.ts')
-      return start(rest)
-    }
-    case 'topic': {
-      const { topicCommand } = await import('./topic/topic-command.ts')
-      return topicCommand(rest)
-    }
-    case 'group': {
-      const { groupCommand } = await import('./group/group-command.ts')
-      return groupCommand(rest)
-    }
-    case 'acl': {
-      const { aclCommand } = await import('./acl/acl-command.ts')
-      return aclCommand(rest)
-    }
-    case 'user': {
-      const { userCommand } = await import('./user/user-command.ts')
-      return userCommand(rest)
-    }
-    case 'cluster': {
-      const { clusterCommand } = await import('./cluster/cluster-command.ts')
-      return clusterCommand(rest)
-    }
-    case 'completion': {
-      const { completionCommand } = await import('./completion/completion-command.ts')
-      return completionCommand(rest)
-    }
-    case 'brokers': {
-      const { brokersCommand } = await import('./brokers/brokers-command.ts')
-      return brokersCommand(rest)
-    }
-    case 'rebalance': {
-      const { rebalanceCommand } = await import('./rebalance/rebalance-command.ts')
-      return rebalanceCommand(rest)
-    }
-    case 'health': {
-      const { healthCommand } = await import('./health/health-command.ts')
-      return healthCommand(rest)
-    }
-    case 'broker': {
-      const { brokerCommand } = await import('./broker/broker-command.ts')
-      return brokerCommand(rest)
-    }
-    case 'operator': {
-      const { operatorCommand } = await import('./operator/operator-command.ts')
-      return operatorCommand(rest)
-    }
-    case 'backup': {
-      const { backupCommand } = await import('./backup/backup-command.ts')
-      return backupCommand(rest)
-    }
-    case 'restore': {
-      const { restoreCommand } = await import('./backup/restore-command.ts')
-      return restoreCommand(rest)
-    }
-    case 'bucket': {
-      const { bucketCommand } = await import('./bucket/bucket-command.ts')
-      return bucketCommand(rest)
-    }
-    case 'mirror': {
-      const { mirrorCommand } = await import('./mirror/mirror-command.ts')
-      return mirrorCommand(rest)
-    }
-    case 'import': {
-      const { importCommand } = await import('./import/import-command.ts')
-      return importCommand(rest)
-    }
-    case 'hook': {
-      const { hookCommand } = await import('./hook/hook-command.ts')
-      return hookCommand(rest)
-    }
-    case '--version':
-      process.stdout.write(`${VERSION}\n`)
-      return 0
-    case '--help':
-    case 'help':
-      process.stdout.write(USAGE)
-      return 0
-    default:
-      throw new UsageError(command === undefined ? USAGE : `unknown command '${command}' (see ottla --help)`)
+const HELP_FLAGS = ['--help', '-h']
+
+/** Resolves with the exit code. Errors: UsageError, CommandFailure. */
+export async function runCommand([name, ...words]: readonly string[]): Promise<number> {
+  if (name === '--version') return print(`${VERSION}\n`)
+  if (name === undefined || name === 'help' || HELP_FLAGS.includes(name)) {
+    const help = (await import('./shared/help.ts')).programHelp(COMMANDS)
+    if (name === undefined) throw new UsageError(help)
+    return print(help)
   }
+  // The words that a completion script passes are another command's.
+  if (name === 'completion' && words[0] === '--after') {
+    const { candidates } = await import('./completion/candidates.ts')
+    return print(`${(await candidates(COMMANDS, words.slice(1))).join('\n')}\n`)
+  }
+  const command = await lookUp(COMMANDS, name)?.load()
+  if (command === undefined) throw new UsageError(`unknown command '${name}' (see ottla --help)`)
+  const [verb, ...rest] = words
+  if (words.some((word, at) => HELP_FLAGS.includes(word) && !words.slice(0, at).includes('--'))) {
+    const { commandHelp, GLOBAL_HELP } = await import('./shared/help.ts')
+    return print(`${commandHelp(name, command, verb)}\n${GLOBAL_HELP}`)
+  }
+  if (!('actions' in command)) return await runAction(command, parseArguments(name, command, command, words))
+  const action = lookUp(command.actions, verb)
+  if (action === undefined)
+    throw new UsageError(
+      `expected an action first: ${Object.keys(command.actions).join(', ')} (see ottla ${name} --help)`,
+    )
+  return await runAction(action, parseArguments(`${name} ${verb}`, command, action, rest))
+}
+
+async function runAction(action: Action, args: Arguments): Promise<number> {
+  const { json, jsonIndent, text = '', exitCode = 0 } = await action.run(args)
+  if (!args.isJson) print(text)
+  else if (json !== undefined) print(JSON.stringify(json, null, jsonIndent).split('\n').map(line).join(''))
+  return exitCode
+}
+
+function print(text: string): 0 {
+  if (text !== '') process.stdout.write(text)
+  return 0
+}
+
+/** A reader such as `head` may leave early; if it failed, its own exit code says so. */
+function endOnOutputError(error: NodeJS.ErrnoException): void {
+  if (error.code === 'EPIPE') return
+  process.stderr.write(`ottla: cannot write the output: ${error.message}\n`)
+  process.exit(EXIT_FAILURE)
 }
 
 /** Runs the command that `args` name; resolves with the exit code. */
 export async function runProgram(args: readonly string[]): Promise<number> {
+  process.stdout.on('error', endOnOutputError)
   try {
     return await runCommand(args)
   } catch (error) {

@@ -1,7 +1,8 @@
 import { createAclsApi } from '../../broker/protocol/messages/30-create-acls.ts'
 import { deleteAclsApi } from '../../broker/protocol/messages/31-delete-acls.ts'
 import { counted } from '../../broker/web/health/problems.ts'
-import { runAction, type Action, type Invocation, type Result } from '../client/actions.ts'
+import { clientCommand, type Invocation } from '../client/actions.ts'
+import type { Result } from '../shared/command.ts'
 import { checked } from '../client/client.ts'
 import { CONFIRM_OPTIONS, confirmed } from '../client/confirm.ts'
 import { table } from '../client/output.ts'
@@ -21,7 +22,7 @@ const ACL_OPTIONS = {
 }
 const FILTER_OPTIONS = { '--principal User:NAME...': 'who is allowed or denied', ...ACL_OPTIONS }
 
-const ACTIONS: Readonly<Record<string, Action>> = {
+export const aclCommand = clientCommand({
   list: {
     summary: 'Lists the ACLs that have exactly the given values.',
     options: FILTER_OPTIONS,
@@ -40,11 +41,7 @@ const ACTIONS: Readonly<Record<string, Action>> = {
     options: { ...FILTER_OPTIONS, ...CONFIRM_OPTIONS },
     run: deleteAcls,
   },
-}
-
-export function aclCommand(args: readonly string[]): Promise<number> {
-  return runAction('acl', ACTIONS, args)
-}
+})
 
 async function findAcls({ args, client }: Invocation): Promise<Binding[]> {
   const matches = aclFilter(args)

@@ -1,7 +1,7 @@
 /** The ACLs that the flags name: each combination to add, or a filter to list and delete by. Pure. */
 import { FIRST_ACL_CODE } from '../../broker/security/authorization/acl.ts'
 import { ACL_OPERATIONS, ACL_RESOURCE_TYPES, CLUSTER_RESOURCE_NAME, WILDCARD } from '../../crds/types/user.ts'
-import type { Arguments } from '../client/arguments.ts'
+import type { Arguments } from '../shared/arguments.ts'
 
 /** With the protocol's codes. */
 export interface Binding {

@@ -1,6 +1,7 @@
 import type { ObjectStore } from '../../broker/storage/remote/object-store.ts'
-import { BUCKET_OPTIONS, BUCKET_USAGE, parseBucket, withBucket } from '../shared/bucket-options.ts'
-import { commandLine } from '../shared/command-line.ts'
+import { BUCKET_OPTIONS, parseBucket, withBucket } from '../shared/bucket-options.ts'
+import type { Arguments } from '../shared/arguments.ts'
+import type { Command, Result } from '../shared/command.ts'
 import { UsageError } from '../shared/errors.ts'
 import { withKubernetes } from '../shared/kubernetes-session.ts'
 import { parseYamlMap } from '../shared/yaml-file.ts'
@@ -9,80 +10,65 @@ import { withClusterBucket } from './cluster-bucket.ts'
 import { collectObjects, type Collection } from './collect-objects.ts'
 import { completeBackup } from './complete-backup.ts'
 import { encryptTo } from './encryption.ts'
-import { parseFileArgs, type Parsed } from './file-args.ts'
+import { fileOperand } from './file-args.ts'
 import { uploadBackup } from './upload-backup.ts'
 
 const DEFAULT_KEEP = 7
 const MAX_KEEP = 1000
 
-const USAGE = `Usage: ottla backup FILE [options]
-       ottla backup --namespace NAME --recipient KEY --bucket LOCATION [options]
-
-Saves the resources and Secrets of every Cluster and of the namespaces that it grants, using the current context of your kubeconfig.
-A backup holds passwords and private keys, but no records, and has at most ${MAX_BACKUP_MIB} MiB.
-
-  --namespace NAME       only the Cluster in this namespace
-  --help                 this text
-
-To FILE, which only its owner can read; - is standard output:
-  --no-volumes           do not record the brokers' PersistentVolumes, which takes cluster-wide access
-  --overwrite            replace FILE if it exists, once the new backup has been read back and verified
-
-To the bucket of the Cluster's tiered storage, encrypted:
-  --recipient KEY        an age public key; can be repeated
-  --keep N               keep the last N backups, and the last one of N days and of N recoveries (default: ${DEFAULT_KEEP})
-  --values FILE          Helm values to save too
-  --cluster-bucket       reach the bucket with the Cluster's settings and Secrets, in place of the options below
-${BUCKET_USAGE}
-`
-
-const OPTIONS = {
-  common: { namespace: { type: 'string', short: 'n' } },
-  file: { 'no-volumes': { type: 'boolean' }, overwrite: { type: 'boolean' } },
-  bucket: {
-    recipient: { type: 'string', multiple: true },
-    keep: { type: 'string' },
-    values: { type: 'string' },
-    'cluster-bucket': { type: 'boolean' },
-    ...BUCKET_OPTIONS,
-  },
-} as const
-type Values = Parsed<typeof OPTIONS.common & typeof OPTIONS.file & typeof OPTIONS.bucket>
-
-/** Resolves with the exit code. Errors: UsageError, CommandFailure. */
-export async function backupCommand(args: readonly string[]): Promise<number> {
-  if (args.includes('--help')) {
-    process.stdout.write(USAGE)
-    return 0
-  }
-  const { path, values } = parseFileArgs('backup', args, OPTIONS)
-  const { objects, warnings } = await (path === undefined ? toBucket(values) : toFile(path, values))
-  const counts = [...Map.groupBy(objects, ({ kind }) => kind)].map(([kind, { length }]) => `${kind} ${length}`)
-  process.stderr.write([...warnings.map((each) => `Warning: ${each}`), `Saved ${counts.join(', ')}\n`].join('\n'))
-  return 0
+const TO_FILE = {
+  '--no-volumes': "do not record the brokers' PersistentVolumes, which takes cluster-wide access",
+  '--overwrite': 'replace FILE if it exists, once the new backup has been read back and verified',
+}
+const TO_BUCKET = {
+  '--recipient KEY...': 'an age public key',
+  '--keep N': `keep the last N backups, and the last one of N days and of N recoveries (default: ${DEFAULT_KEEP})`,
+  '--values FILE': 'Helm values to save too',
+  '--cluster-bucket': "reach the bucket with the Cluster's settings and Secrets, in place of the options below",
+  ...BUCKET_OPTIONS,
 }
 
-async function toFile(path: string, values: Values): Promise<Collection> {
-  await checkTarget(path, values.overwrite === true)
+export const backupCommand: Command = {
+  operands: '[FILE]',
+  summary: `Saves the resources and Secrets of every Cluster and of the namespaces that it grants, using the current context of your kubeconfig.
+  A backup holds passwords and private keys, but no records, and has at most ${MAX_BACKUP_MIB} MiB.`,
+  options: { '-n, --namespace NAME': 'only the Cluster in this namespace' },
+  sections: {
+    'To FILE, which only its owner can read; - is standard output': TO_FILE,
+    "To the bucket of the Cluster's tiered storage, encrypted; needs --namespace and --recipient": TO_BUCKET,
+  },
+  run: backUp,
+}
+
+async function backUp(args: Arguments): Promise<Result> {
+  const path = fileOperand(args, TO_FILE, TO_BUCKET)
+  const { objects, warnings } = await (path === undefined ? toBucket(args) : toFile(path, args))
+  const counts = [...Map.groupBy(objects, ({ kind }) => kind)].map(([kind, { length }]) => [kind, length] as const)
+  const summary = `Saved ${counts.map((each) => each.join(' ')).join(', ')}\n`
+  process.stderr.write([...warnings.map((each) => `Warning: ${each}`), summary].join('\n'))
+  return path === '-' ? {} : { json: { saved: Object.fromEntries(counts), warnings } }
+}
+
+async function toFile(path: string, args: Arguments): Promise<Collection> {
+  await checkTarget(path, args.has('overwrite'))
   const createdAt = new Date().toISOString()
-  const scope = { namespace: values.namespace, hasVolumes: values['no-volumes'] !== true }
+  const scope = { namespace: args.all('namespace').at(-1), hasVolumes: !args.has('no-volumes') }
   const collection = await withKubernetes('backup', (api) => collectObjects(api, scope))
   const saved = completeBackup(collection, path, await readFormer(path))
   await writeBackup(path, { createdAt, objects: saved.objects })
   return saved
 }
 
-async function toBucket(values: Values): Promise<Collection> {
-  const { usageError, wholeNumber, checkNamespace } = commandLine('backup')
-  const { namespace, recipient, values: valuesPath } = values
+async function toBucket(args: Arguments): Promise<Collection> {
+  const namespace = args.namespace()
+  const values = args.values(TO_BUCKET)
+  const { recipient, values: valuesPath } = values
   if (namespace === undefined || recipient === undefined)
-    throw usageError('a backup to the bucket needs --namespace and --recipient')
-  checkNamespace(namespace)
+    throw args.error('a backup to the bucket needs --namespace and --recipient')
   const encrypt = encryptTo(recipient)
-  const keep = wholeNumber('--keep', values.keep, MAX_KEEP) ?? DEFAULT_KEEP
-  if (keep === 0) throw usageError('--keep must be at least 1')
-  if (values['cluster-bucket'] && Object.keys(BUCKET_OPTIONS).some((name) => name in values))
-    throw usageError('--cluster-bucket takes the place of --bucket and its options')
+  const keep = args.integer('keep', 1, MAX_KEEP) ?? DEFAULT_KEEP
+  if (values['cluster-bucket'] && Object.keys(args.values(BUCKET_OPTIONS)).length > 0)
+    throw args.error('--cluster-bucket takes the place of --bucket and its options')
   const settings = values['cluster-bucket'] ? undefined : parseBucket(values)
   const helmValues = valuesPath === undefined ? undefined : await readValues(valuesPath)
   const saved = await withKubernetes('backup', (api) => {

@@ -7,12 +7,11 @@ import { MemoryObjectStore } from '../../broker/storage/remote/testing/memory-ob
 import { FakeApi } from '../../operator/kubernetes/testing/fake-api.ts'
 import { ApiError } from '../../store/kubernetes/api-error.ts'
 import { chooseClusterId, parseBucket } from '../shared/bucket-options.ts'
-import { backupCommand } from './backup-command.ts'
+import { runCommand } from '../program.ts'
 import { formatBackup, type Backup } from './backup-file.ts'
 import { downloadBackup } from './download-backup.ts'
 import { drillOf } from './drill.ts'
 import { decryptWith, encryptTo } from './encryption.ts'
-import { restoreCommand } from './restore-command.ts'
 import { restoredValues, withBucketAt } from './restored-settings.ts'
 import { apiKind, nameOf, type SavedKind } from './saved-object.ts'
 import { onlyCluster } from './select-cluster.ts'
@@ -312,17 +311,17 @@ describe('backups in the bucket', () => {
 
   it('refuse mistaken keys and options, and quote no private key', async () => {
     for (const [command, args, expected] of [
-      [backupCommand, `-n kafka --recipient ${identity}`, /is a private key/],
-      [backupCommand, `-n kafka --recipient ${recipient.slice(0, -2)}`, /has a typo/],
-      [backupCommand, `-n kafka --recipient ${recipient} --keep 0`, /at least 1/],
-      [backupCommand, `-n kafka --recipient ${recipient} --bucket b --values /dev/null`, /has no Helm values/],
-      [backupCommand, `file --recipient ${recipient}`, /cannot be combined with a FILE/],
-      [restoreCommand, `--bucket b --identity ${identity}`, /takes the key's file/],
-      [restoreCommand, '--bucket https://b --list', /address goes in --endpoint/],
-      [restoreCommand, '--bucket b --drill d --write-values v', /install the original/],
+      ['backup', `-n kafka --recipient ${identity}`, /is a private key/],
+      ['backup', `-n kafka --recipient ${recipient.slice(0, -2)}`, /has a typo/],
+      ['backup', `-n kafka --recipient ${recipient} --keep 0`, /from 1 to/],
+      ['backup', `-n kafka --recipient ${recipient} --bucket b --values /dev/null`, /has no Helm values/],
+      ['backup', `file --recipient ${recipient}`, /cannot be combined with a FILE/],
+      ['restore', `--bucket b --identity ${identity}`, /takes the key's file/],
+      ['restore', '--bucket https://b --list', /address goes in --endpoint/],
+      ['restore', '--bucket b --drill d --write-values v', /install the original/],
     ] as const) {
       await assert.rejects(
-        command(args.split(' ')),
+        runCommand([command, ...args.split(' ')]),
         ({ message }: Error) => expected.test(message) && !message.includes('SECRET'),
       )
     }

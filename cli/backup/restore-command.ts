@@ -1,116 +1,102 @@
 import type { ObjectRef } from '../../crds/types/resource.ts'
-import { BUCKET_OPTIONS, BUCKET_USAGE, chooseClusterId, parseBucket, withBucket } from '../shared/bucket-options.ts'
-import { commandLine } from '../shared/command-line.ts'
+import type { ApiClient } from '../../store/kubernetes/api-client.ts'
+import { BUCKET_OPTIONS, chooseClusterId, parseBucket, withBucket } from '../shared/bucket-options.ts'
+import type { Arguments, Values } from '../shared/arguments.ts'
+import { progressPrinter, type Command, type Result } from '../shared/command.ts'
 import { UsageError } from '../shared/errors.ts'
 import { withKubernetes } from '../shared/kubernetes-session.ts'
+import { linesText } from '../shared/text-table.ts'
 import { readBackup, readText, sourceName, type Backup } from './backup-file.ts'
 import { availableBackups, downloadBackup } from './download-backup.ts'
 import { drillOf } from './drill.ts'
 import { checkIdentityPath, decryptWith } from './encryption.ts'
-import { parseFileArgs, type Parsed } from './file-args.ts'
+import { fileOperand } from './file-args.ts'
 import { hasMetadata, planRestore, planVolumesOnly } from './restore-plan.ts'
+import type { RestoreStep } from './restore-step.ts'
 import { restoredValues, withBucketAt, writeValues } from './restored-settings.ts'
 import { runSteps } from './run-steps.ts'
+import { nameOf } from './saved-object.ts'
 import { clusterIdToRestore, onlyCluster, selectCluster } from './select-cluster.ts'
 
-const USAGE = `Usage: ottla restore --bucket LOCATION --identity KEY_FILE [options]
-       ottla restore FILE [options]
-       ottla restore --volumes-only NAMESPACE/CLUSTER [--dry-run]
+const COMMON = {
+  '--drill NAMESPACE': 'create a copy there that only reads the bucket, without Connect, Mirrors or external listeners',
+  '--dry-run': 'print the steps, and change nothing in Kubernetes',
+  '-n, --namespace NAME': 'only the Cluster in this namespace',
+  '--no-volumes': 'reattach no volumes; brokers without a PVC start empty',
+  '--overwrite-users': 'also reset Users and their Secrets that differ from the backup',
+  '--write-values FILE': "write the backup's Helm values, to install the chart with",
+}
+const FROM_BUCKET = {
+  '-i, --identity KEY_FILE': 'the age private key; required',
+  '--list': "only print the backups' names, newest first",
+  '--backup NAME': 'default: the newest',
+  '--cluster-id ID': 'needed if the bucket has several clusters',
+  '--broker-endpoint URL': "the brokers' endpoint; needed if --endpoint is not the saved one",
+  ...BUCKET_OPTIONS,
+}
+const FROM_FILE = {
+  '--from-bucket ID':
+    "restore topics, records and group offsets of cluster ID from tiered storage; implies --no-volumes; 'saved' stands for the id in FILE",
+  '--volumes-only':
+    "with NAMESPACE/CLUSTER in place of FILE: only recreate the namespace and the PVCs of a Cluster's released volumes",
+}
+const OPTIONS = { ...COMMON, ...FROM_BUCKET, ...FROM_FILE }
 
-Creates what a backup has and the current context of your kubeconfig lacks, and reattaches the brokers' volumes.
-Objects that exist are kept, so the command can be repeated. Run it after installing the CRDs and before installing the chart.
-- is standard input.
-
-  --drill NAMESPACE      create a copy there that only reads the bucket, without Connect, Mirrors or external listeners
-  --dry-run              print the steps, and change nothing in Kubernetes
-  --namespace NAME       only the Cluster in this namespace
-  --no-volumes           reattach no volumes; brokers without a PVC start empty
-  --overwrite-users      also reset Users and their Secrets that differ from the backup
-  --write-values FILE    write the backup's Helm values, to install the chart with
-  --help                 this text
-
-From the bucket. If no volume is left, the Cluster then restores its topics from there too, and fences the old cluster:
-  --identity KEY_FILE    the age private key
-  --list                 only print the backups' names, newest first
-  --backup NAME          default: the newest
-  --cluster-id ID        needed if the bucket has several clusters
-  --broker-endpoint URL  the brokers' endpoint; needed if --endpoint is not the saved one
-${BUCKET_USAGE}
-
-Otherwise:
-  --from-bucket ID       restore topics, records and group offsets of cluster ID from tiered storage; implies --no-volumes;
-                         'saved' stands for the id in FILE
-  --volumes-only         without a backup: only recreate the namespace and the PVCs of a Cluster's released volumes
-`
-
-const OPTIONS = {
-  common: {
-    drill: { type: 'string' },
-    'dry-run': { type: 'boolean' },
-    namespace: { type: 'string', short: 'n' },
-    'no-volumes': { type: 'boolean' },
-    'overwrite-users': { type: 'boolean' },
-    'write-values': { type: 'string' },
+export const restoreCommand: Command = {
+  operands: '[FILE]',
+  summary: `Creates what a backup has and the current context of your kubeconfig lacks, and reattaches the brokers' volumes.
+  Objects that exist are kept, so the command can be repeated. Run it after installing the CRDs and before installing the chart.`,
+  options: COMMON,
+  sections: {
+    'From the bucket. If no volume is left, the Cluster then restores its topics from there too, and fences the old cluster':
+      FROM_BUCKET,
+    'From FILE; - is standard input': FROM_FILE,
   },
-  file: { 'from-bucket': { type: 'string' }, 'volumes-only': { type: 'boolean' } },
-  bucket: {
-    identity: { type: 'string', short: 'i' },
-    list: { type: 'boolean' },
-    backup: { type: 'string' },
-    'cluster-id': { type: 'string' },
-    'broker-endpoint': { type: 'string' },
-    ...BUCKET_OPTIONS,
-  },
-} as const
-type Values = Parsed<typeof OPTIONS.common & typeof OPTIONS.file & typeof OPTIONS.bucket>
-
-const { usageError, checkNamespace } = commandLine('restore')
-const print = (line: string): void => void process.stdout.write(`${line}\n`)
-
-/** Resolves with the exit code. Errors: UsageError, CommandFailure. */
-export async function restoreCommand(args: readonly string[]): Promise<number> {
-  if (args.includes('--help')) {
-    process.stdout.write(USAGE)
-    return 0
-  }
-  const { path, values } = parseFileArgs('restore', args, OPTIONS)
-  if (values.drill !== undefined) {
-    checkNamespace(values.drill)
-    if ('write-values' in values) throw usageError('--drill takes no --write-values: those install the original')
-  }
-  if (path === undefined) await (values.list ? listBackups(values) : restoreFromBucket(values))
-  else if (values['volumes-only']) await restoreVolumes(parseClusterRef(path, values), values)
-  else await restore(await readBackup(path), values['from-bucket'], values)
-  return 0
+  run,
 }
 
-function listBackups(values: Values): Promise<void> {
+async function run(args: Arguments): Promise<Result> {
+  const path = fileOperand(args, FROM_FILE, FROM_BUCKET)
+  const values = args.values(OPTIONS)
+  if (args.namespace('drill') !== undefined && args.has('write-values'))
+    throw args.error('--drill takes no --write-values: those install the original')
+  if (path === undefined) return await (values.list ? listBackups(values) : restoreFromBucket(args))
+  if (!values['volumes-only']) return await restore(await readBackup(path), values['from-bucket'], args)
+  const cluster = parseClusterRef(path, values)
+  return await withKubernetes('restore', async (api) => carryOut(api, await planVolumesOnly(api, cluster), args))
+}
+
+function listBackups(values: Values<typeof OPTIONS>): Promise<Result> {
   return withBucket(parseBucket(values), async (bucket) => {
     const clusterId = await chooseClusterId(bucket, values['cluster-id'])
-    for (const { name } of await availableBackups(bucket, clusterId)) print(name)
+    const backups = (await availableBackups(bucket, clusterId)).map(({ name }) => name)
+    return { json: { clusterId, backups }, text: linesText(backups) }
   })
 }
 
-async function restoreFromBucket(values: Values): Promise<void> {
+async function restoreFromBucket(args: Arguments): Promise<Result> {
+  const values = args.values(OPTIONS)
   const { identity, backup: name } = values
-  if (identity === undefined) throw usageError("a restore from the bucket needs --identity with the private key's file")
+  if (identity === undefined) throw args.error("a restore from the bucket needs --identity with the private key's file")
   checkIdentityPath(identity)
   const settings = parseBucket(values)
   const decrypt = decryptWith(sourceName(identity), await readText(identity))
-  await withBucket(settings, async (bucket) => {
+  return await withBucket(settings, async (bucket) => {
     const clusterId = await chooseClusterId(bucket, values['cluster-id'])
-    const backup = await downloadBackup(bucket, { clusterId, name, decrypt, print })
-    await restore(withBucketAt(backup, settings, values['broker-endpoint']), clusterId, values)
+    const backup = await downloadBackup(bucket, { clusterId, name, decrypt, print: progressPrinter(args) })
+    return await restore(withBucketAt(backup, settings, values['broker-endpoint']), clusterId, args)
   })
 }
 
 /** `fromBucket`: as `--from-bucket`. */
-async function restore(whole: Backup, fromBucket: string | undefined, values: Values): Promise<void> {
+async function restore(whole: Backup, fromBucket: string | undefined, args: Arguments): Promise<Result> {
+  const values = args.values(OPTIONS)
+  const print = progressPrinter(args)
   const { namespace, drill, 'write-values': valuesPath } = values
   const backup = namespace === undefined ? whole : selectCluster(whole, namespace)
   const clusterId = (fromBucket ?? drill) === undefined ? undefined : clusterIdToRestore(backup, fromBucket)
   const hasVolumes = (values['no-volumes'] ?? values['from-bucket'] ?? drill) === undefined
-  await withKubernetes('restore', async (api) => {
+  return await withKubernetes('restore', async (api) => {
     print(`Backup of ${backup.createdAt}`)
     const isIntact = hasVolumes && clusterId !== undefined && (await hasMetadata(api, onlyCluster(backup), clusterId))
     if (isIntact)
@@ -127,17 +113,17 @@ async function restore(whole: Backup, fromBucket: string | undefined, values: Va
         onlyCluster(backup).metadata.annotations ?? {}
       print(`Wrote ${valuesPath}${release && home ? `, for the Helm release ${release} in the namespace ${home}` : ''}`)
     }
-    await runSteps(api, steps, values['dry-run'] === true, print)
+    return await carryOut(api, steps, args)
   })
 }
 
-function restoreVolumes(cluster: ObjectRef, values: Values): Promise<void> {
-  return withKubernetes('restore', async (api) =>
-    runSteps(api, await planVolumesOnly(api, cluster), values['dry-run'] === true, print),
-  )
+async function carryOut(api: ApiClient, steps: readonly RestoreStep[], args: Arguments): Promise<Result> {
+  await runSteps(api, steps, args.has('dry-run'), progressPrinter(args))
+  const listed = steps.map(({ action, object, detail }) => ({ action, object: nameOf(object), detail }))
+  return { json: { steps: listed, applied: !args.has('dry-run') } }
 }
 
-function parseClusterRef(text: string, values: Values): ObjectRef {
+function parseClusterRef(text: string, values: Values<typeof OPTIONS>): ObjectRef {
   const [, namespace, name] = /^([a-z0-9][-a-z0-9]*)\/([a-z0-9][-a-z0-9]*)$/.exec(text) ?? []
   const isAlone = Object.keys(values).every((option) => option === 'volumes-only' || option === 'dry-run')
   if (namespace !== undefined && name !== undefined && isAlone) return { namespace, name }

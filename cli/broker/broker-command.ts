@@ -13,7 +13,9 @@ import { createKubernetesStore } from '../../store/kubernetes/kubernetes-store.t
 import { SecretVerifierStore, verifierSecretName } from '../../store/verifiers/secret-verifier-store.ts'
 import { anyAddress } from '../shared/any-address.ts'
 import { loadKubeconfig, parseWriteTimeoutMs } from '../shared/api-access.ts'
-import { BROKER_USAGE, parseBrokerOptions } from './broker-options.ts'
+import type { Arguments } from '../shared/arguments.ts'
+import type { Command, Result } from '../shared/command.ts'
+import { BROKER_OPTIONS, parseBrokerOptions } from './broker-options.ts'
 import { runBroker, type OpenBrokerStore } from './run-broker.ts'
 import { runService } from '../shared/service.ts'
 import { asUsageError } from '../shared/start-errors.ts'
@@ -22,13 +24,18 @@ import { CLUSTER, releaseTopicsAtTheEnd } from '../shared/topic-release.ts'
 const KAFKA_PORT = 9092
 const HTTP_PORT = 8080
 
-/** Runs until SIGTERM or SIGINT; resolves with the exit code. Errors: {@link UsageError} for what the user has to change. */
-export async function brokerCommand(args: readonly string[]): Promise<number> {
+export const brokerCommand: Command = {
+  summary: `Runs one broker of a cluster on Kubernetes. The operator starts it in a pod of a StatefulSet, whose ordinal is the broker's
+  id, with POD_NAME, POD_NAMESPACE and POD_UID in the environment. With OTTLA_CLUSTER_DOMAIN it advertises a fully qualified name.
+  OTTLA_NODE_NAME names its node, so that the replicas of a partition are placed on different nodes.
+  OTTLA_TIERED_STORAGE holds the settings of tiered storage as JSON, and OTTLA_SCHEMA_REGISTRY those of the console's schema registry.`,
+  options: BROKER_OPTIONS,
+  run: serve,
+}
+
+/** Runs until SIGTERM or SIGINT. */
+async function serve(args: Arguments): Promise<Result> {
   const options = parseBrokerOptions(args, process.env)
-  if (options === undefined) {
-    process.stdout.write(BROKER_USAGE)
-    return 0
-  }
   const logger = createLogger(options.logLevel)
   const host = anyAddress()
   const writeTimeoutMs = parseWriteTimeoutMs(process.env)

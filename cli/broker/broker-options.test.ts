@@ -1,26 +1,28 @@
 import assert from 'node:assert/strict'
-import { parseBrokerFile, parseBrokerOptions } from './broker-options.ts'
+import { Arguments } from '../shared/arguments.ts'
+import { BROKER_OPTIONS, parseBrokerFile, parseBrokerOptions } from './broker-options.ts'
 import { UsageError } from '../shared/errors.ts'
 
 const ARGS = ['--config', '/etc/ottla/broker.yaml', '--data-dir', '/var/lib/ottla']
 const POD = { POD_NAME: 'my-ottla-12', POD_NAMESPACE: 'kafka', POD_UID: 'u' }
+const parse = (words: readonly string[], environment: NodeJS.ProcessEnv) =>
+  parseBrokerOptions(new Arguments('broker', BROKER_OPTIONS, words), environment)
 
 describe('the options of ottla broker', () => {
   it('come from flags and the pod, whose ordinal is the id', () => {
-    assert.deepEqual(parseBrokerOptions(ARGS, POD), {
+    assert.deepEqual(parse(ARGS, POD), {
       configFile: '/etc/ottla/broker.yaml',
       dataDir: '/var/lib/ottla',
       logLevel: 'info',
       brokerId: 12,
       pod: { name: 'my-ottla-12', namespace: 'kafka', uid: 'u' },
     })
-    assert.equal(parseBrokerOptions(ARGS, { ...POD, OTTLA_CLUSTER_DOMAIN: 'east' })?.clusterDomain, 'east')
-    assert.equal(parseBrokerOptions(['--help'], {}), undefined)
+    assert.equal(parse(ARGS, { ...POD, OTTLA_CLUSTER_DOMAIN: 'east' }).clusterDomain, 'east')
   })
 
   it('include the node, if the pod names one', () => {
-    assert.equal(parseBrokerOptions(ARGS, { ...POD, OTTLA_NODE_NAME: 'n1' })?.pod.node, 'n1')
-    assert.equal(parseBrokerOptions(ARGS, { ...POD, OTTLA_NODE_NAME: '' })?.pod.node, undefined)
+    assert.equal(parse(ARGS, { ...POD, OTTLA_NODE_NAME: 'n1' }).pod.node, 'n1')
+    assert.equal(parse(ARGS, { ...POD, OTTLA_NODE_NAME: '' }).pod.node, undefined)
   })
 
   for (const [name, args, environment, message] of [
@@ -32,7 +34,7 @@ describe('the options of ottla broker', () => {
   ] as const) {
     it(`refuse ${name}`, () => {
       assert.throws(
-        () => parseBrokerOptions(args, environment),
+        () => parse(args, environment),
         (error: unknown) => error instanceof UsageError && message.test(error.message),
       )
     })

@@ -1,5 +1,4 @@
 /** What `ottla broker` is told: flags, the pod in the environment, and `broker.yaml`. */
-import { parseArgs } from 'node:util'
 import type { LogLevel } from '../../common/logger.ts'
 import type { TopicNamespace } from '../../crds/types/cluster.ts'
 import { checkStaticConfig, ignoredWarning, listProblems } from '../../config/static-config.ts'
@@ -7,23 +6,17 @@ import type { SecuritySettings } from '../../crds/types/security-settings.ts'
 import { INTERNAL_LISTENER } from '../../broker/broker-server.ts'
 import type { Listener } from '../../broker/network/socket-server.ts'
 import { WEB_ENDPOINT } from '../../broker/web/web-endpoint.ts'
+import type { Arguments } from '../shared/arguments.ts'
 import { UsageError } from '../shared/errors.ts'
 import { parseLogLevel } from '../shared/log-level.ts'
 import { isMap, parseYamlMap, scalar, scalarMap } from '../shared/yaml-file.ts'
 import { parseListenerSecurity, parseSecurity } from './broker-security-options.ts'
 
-export const BROKER_USAGE = `Usage: ottla broker --config FILE --data-dir DIR [options]
-
-Runs one broker of a cluster on Kubernetes. The operator starts it in a pod of a StatefulSet, whose ordinal is the broker's
-id, with POD_NAME, POD_NAMESPACE and POD_UID in the environment. With OTTLA_CLUSTER_DOMAIN it advertises a fully qualified name.
-OTTLA_NODE_NAME names its node, so that the replicas of a partition are placed on different nodes.
-OTTLA_TIERED_STORAGE holds the settings of tiered storage as JSON, and OTTLA_SCHEMA_REGISTRY those of the console's schema registry.
-
-  --config FILE      YAML: listeners, security, topicNamespaces and config; read again when it changes
-  --data-dir DIR     where the logs are kept
-  --log-level LEVEL  debug, info, warn or error (default info); logs go to standard error, a JSON object a line
-  --help             this text
-`
+export const BROKER_OPTIONS = {
+  '--config FILE': 'YAML: listeners, security, topicNamespaces and config; read again when it changes; required',
+  '--data-dir DIR': 'where the logs are kept; required',
+  '--log-level LEVEL': 'debug, info, warn or error (default info); logs go to standard error, a JSON object a line',
+}
 
 export interface BrokerCommandOptions {
   readonly configFile: string
@@ -49,14 +42,12 @@ export interface BrokerFile {
   readonly warning?: string
 }
 
-/** Errors: {@link UsageError}. Undefined: help was asked for. */
+/** Errors: {@link UsageError}. */
 export function parseBrokerOptions(
-  args: readonly string[],
+  args: Arguments,
   environment: Readonly<Record<string, string | undefined>>,
-): BrokerCommandOptions | undefined {
-  const values = parseFlags(args)
-  if (values.help === true) return undefined
-  const { config: configFile, 'data-dir': dataDir, 'log-level': logLevel = 'info' } = values
+): BrokerCommandOptions {
+  const { config: configFile, 'data-dir': dataDir, 'log-level': logLevel = 'info' } = args.values(BROKER_OPTIONS)
   if (configFile === undefined || dataDir === undefined || dataDir === '') {
     throw new UsageError(`'ottla broker' needs --config and --data-dir (see ottla broker --help)`)
   }
@@ -138,23 +129,4 @@ function listenerOf(path: string, { name, port }: Readonly<Record<string, unknow
 function maps(path: string, key: string, value: unknown): readonly Readonly<Record<string, unknown>>[] {
   if (Array.isArray(value) && value.every(isMap)) return value
   throw new UsageError(`'${key}' in ${path} must be a list of maps`)
-}
-
-interface Flags {
-  readonly config?: string
-  readonly 'data-dir'?: string
-  readonly 'log-level'?: string
-  readonly help?: boolean
-}
-
-function parseFlags(args: readonly string[]): Flags {
-  try {
-    const text = { type: 'string' } as const
-    const options = { config: text, 'data-dir': text, 'log-level': text, help: { type: 'boolean' } } as const
-    return parseArgs({ args: [...args], options, strict: true, allowPositionals: false }).values
-  } catch (error) {
-    if (!(error instanceof TypeError)) throw error
-    const firstSentence = error.message.split(/\. |\n/)[0] ?? error.message
-    throw new UsageError(`${firstSentence} (see ottla broker --help)`, { cause: error })
-  }
 }

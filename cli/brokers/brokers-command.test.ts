@@ -4,9 +4,9 @@ import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import type { BrokerState } from '../../broker/web/broker-control.ts'
 import type { BrokerSummary } from '../../broker/web/api/brokers.ts'
-import { brokersCommand, brokerTable } from './brokers-command.ts'
+import { brokerTable } from './brokers-command.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
-import { exitCodeOf } from '../program.ts'
+import { exitCodeOf, runCommand } from '../program.ts'
 
 const summary = (brokerId: number, state: BrokerState, more: Partial<BrokerSummary> = {}): BrokerSummary => ({
   brokerId,
@@ -51,16 +51,13 @@ describe('ottla brokers', () => {
   })
 
   /** Runs a command, with what it writes kept. */
-  const run = async (
-    command: (args: readonly string[]) => Promise<number>,
-    args: readonly string[],
-  ): Promise<number> => {
+  const run = async (args: readonly string[]): Promise<number> => {
     process.stdout.write = (text) => {
       output += String(text)
       return true
     }
     try {
-      return await command(args)
+      return await runCommand(['brokers', ...args])
     } finally {
       process.stdout.write = write
     }
@@ -77,7 +74,7 @@ describe('ottla brokers', () => {
   it('list the brokers', async () => {
     const unknown = { leaderCount: null, replicaCount: null, outOfSyncCount: null, endpoints: [] }
     answers = [listing(summary(0, 'running'), summary(1, 'stopped', unknown))]
-    assert.equal(await run(brokersCommand, ['--http', http]), 0)
+    assert.equal(await run(['--http', http]), 0)
     assert.deepEqual(output.split('\n'), [
       'broker  state    leaders  replicas  out-of-sync  listens on',
       '0       running  2        6         0            127.0.0.1:9092',
@@ -94,7 +91,7 @@ describe('ottla brokers', () => {
       listing(summary(1, 'stopping')),
       listing(summary(1, 'stopped')),
     ]
-    assert.equal(await run(brokersCommand, ['stop', '1', '--http', `http://${http}/`]), 0)
+    assert.equal(await run(['stop', '1', '--http', `http://${http}/`]), 0)
     assert.equal(output, 'Broker 1 is stopped.\n')
     const ask = 'GET /api/v1/brokers application/json'
     assert.deepEqual(asked, ['POST /api/v1/brokers/1/stop application/json', ask, ask, ask])
@@ -102,17 +99,14 @@ describe('ottla brokers', () => {
 
   it('start one, and say why it did not start', async () => {
     answers = [[202, {}], listing(summary(1, 'starting')), listing(summary(1, 'running'))]
-    assert.equal(await run(brokersCommand, ['start', '1', '--http', http]), 0)
+    assert.equal(await run(['start', '1', '--http', http]), 0)
     assert.equal(output, 'Broker 1 is running.\n')
     answers = [[202, {}], listing(summary(1, 'stopped', { problem: 'port 9093 is in use' }))]
-    await assert.rejects(
-      run(brokersCommand, ['start', '1', '--http', http]),
-      fails(1, /is stopped.*port 9093 is in use/),
-    )
+    await assert.rejects(run(['start', '1', '--http', http]), fails(1, /is stopped.*port 9093 is in use/))
     answers = [[202, {}], listing(summary(1, 'stopped'))]
-    await assert.rejects(run(brokersCommand, ['start', '1', '--http', http]), fails(1, /changed again/))
+    await assert.rejects(run(['start', '1', '--http', http]), fails(1, /changed again/))
     answers = [[202, {}], listing()]
-    await assert.rejects(run(brokersCommand, ['start', '1', '--http', http]), fails(1, /no longer listed/))
+    await assert.rejects(run(['start', '1', '--http', http]), fails(1, /no longer listed/))
   })
 
   it('tell what is refused', async () => {
@@ -126,11 +120,11 @@ describe('ottla brokers', () => {
       [200, '{}', 1, /not an Ottla web port/],
     ] as const) {
       answers = [[status, body]]
-      await assert.rejects(run(brokersCommand, stop.with(3, http)), fails(exitCode, message))
+      await assert.rejects(run(stop.with(3, http)), fails(exitCode, message))
     }
     for (const body of ['', 'null', '[]', '{"brokers":3}']) {
       answers = [[200, body]]
-      await assert.rejects(run(brokersCommand, ['--http', http]), fails(1, /not an Ottla web port/))
+      await assert.rejects(run(['--http', http]), fails(1, /not an Ottla web port/))
     }
     assert.equal(output, '')
   })
@@ -142,14 +136,11 @@ describe('ottla brokers', () => {
     nobody.close()
     await once(nobody, 'close')
     const args = ['--http', `127.0.0.1:${port}`]
-    await assert.rejects(
-      run(brokersCommand, args),
-      fails(1, /nothing answers at http:\/\/127\.0\.0\.1:\d+: ECONNREFUSED/),
-    )
+    await assert.rejects(run(args), fails(1, /nothing answers at http:\/\/127\.0\.0\.1:\d+: ECONNREFUSED/))
   })
 
   it('have a help', async () => {
-    assert.equal(await run(brokersCommand, ['--help']), 0)
+    assert.equal(await run(['--help']), 0)
     assert.match(output, /^Usage: ottla brokers \[stop\|start ID\]/)
   })
 
@@ -157,14 +148,14 @@ describe('ottla brokers', () => {
     ['another word', ['restart', '1'], /takes stop or start/],
     ['no id', ['stop'], /takes the id of a broker, a whole number/],
     ['a name for an id', ['start', 'one'], /takes the id of a broker/],
-    ['too much', ['stop', '1', '2'], /unexpected '2'/],
+    ['too much', ['stop', '1', '2'], /expected only/],
     ['an unknown flag', ['stop', '1', '--force'], /--force.*see ottla brokers --help/],
-    ['no address', ['stop', '1', '--http='], /--http takes HOST:PORT, such as 127\.0\.0\.1:8080, not ''/],
+    ['no address', ['stop', '1', '--http='], /--http is empty/],
     ['an address with a path', ['stop', '1', '--http', 'a:1/x'], /--http takes HOST:PORT/],
     ['a port that is none', ['stop', '1', '--http', 'a:99999'], /--http takes HOST:PORT/],
   ] as const) {
     it(`refuse ${name}`, async () => {
-      await assert.rejects(run(brokersCommand, args), fails(2, message))
+      await assert.rejects(run(args), fails(2, message))
       assert.deepEqual(asked, [])
     })
   }

@@ -1,49 +1,36 @@
 /** `ottla brokers [stop|start ID]`: asks a web port what its brokers do, and stops and starts them. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { parseArgs } from 'node:util'
 import type { BrokersView, BrokerSummary } from '../../broker/web/api/brokers.ts'
+import type { Arguments } from '../shared/arguments.ts'
+import type { Command, Result } from '../shared/command.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { textTable } from '../shared/text-table.ts'
 import { DEFAULT_HTTP, WebClient, webUrl } from '../shared/web-client.ts'
 
-export const BROKERS_USAGE = `Usage: ottla brokers [stop|start ID] [options]
-
-Lists the brokers with their state, leader count and replica count. stop and start act on one broker of an 'ottla start'
-process while the others keep running, and return when that is done. Stopping a broker moves its leaderships.
-
-  --http HOST:PORT  web port of any of them, also of a stopped one (default 127.0.0.1:8080)
-  --help            this text
-
-For a secured cluster, pass --http https://HOST:PORT and set OTTLA_USER and OTTLA_PASSWORD, or OTTLA_TOKEN.
-NODE_EXTRA_CA_CERTS names the file of its CA.
-`
+export const brokersCommand: Command = {
+  operands: '[stop|start ID]',
+  summary: `Lists the brokers with their state, leader count and replica count. stop and start act on one broker of an 'ottla start'
+  process while the others keep running, and return when that is done. Stopping a broker moves its leaderships.`,
+  options: { '--http HOST:PORT': 'web port of any of them, also of a stopped one (default 127.0.0.1:8080)' },
+  notes: `For a secured cluster, pass --http https://HOST:PORT and set OTTLA_USER and OTTLA_PASSWORD, or OTTLA_TOKEN.
+NODE_EXTRA_CA_CERTS names the file of its CA.`,
+  run,
+}
 
 const POLL_INTERVAL_MS = 100
 /** A stop waits for others to lead for at most half a minute by default; a start loads the logs. */
 const CHANGE_TIMEOUT_MS = 10 * 60_000
 
-/** Resolves with the exit code. Errors: {@link UsageError}, {@link CommandFailure}. */
-export async function brokersCommand(args: readonly string[]): Promise<number> {
-  const options = parse(args)
-  if (options === undefined) {
-    process.stdout.write(BROKERS_USAGE)
-    return 0
-  }
-  const { url, positionals } = options
-  const [change, id, extra] = positionals
-  if (change !== undefined && change !== 'stop' && change !== 'start') {
-    throw new UsageError(
-      `unexpected '${change}': 'ottla brokers' takes stop or start, or neither (see ottla brokers --help)`,
-    )
-  }
-  if (extra !== undefined) throw new UsageError(`unexpected '${extra}' (see ottla brokers --help)`)
-  const client = new WebClient(url)
-  if (change === undefined) process.stdout.write(brokerTable(await listBrokers(client)))
-  else await changeBroker(client, change, id)
-  return 0
+async function run(args: Arguments): Promise<Result> {
+  const client = new WebClient(webUrl(args.text('http') ?? DEFAULT_HTTP))
+  const [change, id] = args.operands
+  if (change === 'stop' || change === 'start') return await changeBroker(client, change, id)
+  if (change !== undefined) throw args.error("'ottla brokers' takes stop or start, or neither")
+  const brokers = await listBrokers(client)
+  return { json: { brokers }, text: brokerTable(brokers) }
 }
 
-async function changeBroker(client: WebClient, change: 'stop' | 'start', id: string | undefined): Promise<void> {
+async function changeBroker(client: WebClient, change: 'stop' | 'start', id: string | undefined): Promise<Result> {
   if (id === undefined || !/^\d{1,9}$/.test(id)) {
     throw new UsageError(`'ottla brokers ${change}' takes the id of a broker, a whole number (see ottla brokers)`)
   }
@@ -52,7 +39,7 @@ async function changeBroker(client: WebClient, change: 'stop' | 'start', id: str
   const wanted = change === 'stop' ? 'stopped' : 'running'
   if (problem !== null) throw new CommandFailure(`broker ${id} is ${state}, but not cleanly: ${problem}`)
   if (state !== wanted && state !== 'fenced') throw new CommandFailure(`broker ${id} is ${state}: it was changed again`)
-  process.stdout.write(`Broker ${id} is ${wanted}.\n`)
+  return { json: { brokerId: Number(id), state }, text: `Broker ${id} is ${wanted}.\n` }
 }
 
 async function settled(client: WebClient, brokerId: number): Promise<BrokerSummary> {
@@ -98,28 +85,6 @@ async function requestChange(client: WebClient, brokerId: number, change: 'stop'
     )
   }
   if (status !== 202) throw client.refusal(status, body)
-}
-
-interface Parsed {
-  readonly url: string
-  readonly positionals: readonly string[]
-}
-
-/** Undefined: help was asked for. */
-function parse(args: readonly string[]): Parsed | undefined {
-  try {
-    const { values, positionals } = parseArgs({
-      args: [...args],
-      options: { http: { type: 'string' }, help: { type: 'boolean' } },
-      strict: true,
-      allowPositionals: true,
-    })
-    return values.help === true ? undefined : { url: webUrl(values.http ?? DEFAULT_HTTP), positionals }
-  } catch (error) {
-    if (!(error instanceof TypeError)) throw error
-    const firstSentence = error.message.split(/\. |\n/)[0] ?? error.message
-    throw new UsageError(`${firstSentence} (see ottla brokers --help)`, { cause: error })
-  }
 }
 
 function isBrokersView(body: unknown): body is BrokersView {

@@ -3,7 +3,7 @@ import type { SessionSecurity } from '../../broker/network/source/source-session
 import { isValidEndpoint } from '../../crds/rules/mirror-hosts.ts'
 import type { Endpoint } from '../../crds/types/broker.ts'
 import type { SourceCredentials } from '../../crds/types/mirror-access.ts'
-import type { Arguments } from './arguments.ts'
+import type { Arguments, Options } from '../shared/arguments.ts'
 import { readInput } from './read-input.ts'
 
 export interface ClientSettings {
@@ -14,12 +14,19 @@ export interface ClientSettings {
   readonly timeoutMs: number
 }
 
+export const CLIENT_OPTIONS: Options = {
+  '-b, --bootstrap-server HOST:PORT': 'one or more, with commas (default: $OTTLA_BOOTSTRAP_SERVER, or 127.0.0.1:9092)',
+  '--command-config FILE': "Kafka's client properties for TLS and SASL (default: $OTTLA_COMMAND_CONFIG)",
+  '--timeout SECONDS': 'how long to wait for a response, and to retry (default: 30)',
+}
+
 /** `prefix`: of the flags that name a second cluster. */
 export async function clientSettings(
   args: Arguments,
   environment: NodeJS.ProcessEnv,
   prefix = '',
 ): Promise<ClientSettings> {
+  args.checkForClient()
   const path = args.text(`${prefix}command-config`) ?? environment['OTTLA_COMMAND_CONFIG']
   const file = path
     ? await (await import('./client-properties.ts')).parseClientProperties(await readInput(path), path)

@@ -1,7 +1,8 @@
 /** Questions on the terminal, and the preview and confirmation of a destructive change. */
 import { CommandFailure, UsageError } from '../shared/errors.ts'
-import type { Invocation, Result } from './actions.ts'
-import type { Options } from './arguments.ts'
+import type { Invocation } from './actions.ts'
+import type { Result } from '../shared/command.ts'
+import type { Options } from '../shared/arguments.ts'
 
 export const CONFIRM_OPTIONS: Options = {
   '--dry-run': 'only show what would change',
@@ -16,16 +17,13 @@ interface Change {
   readonly apply: () => Promise<void>
 }
 
-export async function confirmed(
-  { args, isJson }: Invocation,
-  { json, preview, question, apply }: Change,
-): Promise<Result> {
-  if (!isJson) process.stdout.write(preview)
+export async function confirmed({ args }: Invocation, { json, preview, question, apply }: Change): Promise<Result> {
+  if (!args.isJson) process.stdout.write(preview)
   if (args.has('dry-run')) return { json: { ...json, applied: false }, text: 'Nothing was changed.\n' }
   if (question !== undefined && !args.has('yes')) {
     if (!process.stdin.isTTY)
       throw new UsageError('nothing was changed: there is no terminal to confirm on, so add --yes')
-    if (isJson || !process.stdout.isTTY) process.stderr.write(preview)
+    if (args.isJson || !process.stdout.isTTY) process.stderr.write(preview)
     if (!/^y(es)?$/i.test((await ask(`${question} [y/N] `)).trim())) throw new CommandFailure('nothing was changed')
   }
   await apply()

@@ -1,7 +1,8 @@
 import { describeClusterApi } from '../../broker/protocol/messages/60-describe-cluster.ts'
 import type { Health } from '../../broker/web/health/health.ts'
 import { authority } from '../../crds/rules/authority.ts'
-import { runAction, type Invocation, type Result } from '../client/actions.ts'
+import { clientCommand, type Invocation } from '../client/actions.ts'
+import type { Result } from '../shared/command.ts'
 import { checked } from '../client/client.ts'
 import { line, table } from '../client/output.ts'
 import { CommandFailure } from '../shared/errors.ts'
@@ -13,11 +14,13 @@ const EXIT_CODES = { healthy: 0, warning: 3, critical: 4 }
 /** The broker asks its peers first. */
 const HEALTH_WAIT_MS = 5000
 
-export function clusterCommand(args: readonly string[]): Promise<number> {
-  const summary =
-    'Shows the brokers and all problems. Exits with 0 if healthy, 3 for a warning, and 4 for a critical problem.'
-  return runAction('cluster', { status: { summary, run: clusterStatus } }, args)
-}
+export const clusterCommand = clientCommand({
+  status: {
+    summary:
+      'Shows the brokers and all problems. Exits with 0 if healthy, 3 for a warning, and 4 for a critical problem.',
+    run: clusterStatus,
+  },
+})
 
 async function clusterStatus({ client }: Invocation): Promise<Result> {
   const cluster = checked(

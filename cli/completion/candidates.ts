@@ -1,38 +1,48 @@
-/** What may follow `words`. `outputOf` runs the program, and is only asked for help texts and lists. */
-export function candidates(words: readonly string[], outputOf: (args: readonly string[]) => string): string[] {
-  const [command, action] = words
-  if (command === undefined) return matches(outputOf(['--help']), /^ {2}([a-z-]+) /gm)
-  if (!/^[a-z]+$/.test(command)) return []
-  const sections = outputOf([command, '--help']).split('\n\n')
-  const isOfOtherAction = (section: string): boolean =>
-    section.startsWith('ottla ') && section.split(/\s/)[2] !== action
-  const help = sections.filter((section) => !isOfOtherAction(section)).join('\n')
-  if (action === undefined) {
-    const usage = new RegExp(`^(?:Usage:)? *ottla ${command} \\[?([a-z][a-z|-]*)`, 'gm')
-    const actions = matches(sections.join('\n'), usage).flatMap((each) => each.split('|'))
-    if (actions.length > 0) return actions
-  }
-  const namesOf = (placeholder = ''): string[] => {
+import { spawnSync } from 'node:child_process'
+import { parseOptions } from '../shared/arguments.ts'
+import { lookUp, optionsOf, type CommandTable } from '../shared/command.ts'
+
+/** What may follow `words`. `outputOf` runs the program, to list topics or groups. */
+export async function candidates(
+  commands: CommandTable,
+  words: readonly string[],
+  outputOf: (args: readonly string[]) => string = quietOutputOf,
+): Promise<string[]> {
+  const [name, verb] = words
+  if (name === undefined) return [...Object.keys(commands), '--version', '--help']
+  const command = await lookUp(commands, name)?.load()
+  if (command === undefined) return []
+  if ('actions' in command && verb === undefined) return Object.keys(command.actions)
+  const action = 'actions' in command ? lookUp(command.actions, verb) : command
+  if (action === undefined) return []
+  const valuesOf = (placeholder = ''): string[] => {
     const kind = /^(TOPIC|GROUP)\b/.exec(placeholder)?.[1]?.toLowerCase()
-    if (kind === undefined || !help.includes('--command-config')) return []
-    const connection = words.flatMap((word, at) =>
-      /^(-b|--bootstrap-server|--command-config)(=|$)/.test(word)
-        ? words.slice(at, at + (word.includes('=') ? 1 : 2))
-        : [],
-    )
+    if (kind === undefined) return /\w+(\|\w+)+/.exec(placeholder)?.[0].split('|') ?? []
+    const json = outputOf([kind, 'list', ...connectionIn(words), '--timeout', '5', '--json'])
     // Shells expand what they are offered, and any client can name a group.
-    return matches(
-      outputOf([kind, 'list', ...connection, '--timeout', '5', '-o', 'json']),
-      /\{"(?:name|groupId)":"(\w[\w.-]*)"/g,
-    )
+    return json.match(/(?<=\{"(?:name|groupId)":")\w[\w.-]*(?=")/g) ?? []
   }
-  const options = [...help.matchAll(/^ +(?:(-\w), )?(--[a-z-]+)(?: (\S+))?/gm)]
-  const value = options.find(([, short, long]) => [short, long].includes(words.at(-1)))?.[3]
-  if (value !== undefined) return /^\w+(\|\w+)+$/.test(value) ? value.split('|') : namesOf(value)
-  const operand = action === 'create' ? undefined : /^ottla \w+ \w+ (\S+)/m.exec(help)?.[1]
-  return [...namesOf(operand), ...options.map(([, , long = '']) => long)]
+  const options = parseOptions(optionsOf(command, action))
+  const last = options.find((each) => [`--${each.name}`, each.short && `-${each.short}`].includes(words.at(-1)))
+  if (last?.placeholder !== undefined) return valuesOf(last.placeholder)
+  const operands = verb === 'create' ? [] : valuesOf(action.operands)
+  return [...operands, ...options.map((each) => `--${each.name}`)]
 }
 
-function matches(text: string, pattern: RegExp): string[] {
-  return [...new Set(Array.from(text.matchAll(pattern), ([, found = '']) => found))]
+function connectionIn(words: readonly string[]): string[] {
+  return words.flatMap((word, at) =>
+    /^(-b|--bootstrap-server|--command-config)(=|$)/.test(word)
+      ? words.slice(at, at + (word.includes('=') ? 1 : 2))
+      : [],
+  )
+}
+
+/** A message would garble the line that is being typed. */
+function quietOutputOf(args: readonly string[]): string {
+  const { error, stdout } = spawnSync(process.execPath, [process.argv[1] ?? '', ...args], {
+    encoding: 'utf8',
+    timeout: 10_000,
+    maxBuffer: 2 ** 25,
+  })
+  return error ? '' : stdout
 }

@@ -1,7 +1,8 @@
 import pLimit from 'p-limit'
 import type { TaskIds } from '../../broker/coordinator/group/group.ts'
 import { ErrorCode, KafkaError } from '../../broker/protocol/error-codes.ts'
-import { runAction, type Action, type Invocation, type Result } from '../client/actions.ts'
+import { clientCommand, type Invocation } from '../client/actions.ts'
+import type { Result } from '../shared/command.ts'
 import { CONFIRM_OPTIONS } from '../client/confirm.ts'
 import { printable, table, warn } from '../client/output.ts'
 import { byTopic } from '../client/topics.ts'
@@ -13,15 +14,15 @@ const CONCURRENT_GROUPS = 8
 /** A user may list more groups than they may describe, and a listed group may have been deleted since. */
 const UNREADABLE: readonly number[] = [ErrorCode.GROUP_AUTHORIZATION_FAILED, ErrorCode.GROUP_ID_NOT_FOUND]
 
-const ACTIONS: Readonly<Record<string, Action>> = {
+export const groupCommand = clientCommand({
   list: {
     summary: 'Lists the groups of every type, with their lag.',
     options: { '--topic TOPIC': 'only groups with offsets on this topic, and their lag on it' },
     run: listGroups,
   },
-  describe: { operand: 'GROUP', summary: "Shows a group's offsets, lag and members.", run: describeGroup },
+  describe: { operands: 'GROUP', summary: "Shows a group's offsets, lag and members.", run: describeGroup },
   reset: {
-    operand: 'GROUP',
+    operands: 'GROUP',
     summary: 'Moves the offsets of a group that has no members.',
     options: {
       '--topic TOPIC[:0,1]...': 'a topic, or some of its partitions',
@@ -36,16 +37,12 @@ const ACTIONS: Readonly<Record<string, Action>> = {
     run: resetGroup,
   },
   delete: {
-    operand: 'GROUP...',
+    operands: 'GROUP...',
     summary: 'Deletes groups that have no members, and their offsets.',
     options: CONFIRM_OPTIONS,
     run: deleteGroups,
   },
-}
-
-export function groupCommand(args: readonly string[]): Promise<number> {
-  return runAction('group', ACTIONS, args)
-}
+})
 
 async function listGroups({ args, client }: Invocation): Promise<Result> {
   const topic = args.text('topic')

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
-import { healthCommand } from './health-command.ts'
+import { runCommand } from '../program.ts'
 
 describe('ottla health', () => {
   it('fails with the reason while the broker starts, and when nothing listens', async () => {
@@ -11,13 +11,16 @@ describe('ottla health', () => {
     await once(server.listen(0, '127.0.0.1'), 'listening')
     const args = ['--http', `127.0.0.1:${(server.address() as AddressInfo).port}`]
     const fails = (message: RegExp): Promise<void> =>
-      assert.rejects(healthCommand(args), (error) => error instanceof CommandFailure && message.test(error.message))
+      assert.rejects(
+        runCommand(['health', ...args]),
+        (error) => error instanceof CommandFailure && message.test(error.message),
+      )
     await fails(/is not ready: starting \/readyz$/).finally(() => server.close())
     await fails(/cannot reach .*ECONNREFUSED/)
   })
 
   it('refuses unknown options and addresses', async () => {
     for (const args of [['--port', '1'], ['extra'], ['--http', 'a:b'], ['--http', 'https://127.0.0.1:1']])
-      await assert.rejects(healthCommand(args), UsageError)
+      await assert.rejects(runCommand(['health', ...args]), UsageError)
   })
 })

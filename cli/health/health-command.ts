@@ -1,28 +1,23 @@
 /** `ottla health`: checks `/readyz`, which needs no login. It runs every few seconds, so it imports nothing of the broker. */
 import { get, type IncomingMessage } from 'node:http'
-import { parseArgs } from 'node:util'
 import { asError } from '../../common/as-error.ts'
+import type { Arguments } from '../shared/arguments.ts'
+import type { Command, Result } from '../shared/command.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
-
-export const HEALTH_USAGE = `Usage: ottla health [options]
-
-Exits with 0 if the broker is ready for clients. Otherwise prints the reason and exits with 1. Needs no credentials.
-
-  --http HOST:PORT  the broker's web port (default 127.0.0.1:8080)
-  --help            this text
-`
 
 const DEFAULT_HTTP = '127.0.0.1:8080'
 const TIMEOUT_MS = 5000
 const MAX_REASON_LENGTH = 200
 
-/** Resolves with the exit code. Errors: {@link UsageError}, {@link CommandFailure}. */
-export async function healthCommand(args: readonly string[]): Promise<number> {
-  const { http = DEFAULT_HTTP, help } = parseFlags(args)
-  if (help === true) {
-    process.stdout.write(HEALTH_USAGE)
-    return 0
-  }
+export const healthCommand: Command = {
+  summary:
+    'Exits with 0 if the broker is ready for clients. Otherwise prints the reason and exits with 1. Needs no credentials.',
+  options: { '--http HOST:PORT': `the broker's web port (default ${DEFAULT_HTTP})` },
+  run: checkReady,
+}
+
+async function checkReady(args: Arguments): Promise<Result> {
+  const http = args.text('http') ?? DEFAULT_HTTP
   const url = URL.parse('/readyz', http.includes('://') ? http : `http://${http}`)
   if (url?.protocol !== 'http:') throw new UsageError(`--http takes the HOST:PORT of the HTTP port, not '${http}'`)
   const { status, reason } = await probe(url).catch((error: unknown) => {
@@ -31,17 +26,7 @@ export async function healthCommand(args: readonly string[]): Promise<number> {
     throw new CommandFailure(`cannot reach ${url.host} (${problem}); --http names another web port`, { cause: error })
   })
   if (status !== 200) throw new CommandFailure(`the broker at ${url.host} is not ready: ${reason}`)
-  process.stdout.write('ready\n')
-  return 0
-}
-
-function parseFlags(args: readonly string[]): { http?: string; help?: boolean } {
-  try {
-    return parseArgs({ args: [...args], options: { http: { type: 'string' }, help: { type: 'boolean' } } }).values
-  } catch (error) {
-    if (!(error instanceof TypeError)) throw error
-    throw new UsageError(`${error.message.split(/\. |\n/)[0] ?? ''} (see ottla health --help)`, { cause: error })
-  }
+  return { json: { isReady: true }, text: 'ready\n' }
 }
 
 async function probe(url: URL): Promise<{ status: number; reason: string }> {

@@ -5,7 +5,6 @@
 import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { parseArgs } from 'node:util'
 import {
   ApiException,
   AppsV1Api,
@@ -21,15 +20,23 @@ import { LibraryTransport } from '../../store/kubernetes/library-transport.ts'
 import type { ObjectRef } from '../../crds/types/resource.ts'
 import { StoreError } from '../../store/resource-store.ts'
 import { loadKubeconfig } from '../shared/api-access.ts'
-import { CommandFailure, UsageError } from '../shared/errors.ts'
+import type { Arguments } from '../shared/arguments.ts'
+import type { Command, Result } from '../shared/command.ts'
+import { CommandFailure } from '../shared/errors.ts'
 import { releaseTopics } from '../shared/topic-release.ts'
 
-export const HOOK_USAGE = `Usage: ottla hook pre-upgrade DIR
-       ottla hook pre-delete NAMESPACE/DEPLOYMENT SELECTOR [NAMESPACE,...]
-
-Run by the Helm chart, in a pod. pre-upgrade applies the CRDs in a directory. pre-delete stops the operator, whose pods match
-SELECTOR, and removes its finalizer from all Topics (or those in the listed namespaces), so that they can be deleted without it.
-`
+export const hookCommand: Command = {
+  actions: {
+    'pre-upgrade': { operands: 'DIR', summary: 'Applies the CRDs in a directory.', run: preUpgrade },
+    'pre-delete': {
+      operands: 'NAMESPACE/DEPLOYMENT SELECTOR [NAMESPACE,...]',
+      summary: `Stops the operator, whose pods match SELECTOR, and removes its finalizer from all Topics (or those in the listed
+      namespaces), so that they can be deleted without it.`,
+      run: preDelete,
+    },
+  },
+  notes: 'The Helm chart runs these in a pod.',
+}
 
 const CRD: ApiKind<unknown> = {
   apiVersion: 'apiextensions.k8s.io/v1',
@@ -42,17 +49,25 @@ const WRITE_TIMEOUT_MS = 30_000
 const STOP_TIMEOUT_MS = 120_000
 const POLL_INTERVAL_MS = 500
 
-/** Resolves with the exit code. Errors: {@link UsageError}, {@link CommandFailure}. */
-export async function hookCommand(args: readonly string[]): Promise<number> {
-  const { values, positionals } = parseArgs({
-    args: [...args],
-    options: { help: { type: 'boolean' } },
-    allowPositionals: true,
+async function preUpgrade({ operands: [folder = ''] }: Arguments): Promise<Result> {
+  const appliedCrds = await withApi((client) => applyCrds(client, folder))
+  return { json: { appliedCrds }, text: `applied ${appliedCrds} CRDs\n` }
+}
+
+async function preDelete({ operands: [target = '', selector = '', namespaces], error }: Arguments): Promise<Result> {
+  const [namespace = '', name = ''] = target.split('/')
+  if (name === '') throw error('expected NAMESPACE/DEPLOYMENT')
+  const releasedTopics = await withApi(async (client, library) => {
+    await stopOperator(library, { namespace, name }, selector)
+    return await releaseTopics(client, namespaces?.split(','))
   })
-  if (values.help === true) {
-    process.stdout.write(HOOK_USAGE)
-    return 0
+  return {
+    json: { releasedTopics },
+    text: `stopped the operator and removed its finalizer from ${releasedTopics} topics\n`,
   }
+}
+
+async function withApi<T>(work: (client: ApiClient, library: Configuration) => Promise<T>): Promise<T> {
   const connection = await loadKubeconfig(process.env)
   const builtInTransport = new LibraryTransport(connection)
   const client = createApiClient({
@@ -63,26 +78,13 @@ export async function hookCommand(args: readonly string[]): Promise<number> {
     requestsPerSecond: 500,
   })
   try {
-    process.stdout.write(`${await runHook(client, builtInTransport.configuration, positionals)}\n`)
-    return 0
+    return await work(client, builtInTransport.configuration)
   } catch (error) {
     if (error instanceof StoreError) throw new CommandFailure(error.message, { cause: error })
     throw error
   } finally {
     client.close()
   }
-}
-
-async function runHook(
-  client: ApiClient,
-  library: Configuration,
-  [event, target = '', selector = '', namespaces]: string[],
-): Promise<string> {
-  if (event === 'pre-upgrade' && target !== '') return `applied ${await applyCrds(client, target)} CRDs`
-  const [namespace = '', name = ''] = target.split('/')
-  if (event !== 'pre-delete' || name === '' || selector === '') throw new UsageError(HOOK_USAGE)
-  await stopOperator(library, { namespace, name }, selector)
-  return `stopped the operator and removed its finalizer from ${await releaseTopics(client, namespaces?.split(','))} topics`
 }
 
 /** Applies the CRDs that lie in a folder, a file each; answers how many. Errors: StoreError. */

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { mock } from 'node:test'
-import { mirrorCommand } from './mirror-command.ts'
+import { runCommand } from '../program.ts'
 
 describe("'ottla mirror promote --config'", () => {
   let folder: string
@@ -26,7 +26,7 @@ describe("'ottla mirror promote --config'", () => {
     const path = join(folder, 'ottla.yaml')
     await writeFile(path, text)
     asked.length = 0
-    return mirrorCommand(['promote', 'old', '--all', '--config', path, ...flags])
+    return runCommand(['mirror', 'promote', 'old', '--all', '--config', path, ...flags])
   }
 
   it("asks the file's web port, unless --http names another", async () => {
@@ -51,7 +51,7 @@ describe("'ottla mirror promote --config'", () => {
     await writeFile(path, 'security: { plaintext: Disabled }')
     respond = () => Response.json({ error: { message: 'Log in.' } }, { status: 401 })
     for (const words of [['status'], ['wait', 'old', 'group']])
-      await assert.rejects(mirrorCommand([...words, '--config', path]), /log in; set OTTLA_USER/)
+      await assert.rejects(runCommand(['mirror', ...words, '--config', path]), /log in; set OTTLA_USER/)
   })
 
   it('asks nobody if the file does not tell the port', async () => {

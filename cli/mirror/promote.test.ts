@@ -6,7 +6,7 @@ import { ApiError } from '../../store/kubernetes/api-error.ts'
 import type { PatchOperation } from '../../store/resource-store.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { kubernetesTarget } from './kubernetes-target.ts'
-import { mirrorCommand } from './mirror-command.ts'
+import { runCommand } from '../program.ts'
 import { cancelPromotion, promote, type PromoteRequest } from './promote.ts'
 import { statusText } from './status-text.ts'
 
@@ -176,7 +176,7 @@ describe('ottla mirror', () => {
       'verify old --source-bootstrap-server 127.0.0.1:1 --sample 0',
     )
     for (const args of [...wrong, 'promote old t', 'status a b', 'status --force', 'status -n a/b', 'stop'])
-      await assert.rejects(mirrorCommand(args.split(' ')), UsageError, args)
+      await assert.rejects(runCommand(['mirror', ...args.split(' ')]), UsageError, args)
   })
 
   it('shows the status, with an unknown lag as unknown', () => {

@@ -5,8 +5,10 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { freePort } from '../../common/testing/net.ts'
 import { LongProcess } from '../../common/testing/process.ts'
+import { Arguments } from '../shared/arguments.ts'
 import { parseOperatorOptions } from './operator-command.ts'
 
+const NO_FLAGS = new Arguments('operator', {}, [])
 /** Of an API server that nobody can reach. */
 const KUBECONFIG = `
 current-context: a
@@ -18,14 +20,14 @@ users: [{ name: a, user: {} }]
 describe('ottla operator', () => {
   it('leads by the Lease of its installation, as there may be several in a namespace', () => {
     const leaseName = (environment: Readonly<Record<string, string>>): string | undefined =>
-      parseOperatorOptions([], { OTTLA_IMAGE: 'ottla:1', ...environment })?.leaseName
+      parseOperatorOptions(NO_FLAGS, { OTTLA_IMAGE: 'ottla:1', ...environment }).leaseName
     assert.equal(leaseName({ OTTLA_LEASE: 'b-ottla-operator' }), 'b-ottla-operator')
     assert.equal(leaseName({}), 'ottla-operator')
   })
 
   it("takes the API server's address for brokers, and refuses what is none", () => {
     const parsed = (text: string): unknown =>
-      parseOperatorOptions([], { OTTLA_IMAGE: 'ottla:1', OTTLA_BROKER_API_SERVER: text })?.apiServer
+      parseOperatorOptions(NO_FLAGS, { OTTLA_IMAGE: 'ottla:1', OTTLA_BROKER_API_SERVER: text }).apiServer
     assert.deepEqual(['', 'api.example:443', '[2001:db8::1]:6443'].map(parsed), [
       undefined,
       { host: 'api.example', port: 443 },

@@ -1,7 +1,6 @@
 /** `ottla operator`: looks after the Clusters of a Kubernetes cluster. Several replicas may run; one leads. */
 import type { RequestListener } from 'node:http'
 import { hostname } from 'node:os'
-import { parseArgs } from 'node:util'
 import { systemClock } from '../../common/clock.ts'
 import { createLogger, type Logger, type LogLevel } from '../../common/logger.ts'
 import { systemRandom } from '../../common/random.ts'
@@ -21,19 +20,20 @@ import { Operator } from '../../operator/kubernetes/operator.ts'
 import { API_SERVER } from '../../operator/resources/installation.ts'
 import { anyAddress } from '../shared/any-address.ts'
 import { loadKubeconfig, parseWriteTimeoutMs } from '../shared/api-access.ts'
+import type { Arguments } from '../shared/arguments.ts'
+import type { Command, Result } from '../shared/command.ts'
 import { UsageError } from '../shared/errors.ts'
+import { parseLogLevel } from '../shared/log-level.ts'
 import { createOperatorClients, type OperatorClients } from './operator-clients.ts'
 import { runService, type Closer } from '../shared/service.ts'
 
-export const OPERATOR_USAGE = `Usage: ottla operator [options]
-
-Runs the operator, which reconciles Ottla's resources. Finds the Kubernetes API as kubectl does.
-
-  --port PORT        web port: /livez, /readyz and /metrics (default 8080)
-  --log-level LEVEL  debug, info, warn, error or silent (default info)
-  --help             this text
-
-Environment:
+export const operatorCommand: Command = {
+  summary: "Runs the operator, which reconciles Ottla's resources. Finds the Kubernetes API as kubectl does.",
+  options: {
+    '--port PORT': 'web port: /livez, /readyz and /metrics (default 8080)',
+    '--log-level LEVEL': 'debug, info, warn, error or silent (default info)',
+  },
+  notes: `Environment:
   OTTLA_IMAGE             broker image for Clusters that name none
   OTTLA_PULL_SECRETS      comma-separated image pull secrets for Clusters that name none
   OTTLA_USER_IDS          fixed (default): brokers run as 65532; platform: their pods name no ids, as OpenShift requires
@@ -41,10 +41,10 @@ Environment:
   OTTLA_WATCH_NAMESPACES  comma-separated namespaces to watch; default: all
   POD_NAME, POD_NAMESPACE this replica's identity, and the namespace of the leader election Lease
   OTTLA_LEASE             the name of that Lease (default ottla-operator); each installation in a namespace has its own
-  OTTLA_API_WRITE_TIMEOUT_MS  deadline of a write to the Kubernetes API (default 3500); grows while writes are slow
-`
+  OTTLA_API_WRITE_TIMEOUT_MS  deadline of a write to the Kubernetes API (default 3500); grows while writes are slow`,
+  run: serve,
+}
 
-const LOG_LEVELS: readonly LogLevel[] = ['debug', 'info', 'warn', 'error', 'silent']
 const DEFAULT_LEASE_NAME = 'ottla-operator'
 
 export interface OperatorCommandOptions {
@@ -61,28 +61,21 @@ export interface OperatorCommandOptions {
   readonly leaseName: string
 }
 
-/** Runs until SIGTERM or SIGINT; resolves with the exit code. Errors: {@link UsageError}. */
-export async function operatorCommand(args: readonly string[]): Promise<number> {
+/** Runs until SIGTERM or SIGINT. */
+async function serve(args: Arguments): Promise<Result> {
   const options = parseOperatorOptions(args, process.env)
-  if (options === undefined) {
-    process.stdout.write(OPERATOR_USAGE)
-    return 0
-  }
   const logger = createLogger(options.logLevel)
   const run = (closers: Closer[]): Promise<void> => runOperator(options, logger, closers)
   return await runService({ logger, run, explain: (error) => error })
 }
 
-/** Undefined: help is asked for. Errors: {@link UsageError}. */
+/** Errors: {@link UsageError}. */
 export function parseOperatorOptions(
-  args: readonly string[],
+  args: Arguments,
   environment: Readonly<Record<string, string | undefined>>,
-): OperatorCommandOptions | undefined {
-  const { port = '8080', 'log-level': logLevel = 'info', help } = parse(args)
-  if (help === true) return undefined
-  if (!/^\d{1,5}$/.test(port) || Number(port) > 65_535) throw new UsageError(`--port takes a port, not '${port}'`)
-  const level = LOG_LEVELS.find((each) => each === logLevel)
-  if (level === undefined) throw new UsageError(`--log-level takes ${LOG_LEVELS.join(', ')}, not '${logLevel}'`)
+): OperatorCommandOptions {
+  const port = args.integer('port', 0, 65_535) ?? 8080
+  const logLevel = parseLogLevel(args.text('log-level') ?? 'info')
   const { OTTLA_IMAGE: image = '', OTTLA_WATCH_NAMESPACES = '', OTTLA_LEASE, POD_NAME, POD_NAMESPACE } = environment
   if (image === '') throw new UsageError('OTTLA_IMAGE must name the broker image')
   const { OTTLA_USER_IDS: userIds = 'fixed' } = environment
@@ -91,8 +84,8 @@ export function parseOperatorOptions(
   }
   const namespaces = splitNames(OTTLA_WATCH_NAMESPACES)
   return {
-    port: Number(port),
-    logLevel: level,
+    port,
+    logLevel,
     image,
     pullSecrets: splitNames(environment['OTTLA_PULL_SECRETS'] ?? ''),
     userIds,
@@ -118,15 +111,6 @@ function splitNames(list: string): string[] {
     .split(',')
     .map((name) => name.trim())
     .filter((name) => name !== '')
-}
-
-function parse(args: readonly string[]): { port?: string; 'log-level'?: string; help?: boolean } {
-  const options = { port: { type: 'string' }, 'log-level': { type: 'string' }, help: { type: 'boolean' } } as const
-  try {
-    return parseArgs({ args: [...args], options }).values
-  } catch (error) {
-    throw new UsageError(`${(error as Error).message} (see ottla operator --help)`, { cause: error })
-  }
 }
 
 async function runOperator(options: OperatorCommandOptions, logger: Logger, closers: Closer[]): Promise<void> {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { createApiClient } from '../../store/kubernetes/api-client.ts'
 import { answerJson, startFakeApiServer, type FakeApiServer } from '../../store/testing/fake-api-server.ts'
 import { kubernetesTarget } from './kubernetes-target.ts'
-import { rebalanceCommand } from './rebalance-command.ts'
+import { runCommand } from '../program.ts'
 import { previewText } from './rebalance-text.ts'
 
 describe('ottla rebalance', () => {
@@ -20,15 +20,15 @@ describe('ottla rebalance', () => {
 
   it('refuses wrong options, an older broker and a user without rights', async () => {
     for (const [args, answer, message] of [
-      [['--execute', '--cancel'], 500, /exclude each other/],
-      [['now'], 500, /Unexpected argument 'now'/],
-      [['--timeout', '0'], 500, /at least 1/],
-      [['-n', 'kafka'], 500, /excludes --http/],
+      [['--execute', '--cancel'], 500, /--execute and --cancel cannot be combined/],
+      [['now'], 500, /expected only options/],
+      [['--timeout', '0'], 500, /from 1 to/],
+      [['-n', 'kafka'], 500, /--namespace and --http cannot be combined/],
       [[], 404, /release that cannot rebalance/],
       [['--execute'], 403, /^refused/],
     ] as const) {
       status = answer
-      await assert.rejects(rebalanceCommand([...args, '--http', server.connection.server]), {
+      await assert.rejects(runCommand(['rebalance', ...args, '--http', server.connection.server]), {
         name: 'UsageError',
         message,
       })

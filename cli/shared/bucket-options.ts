@@ -5,6 +5,7 @@ import { systemClock } from '../../common/clock.ts'
 import { NodeDisk } from '../../common/disk-node.ts'
 import { TimingWheel } from '../../common/timing-wheel.ts'
 import { CLUSTER_ID_PATTERN } from '../../crds/types/cluster-state.ts'
+import { parseOptions, type Values } from './arguments.ts'
 import { CommandFailure, UsageError } from './errors.ts'
 import {
   openObjectStore,
@@ -13,28 +14,15 @@ import {
   type TieredStorage,
 } from './tiered-storage.ts'
 
-/** For `parseArgs`. */
 export const BUCKET_OPTIONS = {
-  bucket: { type: 'string' },
-  endpoint: { type: 'string' },
-  region: { type: 'string' },
-  'force-path-style': { type: 'boolean' },
-  'bucket-ca-file': { type: 'string' },
-  'credentials-dir': { type: 'string' },
-} as const
-
-export const BUCKET_USAGE = `  --bucket LOCATION      s3://BUCKET/PREFIX, gs://BUCKET/PREFIX, az://ACCOUNT/CONTAINER/PREFIX or a directory;
-                         default: OTTLA_TIERED_STORAGE, which a broker's pod has
-  --endpoint URL         of a server other than the cloud's own
-  --region NAME          of an S3 bucket
-  --force-path-style     for an S3 server that takes the bucket's name in the path
-  --bucket-ca-file FILE  PEM certificates to trust for the endpoint
-  --credentials-dir DIR  has a file for each key of the credentials Secret; default: the cloud's usual variables and logins`
-
-export type BucketValues = {
-  readonly [Name in keyof typeof BUCKET_OPTIONS]?:
-    | ((typeof BUCKET_OPTIONS)[Name]['type'] extends 'string' ? string : boolean)
-    | undefined
+  '--bucket LOCATION':
+    "s3://BUCKET/PREFIX, gs://BUCKET/PREFIX, az://ACCOUNT/CONTAINER/PREFIX or a directory; default: OTTLA_TIERED_STORAGE, which a broker's pod has",
+  '--endpoint URL': "of a server other than the cloud's own",
+  '--region NAME': 'of an S3 bucket',
+  '--force-path-style': "for an S3 server that takes the bucket's name in the path",
+  '--bucket-ca-file FILE': 'PEM certificates to trust for the endpoint',
+  '--credentials-dir DIR':
+    "has a file for each key of the credentials Secret; default: the cloud's usual variables and logins",
 }
 
 /** By URL scheme: the section of `tieredStorage`, and its fields that precede the prefix. */
@@ -46,11 +34,11 @@ const SCHEMES = new Map([
 const LOCATIONS = 's3://BUCKET/PREFIX, gs://BUCKET/PREFIX, az://ACCOUNT/CONTAINER/PREFIX or a directory'
 
 /** Errors: UsageError. */
-export function parseBucket(values: BucketValues, environment = process.env): TieredStorage {
+export function parseBucket(values: Values<typeof BUCKET_OPTIONS>, environment = process.env): TieredStorage {
   const { bucket, endpoint, region } = values
   const [, scheme, path = ''] = /^(\w+):\/\/(.*)$/s.exec(bucket ?? '') ?? []
   if (scheme === undefined) {
-    const stray = Object.keys(BUCKET_OPTIONS).find((name) => name !== 'bucket' && name in values)
+    const stray = parseOptions(BUCKET_OPTIONS).find(({ name }) => name !== 'bucket' && name in values)?.name
     if (stray !== undefined) throw new UsageError(`--${stray} needs --bucket with an s3://, gs:// or az:// URL`)
     if (bucket) return { directory: bucket }
     const variable = environment['OTTLA_TIERED_STORAGE']

@@ -1,4 +1,5 @@
 import { constants } from 'node:os'
+import type { Result } from './command.ts'
 import { endEarly } from './early-end.ts'
 import { CommandFailure } from './errors.ts'
 
@@ -8,9 +9,9 @@ const REPEAT_MS = 500
 
 /**
  * Runs the last part of a command, which must clean up after Ctrl-C: the first signal aborts `work`, and another ends the process.
- * Resolves with the exit code, which is the signal's if `work` then fails.
+ * The exit code is the signal's if `work` then fails.
  */
-export async function interruptibly(work: (signal: AbortSignal) => Promise<number>): Promise<number> {
+export async function interruptibly(work: (signal: AbortSignal) => Promise<Result>): Promise<Result> {
   const controller = new AbortController()
   let first: { readonly exitCode: number; readonly atMs: number } | undefined
   const interrupt = (name: (typeof SIGNALS)[number]): void => {
@@ -24,7 +25,7 @@ export async function interruptibly(work: (signal: AbortSignal) => Promise<numbe
   } catch (error) {
     if (first === undefined || !(error instanceof CommandFailure)) throw error
     process.stderr.write(`ottla: ${error.message}\n`)
-    return first.exitCode
+    return { exitCode: first.exitCode }
   } finally {
     for (const name of SIGNALS) process.off(name, interrupt)
   }

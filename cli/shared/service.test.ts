@@ -17,7 +17,7 @@ async function stopWhile(start: string): Promise<{ readonly code: number | null;
       say('begun')
       ${start}
     }
-    process.exitCode = await runService({ logger, run, explain: (error) => error })
+    process.exitCode = (await runService({ logger, run, explain: (error) => error })).exitCode
     say('returned')`
   const service: LongProcess = new LongProcess(process.execPath, ['--input-type=module', '-e', program], {
     onLine: (line) => {

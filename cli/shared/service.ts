@@ -4,6 +4,7 @@
  */
 import { limitHeapGrowth } from '../../common/heap.ts'
 import type { Logger } from '../../common/logger.ts'
+import type { Result } from './command.ts'
 import { endEarly } from './early-end.ts'
 
 const UNDO_LIMIT_MS = 5000
@@ -19,7 +20,7 @@ export interface Service {
 }
 
 /** Runs until SIGTERM or SIGINT; resolves with the exit code. Errors: what `explain` makes of those of the start. */
-export async function runService({ logger, run, explain }: Service): Promise<number> {
+export async function runService({ logger, run, explain }: Service): Promise<Result> {
   endOnFatalErrors(logger)
   const stopSignal = nextStopSignal(logger)
   const closers: Closer[] = []
@@ -42,7 +43,7 @@ export async function runService({ logger, run, explain }: Service): Promise<num
   logger.info({}, 'stopped')
   // What is left of the start must not go on.
   if (!start.isDone) process.exit(0)
-  return isClean ? 0 : 1
+  return { exitCode: isClean ? 0 : 1 }
 }
 
 /** What had begun is undone in order if that is quick. Else the next start recovers as after a kill, which costs less than to wait. */

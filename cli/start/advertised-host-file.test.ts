@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createLogger } from '../../common/logger.ts'
 import { awaitAdvertisedHost } from './advertised-host-file.ts'
-import { parseStartOptions } from './start-options.ts'
+import { parseStartOptions } from './testing/parse-start-options.ts'
 
 describe('--advertised-host-file', () => {
   const logger = createLogger('silent')

@@ -7,7 +7,8 @@ import { authority } from '../../crds/rules/authority.ts'
 import { anyAddress } from '../shared/any-address.ts'
 import type { Environment } from './kafka-environment.ts'
 import { listenersOfBroker, localPeerAddress } from './listeners.ts'
-import { parseStartOptions, type StartOptions } from './start-options.ts'
+import type { StartOptions } from './start-options.ts'
+import { parseStartOptions } from './testing/parse-start-options.ts'
 
 const TWO = '--set listener.security.protocol.map=A:PLAINTEXT,b:plaintext --set listeners=a://x:10,B://y:11'
 const ANY = anyAddress()

@@ -6,7 +6,7 @@ import { rootCertificates } from 'node:tls'
 import { inspect } from 'node:util'
 import { parseSchemaRegistryVariable } from '../shared/schema-registry.ts'
 import type { Environment } from './kafka-environment.ts'
-import { parseStartOptions } from './start-options.ts'
+import { parseStartOptions } from './testing/parse-start-options.ts'
 
 const REGISTRY = 'https://registry.example/apis/ccompat/v7'
 const [CA = ''] = rootCertificates

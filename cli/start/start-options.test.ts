@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path'
 import { UsageError } from '../shared/errors.ts'
 import { readConfigFile } from './config-file.ts'
 import { Settings } from './settings.ts'
-import { parseStartOptions } from './start-options.ts'
+import { parseStartOptions } from './testing/parse-start-options.ts'
 
 describe('parseStartOptions', () => {
   let folder: string
@@ -133,8 +133,8 @@ describe('parseStartOptions', () => {
     assert.equal(await allows('--port', '9092'), undefined)
   })
 
-  it('answers --help with nothing to start', async () => {
-    assert.equal(await parseStartOptions(['--help']), undefined)
+  it('takes the last value of a repeated flag', async () => {
+    assert.equal((await parseStartOptions(['--brokers', '2', '--brokers', '3'])).brokers, 3)
   })
 
   for (const [name, args, message] of [

@@ -1,12 +1,12 @@
 /** The options of `ottla start`, from a config file, the environment and flags, in rising precedence. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
-import { parseArgs } from 'node:util'
 import type { InitialTopic } from '../../broker/lifecycle/create-initial-topics.ts'
 import type { SchemaRegistrySettings } from '../../broker/web/schemas/registry-settings.ts'
 import { createLogger, type LogLevel } from '../../common/logger.ts'
 import { ignoredWarning, listProblems } from '../../config/static-config.ts'
 import { CLUSTER_ID_PATTERN } from '../../crds/types/cluster-state.ts'
+import type { Arguments, Values } from '../shared/arguments.ts'
 import { UsageError } from '../shared/errors.ts'
 import { parseLogLevel } from '../shared/log-level.ts'
 import type { TieredStorage } from '../shared/tiered-storage.ts'
@@ -41,48 +41,39 @@ export interface StartOptions extends Addresses {
   readonly topics: readonly InitialTopic[]
 }
 
-export const START_USAGE = `Usage: ottla start [FILE] [options]
-
-Runs brokers, controllers and their metadata store in one process. Where there are several brokers, 'ottla brokers'
-stops and starts each by itself.
-
-  --host ADDRESS       address to listen on (default 127.0.0.1)
-  --advertised-host A  HOST or HOST:PORT that clients are told to connect to (default: that of --host)
-  --advertised-host-file FILE
-                       wait up to 60 s for FILE to hold that address and a newline, as for a container's mapped port
-  --port N             Kafka port of the first broker; more brokers take the following ports (default 9092); with 0,
-                       each takes a free port, and the ready line names them (docs/use/testing.md)
-  --http-port N        web port (health, metrics) of the first broker, likewise (default 8080; with --port 0, a free
-                       port if that one is in use)
-  --https-port N       HTTPS port of a secured broker's web console (default 8443; none with Kafka's security configs)
-  --data-dir DIR       where logs and metadata are stored (default ./data)
-  --tiered-storage-dir DIR
-                       where topics with remote.storage.enable=true keep their older records; for a bucket, use
-                       tieredStorage in the config file (docs/use/tiered-storage.md)
-  --restore-from ID    on an empty data directory, restore the cluster with this id from tiered storage
-                       (docs/operate/backup.md)
-  --read-only          make that restore a drill, which fences nothing and never writes to tiered storage
-                       (docs/operate/restore-drills.md)
-  --allow-empty-tiered-storage
-                       start although tiered storage has lost this cluster's records
-  --schema-registry URL
-                       the registry whose schemas the console decodes records with; for a login, set
-                       OTTLA_SCHEMA_REGISTRY_USERNAME and OTTLA_SCHEMA_REGISTRY_PASSWORD; for a CA or a login in files, use
-                       schemaRegistry in the config file, or OTTLA_SCHEMA_REGISTRY (docs/use/schemas.md)
-  --brokers N          how many brokers to run (default 1); with 3 or more, topics get 3 replicas, 2 of them in sync
-                       at least for acks=all (default.replication.factor, min.insync.replicas)
-  --set KEY=VALUE      a broker config by Kafka's name, such as log.retention.hours=24; may be repeated (or --override)
-  --config FILE        same as FILE: Kafka's server.properties, or YAML with host, advertisedHost, port, httpPort,
-                       httpsPort, dataDir, tieredStorageDir, tieredStorage, restoreFrom, readOnly, schemaRegistry, brokers, logLevel,
-                       config (a map), security, listeners and users (docs/security/authentication.md), and mirrors and
-                       mirrorHosts, which are reread when the file changes (docs/start/standalone.md)
-  --container          act like Apache's, Confluent's and Bitnami's images: read KAFKA_* variables, listen on all
-                       addresses, and keep data in /var/lib/kafka/data
-  --allow-security-downgrade
-                       serve a secured data directory although Kafka's configs no longer require a login or ACLs
-  --log-level LEVEL    debug, info, warn or error (default info); logs go to standard error, a JSON object a line
-  --help               this text
-`
+export const START_OPTIONS = {
+  '--host ADDRESS': 'address to listen on (default 127.0.0.1)',
+  '--advertised-host ADDRESS': 'HOST or HOST:PORT that clients are told to connect to (default: that of --host)',
+  '--advertised-host-file FILE':
+    "wait up to 60 s for FILE to hold that address and a newline, as for a container's mapped port",
+  '--port N':
+    'Kafka port of the first broker; more brokers take the following ports (default 9092); with 0, each takes a free port, and the ready line names them (docs/use/testing.md)',
+  '--http-port N':
+    'web port (health, metrics) of the first broker, likewise (default 8080; with --port 0, a free port if that one is in use)',
+  '--https-port N': "HTTPS port of a secured broker's web console (default 8443; none with Kafka's security configs)",
+  '--data-dir DIR': 'where logs and metadata are stored (default ./data)',
+  '--tiered-storage-dir DIR':
+    'where topics with remote.storage.enable=true keep their older records; for a bucket, use tieredStorage in the config file (docs/use/tiered-storage.md)',
+  '--restore-from ID':
+    'on an empty data directory, restore the cluster with this id from tiered storage (docs/operate/backup.md)',
+  '--read-only':
+    'make that restore a drill, which fences nothing and never writes to tiered storage (docs/operate/restore-drills.md)',
+  '--allow-empty-tiered-storage': "start although tiered storage has lost this cluster's records",
+  '--schema-registry URL':
+    'the registry whose schemas the console decodes records with; for a login, set OTTLA_SCHEMA_REGISTRY_USERNAME and OTTLA_SCHEMA_REGISTRY_PASSWORD; for a CA or a login in files, use schemaRegistry in the config file, or OTTLA_SCHEMA_REGISTRY (docs/use/schemas.md)',
+  '--brokers N':
+    'how many brokers to run (default 1); with 3 or more, topics get 3 replicas, 2 of them in sync at least for acks=all (default.replication.factor, min.insync.replicas)',
+  '--set KEY=VALUE...': "a broker config by Kafka's name, such as log.retention.hours=24",
+  '--override KEY=VALUE...': 'the same as --set',
+  '--config FILE':
+    "same as FILE: Kafka's server.properties, or YAML with host, advertisedHost, port, httpPort, httpsPort, dataDir, tieredStorageDir, tieredStorage, restoreFrom, readOnly, schemaRegistry, brokers, logLevel, config (a map), security, listeners and users (docs/security/authentication.md), and mirrors and mirrorHosts, which are reread when the file changes (docs/start/standalone.md)",
+  '--container':
+    "act like Apache's, Confluent's and Bitnami's images: read KAFKA_* variables, listen on all addresses, and keep data in /var/lib/kafka/data",
+  '--allow-security-downgrade':
+    "serve a secured data directory although Kafka's configs no longer require a login or ACLs",
+  '--log-level LEVEL': 'debug, info, warn or error (default info); logs go to standard error, a JSON object a line',
+}
+type Flags = Values<typeof START_OPTIONS>
 
 const MAX_BROKERS = 100
 const CONTAINER_CONFIG_FILES = [
@@ -92,15 +83,11 @@ const CONTAINER_CONFIG_FILES = [
 ]
 const SECURITY_CONFIG = /^(ssl|sasl|listener\.name|security|authorizer|super|allow\.everyone)\./
 
-/** Errors: {@link UsageError}, with all problems. Undefined: help was asked for. */
-export async function parseStartOptions(
-  args: readonly string[],
-  environment: Environment = process.env,
-): Promise<StartOptions | undefined> {
-  const flags = parseFlags(args)
-  const { help, container: isContainer = false, 'allow-security-downgrade': isDowngradeAsked = false } = flags.values
-  if (help === true) return undefined
-  const settings = await readSettings(flags, environment)
+/** Errors: {@link UsageError}, with all problems. */
+export async function resolveStartOptions(args: Arguments, environment: Environment): Promise<StartOptions> {
+  const flags = args.values(START_OPTIONS)
+  const { container: isContainer = false, 'allow-security-downgrade': isDowngradeAsked = false } = flags
+  const settings = await readSettings(flags, args.operands, environment)
   const { value = 'info', origin } = settings.options.logLevel ?? {}
   const logLevel = settings.attempt(() => parseLogLevel(value, origin)) ?? 'info'
   await takeAdvertisedHostFile(flags, settings, logLevel)
@@ -112,7 +99,7 @@ export async function parseStartOptions(
     (await import('./tiered-storage.ts')).resolveTieredStorage(settings, dataDir)
   const restoreFrom = resolveRestoreFrom(settings)
   const readOnly = resolveReadOnly(settings)
-  const registryUrl = flags.values['schema-registry']
+  const registryUrl = flags['schema-registry']
   const schemaRegistry =
     registryUrl !== undefined || settings.schemaRegistry || environment['OTTLA_SCHEMA_REGISTRY']
       ? await (await import('./schema-registry.ts')).resolveSchemaRegistry(settings, registryUrl, environment)
@@ -152,16 +139,12 @@ export async function parseStartOptions(
     ...(mirrorKeys && { mirrorKeys }),
     ...(restoreFrom !== undefined && { restoreFrom }),
     ...(readOnly && { readOnly }),
-    ...(flags.values['allow-empty-tiered-storage'] === true && { allowsEmptyTieredStorage: true }),
+    ...(flags['allow-empty-tiered-storage'] === true && { allowsEmptyTieredStorage: true }),
     ...(warning !== '' && { warning }),
   }
 }
 
-async function takeAdvertisedHostFile(
-  { values }: ReturnType<typeof parseFlags>,
-  settings: Settings,
-  logLevel: LogLevel,
-): Promise<void> {
+async function takeAdvertisedHostFile(values: Flags, settings: Settings, logLevel: LogLevel): Promise<void> {
   const path = values['advertised-host-file']
   if (path === undefined) return
   if (path === '') throw new UsageError('--advertised-host-file must not be empty')
@@ -190,48 +173,9 @@ function resolveReadOnly(settings: Settings): boolean {
   return true
 }
 
-function parseFlags(args: readonly string[]) {
-  try {
-    return parseArgs({
-      args: [...args],
-      options: {
-        host: { type: 'string' },
-        'advertised-host': { type: 'string' },
-        'advertised-host-file': { type: 'string' },
-        port: { type: 'string' },
-        'http-port': { type: 'string' },
-        'https-port': { type: 'string' },
-        'data-dir': { type: 'string' },
-        'tiered-storage-dir': { type: 'string' },
-        'restore-from': { type: 'string' },
-        'read-only': { type: 'boolean' },
-        'allow-empty-tiered-storage': { type: 'boolean' },
-        'schema-registry': { type: 'string' },
-        brokers: { type: 'string' },
-        set: { type: 'string', multiple: true },
-        override: { type: 'string', multiple: true },
-        config: { type: 'string' },
-        container: { type: 'boolean' },
-        'allow-security-downgrade': { type: 'boolean' },
-        'log-level': { type: 'string' },
-        help: { type: 'boolean' },
-      },
-      strict: true,
-      allowPositionals: true,
-    })
-  } catch (error) {
-    if (!(error instanceof TypeError)) throw error
-    const firstSentence = error.message.split(/\. |\n/)[0] ?? error.message
-    throw new UsageError(`${firstSentence} (see ottla start --help)`, { cause: error })
-  }
-}
-
-async function readSettings(
-  { values, positionals }: ReturnType<typeof parseFlags>,
-  environment: Environment,
-): Promise<Settings> {
+async function readSettings(values: Flags, operands: readonly string[], environment: Environment): Promise<Settings> {
   const settings = new Settings()
-  const files = positionals.concat(values.config ?? [])
+  const files = operands.concat(values.config ?? [])
   if (files.length > 1) throw new UsageError(`expected one config file, but got ${files.join(' and ')}`)
   if (values.container) files.push(...CONTAINER_CONFIG_FILES.filter((path) => existsSync(path)))
   if (files[0] !== undefined) await readConfigFile(files[0], settings)

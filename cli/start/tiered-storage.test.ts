@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseTieredStorageVariable } from '../shared/tiered-storage.ts'
-import { parseStartOptions } from './start-options.ts'
+import { parseStartOptions } from './testing/parse-start-options.ts'
 
 describe('the settings of tiered storage', () => {
   let root: string

@@ -1,6 +1,7 @@
 /** `ottla topic consume`. */
-import type { Invocation, Result } from '../client/actions.ts'
-import { MAX_INT32, type Arguments } from '../client/arguments.ts'
+import type { Invocation } from '../client/actions.ts'
+import type { Result } from '../shared/command.ts'
+import { MAX_INT32, type Arguments } from '../shared/arguments.ts'
 import { warn } from '../client/output.ts'
 import { findTopic, keyOf } from '../client/topics.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
@@ -12,27 +13,26 @@ const STARTS = ['from-beginning', 'from-datetime', 'offset', 'tail']
 /** After a signal, to write the last records, commit and leave the group. */
 const STOP_MS = 5000
 
-export async function consume(invocation: Invocation): Promise<Result> {
-  const { args, client, name } = invocation
+export async function consume({ args, client, name }: Invocation): Promise<Result> {
   const options = consumerOptions(args)
-  const printer = await recordPrinter(invocation)
+  const printer = await recordPrinter(args)
   try {
     const consumer = new Consumer(client, await findTopic(client, name), printer, options)
     if (process.stderr.isTTY && ![...STARTS, 'group'].some((each) => args.has(each)))
       warn('waiting for new records; --from-beginning also prints the old ones')
-    return { exitCode: await interruptibly((signal) => run(consumer, options, signal)) }
+    return await interruptibly((signal) => run(consumer, options, signal))
   } finally {
     printer.close()
   }
 }
 
-async function run(consumer: Consumer, options: ConsumerOptions, signal: AbortSignal): Promise<number> {
+async function run(consumer: Consumer, options: ConsumerOptions, signal: AbortSignal): Promise<Result> {
   signal.addEventListener('abort', () => setTimeout(giveUp, STOP_MS).unref())
   await consumer.run(signal)
   // A script must not take part of an export for the whole.
   if (signal.aborted && (options.exitsAtEnd || options.maxMessages < Infinity))
     throw new CommandFailure('interrupted: the output may be incomplete')
-  return 0
+  return {}
 }
 
 function giveUp(): never {

@@ -1,7 +1,7 @@
 /** Writes records to standard output, as text or JSON. */
-import type { Invocation } from '../client/actions.ts'
 import { printable } from '../client/output.ts'
 import type { TopicPartition } from '../client/topics.ts'
+import type { Arguments } from '../shared/arguments.ts'
 import { recordJson, type OutputRecord, type Role } from './record-json.ts'
 
 export interface RecordPrinter {
@@ -10,7 +10,8 @@ export interface RecordPrinter {
   close(): void
 }
 
-export async function recordPrinter({ args, isJson }: Invocation): Promise<RecordPrinter> {
+export async function recordPrinter(args: Arguments): Promise<RecordPrinter> {
+  const { isJson } = args
   const isRaw = args.has('raw')
   const encoding = isRaw ? 'latin1' : 'utf8'
   const separator = Buffer.from(args.text('key-separator') ?? '').toString(encoding)

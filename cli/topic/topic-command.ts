@@ -1,17 +1,17 @@
-import { runAction, type Action } from '../client/actions.ts'
+import { clientCommand } from '../client/actions.ts'
 import { CONFIRM_OPTIONS } from '../client/confirm.ts'
 import { alterTopic, createTopic, deleteTopics, describeTopic, listTopics } from './manage-topics.ts'
 
-const ACTIONS: Readonly<Record<string, Action>> = {
+export const topicCommand = clientCommand({
   list: { summary: 'Lists the topics.', options: { '--internal': 'include internal topics' }, run: listTopics },
   describe: {
-    operand: 'TOPIC',
+    operands: 'TOPIC',
     summary: "Shows a topic's partitions, offsets and configs.",
     options: { '--all-configs': 'include the configs that the topic inherits' },
     run: describeTopic,
   },
   create: {
-    operand: 'TOPIC',
+    operands: 'TOPIC',
     summary: 'Creates a topic.',
     options: {
       '--partitions N': "default: the broker's num.partitions",
@@ -22,7 +22,7 @@ const ACTIONS: Readonly<Record<string, Action>> = {
     run: createTopic,
   },
   alter: {
-    operand: 'TOPIC',
+    operands: 'TOPIC',
     summary: 'Adds partitions, or changes configs.',
     options: {
       '--partitions N': 'the new total; keys then map to other partitions',
@@ -33,13 +33,13 @@ const ACTIONS: Readonly<Record<string, Action>> = {
     run: alterTopic,
   },
   delete: {
-    operand: 'TOPIC...',
+    operands: 'TOPIC...',
     summary: 'Deletes topics and their records.',
     options: { '--if-exists': 'skip topics that do not exist', ...CONFIRM_OPTIONS },
     run: deleteTopics,
   },
   produce: {
-    operand: 'TOPIC',
+    operands: 'TOPIC',
     summary: 'Writes each line of standard input as a record, idempotently and with acks=all.',
     options: {
       '--input text|json': "text: a line is a value (default); json: a record as 'consume -o json' prints it",
@@ -53,7 +53,7 @@ const ACTIONS: Readonly<Record<string, Action>> = {
     run: async (invocation) => (await import('./produce.ts')).produce(invocation),
   },
   consume: {
-    operand: 'TOPIC',
+    operands: 'TOPIC',
     summary: 'Prints records, one a line. By default it starts at the end, and follows until Ctrl-C.',
     options: {
       '--from-beginning': 'start at the oldest record',
@@ -72,8 +72,4 @@ const ACTIONS: Readonly<Record<string, Action>> = {
     },
     run: async (invocation) => (await import('./consume.ts')).consume(invocation),
   },
-}
-
-export function topicCommand(args: readonly string[]): Promise<number> {
-  return runAction('topic', ACTIONS, args)
-}
+})

@@ -10,7 +10,8 @@ import {
   SCRAM_SALT_BYTES,
   type ScramMechanism,
 } from '../../store/verifiers/scram-verifier.ts'
-import { runAction, type Action, type Invocation, type Result } from '../client/actions.ts'
+import { clientCommand, type Invocation } from '../client/actions.ts'
+import type { Result } from '../shared/command.ts'
 import { checked, type Client } from '../client/client.ts'
 import { ask, CONFIRM_OPTIONS, confirmed } from '../client/confirm.ts'
 import { printable, sortedBy, table, warn } from '../client/output.ts'
@@ -22,7 +23,7 @@ interface User {
   readonly mechanisms: readonly ScramMechanism[]
 }
 
-const ACTIONS: Readonly<Record<string, Action>> = {
+export const userCommand = clientCommand({
   list: {
     summary: 'Lists the users that have a SCRAM password.',
     run: async ({ client }) => {
@@ -31,7 +32,7 @@ const ACTIONS: Readonly<Record<string, Action>> = {
     },
   },
   add: {
-    operand: 'USER',
+    operands: 'USER',
     summary: 'Adds a user, or replaces the password. It asks for the password, or reads it from standard input.',
     options: {
       '--password-file FILE': 'read the password from this file',
@@ -41,16 +42,12 @@ const ACTIONS: Readonly<Record<string, Action>> = {
     run: addUser,
   },
   delete: {
-    operand: 'USER',
+    operands: 'USER',
     summary: "Deletes a user's password. The user's ACLs stay.",
     options: CONFIRM_OPTIONS,
     run: deleteUser,
   },
-}
-
-export function userCommand(args: readonly string[]): Promise<number> {
-  return runAction('user', ACTIONS, args)
-}
+})
 
 function codeOf(mechanism: ScramMechanism): number {
   return SCRAM_MECHANISMS.indexOf(mechanism) + 1

@@ -1,24 +1,35 @@
 /** The reference of the `ottla` program: the help of each command that `ottla --help` lists. */
-import { execFile } from 'node:child_process'
-import { join } from 'node:path'
-import { promisify } from 'node:util'
+import { CLIENT_OPTIONS } from '../../cli/client/client-settings.ts'
+import { COMMANDS } from '../../cli/program.ts'
+import { BUCKET_OPTIONS } from '../../cli/shared/bucket-options.ts'
+import { commandHelp, optionList, programHelp } from '../../cli/shared/help.ts'
 import { page } from './markdown.ts'
 
-const MAIN = join(import.meta.dirname, '../../cli/main.ts')
+/** The page lists these once. */
+const SHARED = Object.entries({
+  'Client options': optionList(CLIENT_OPTIONS),
+  'Bucket options': optionList(BUCKET_OPTIONS),
+})
 
-async function helpOf(...command: string[]): Promise<string> {
-  const { stdout } = await promisify(execFile)(process.execPath, [MAIN, ...command, '--help'])
-  return `\`\`\`text\n${stdout.trimEnd()}\n\`\`\``
+function shortened(help: string): string {
+  return SHARED.reduce((text, [title, list]) => text.replaceAll(list, `  [${title}]\n`), help)
+}
+
+function block(help: string): string {
+  return `\`\`\`text\n${help}\`\`\``
 }
 
 export async function cliReference(): Promise<string> {
-  const overview = await helpOf()
-  const commands = Array.from(overview.matchAll(/^ {2}([a-z][a-z-]*) /gm), ([, name = '']) => name)
-  const sections = await Promise.all(commands.map(async (name) => `## ottla ${name}\n\n${await helpOf(name)}`))
+  const sections = await Promise.all(
+    Object.entries(COMMANDS).map(
+      async ([name, { load }]) => `## ottla ${name}\n\n${block(shortened(commandHelp(name, await load())))}`,
+    ),
+  )
   return page('Command line', "the commands' --help", [
     '[Install the command](../start/standalone.md#install-the-command), or run `npm run -s ottla -- COMMAND` in a checkout.\n' +
       'Exit code 2 means that you need to change the command or its input, and 1 that the same command may work later.',
-    overview,
+    block(programHelp(COMMANDS)),
+    ...SHARED.map(([title, list]) => `## ${title}\n\n${block(list)}`),
     ...sections,
   ])
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { parseStartOptions } from '../../start/start-options.ts'
+import { parseStartOptions } from '../../start/testing/parse-start-options.ts'
 import { applyStandalone } from './apply-standalone.ts'
 import type { Plan } from './convert.ts'
 

@@ -3,10 +3,10 @@ import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { counted } from '../../../broker/web/health/problems.ts'
 import { StoreError } from '../../../store/resource-store.ts'
-import type { Action, Invocation, Result } from '../../client/actions.ts'
-import type { Arguments } from '../../client/arguments.ts'
+import type { ClientAction, Invocation } from '../../client/actions.ts'
+import type { Result } from '../../shared/command.ts'
+import type { Arguments } from '../../shared/arguments.ts'
 import { line, warn } from '../../client/output.ts'
-import { commandLine } from '../../shared/command-line.ts'
 import { CommandFailure, UsageError } from '../../shared/errors.ts'
 import { yamlText } from '../manifests.ts'
 import { applyStandalone, CONFIG_FILE, DATA_DIRECTORY } from './apply-standalone.ts'
@@ -18,7 +18,7 @@ import { MAX_STANDALONE_BROKERS } from './listeners.ts'
 import { writePrivateFile } from './private-file.ts'
 import { Report } from './report.ts'
 
-export const IMPORT_KAFKA: Action = {
+export const IMPORT_KAFKA: ClientAction = {
   summary: `Reads a running Kafka, and prints a Cluster, Users with their ACLs, quotas, group configs and a Mirror.
   What does not carry over goes to standard error first. It changes nothing on Kafka; see docs/start/migrating.md.`,
   options: {
@@ -63,8 +63,8 @@ async function importKafka({ args, client, settings }: Invocation): Promise<Resu
 
 function checkDestination(args: Arguments): void {
   for (const other of ['secrets-file', 'namespace']) args.atMostOne('standalone', other)
-  const [directory, secretsFile, namespace] = ['standalone', 'secrets-file', 'namespace'].map((name) => args.text(name))
-  if (namespace !== undefined) commandLine('import kafka').checkNamespace(namespace)
+  const [directory, secretsFile] = ['standalone', 'secrets-file'].map((name) => args.text(name))
+  args.namespace()
   if (secretsFile === '-') throw args.error('--secrets-file takes a file: Secrets are never printed')
   const paths = directory ? [CONFIG_FILE, DATA_DIRECTORY].map((name) => join(directory, name)) : [secretsFile]
   const existing = paths.find((path) => path !== undefined && existsSync(path))

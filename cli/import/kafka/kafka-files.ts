@@ -1,7 +1,7 @@
 /** Reads the files that hold what Kafka's API hides. */
 import { X509Certificate } from 'node:crypto'
 import { splitBundle } from '../../../common/certificates.ts'
-import type { Arguments } from '../../client/arguments.ts'
+import type { Arguments } from '../../shared/arguments.ts'
 import { parseProperties } from '../../client/client-properties.ts'
 import { printable } from '../../client/output.ts'
 import { readInput } from '../../client/read-input.ts'

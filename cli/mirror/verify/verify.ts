@@ -2,10 +2,10 @@
 import type { MirroredTopicView } from '../../../broker/web/api/mirrors.ts'
 import { systemClock } from '../../../common/clock.ts'
 import { forEachConcurrently } from '../../../common/for-each-concurrently.ts'
-import type { Arguments } from '../../client/arguments.ts'
+import type { Arguments } from '../../shared/arguments.ts'
 import { clientSettings } from '../../client/client-settings.ts'
 import { Client, isRetriable } from '../../client/client.ts'
-import { line } from '../../client/output.ts'
+import type { Result } from '../../shared/command.ts'
 import { CommandFailure, UsageError } from '../../shared/errors.ts'
 import { bytesText, linesText } from '../../shared/text-table.ts'
 import { problemText } from '../status-text.ts'
@@ -26,12 +26,12 @@ const SAMPLE_FETCH_BYTES = 64 * 1024
 const MIN_BYTES_PER_SECOND = 1024
 const PROGRESS_INTERVAL_MS = 5000
 
-/** Resolves with the exit code. Errors: UsageError, CommandFailure. */
+/** Errors: UsageError, CommandFailure. */
 export async function verify(
   args: Arguments,
   maxListed: number,
   readTopics: () => Promise<readonly MirroredTopicView[]>,
-): Promise<number> {
+): Promise<Result> {
   args.atLeastOne('source-bootstrap-server')
   const sample = args.integer('sample', 1)
   const bytesPerSecond = args.integer('max-bytes-per-second', MIN_BYTES_PER_SECOND)
@@ -63,10 +63,8 @@ export async function verify(
     copyClient.close()
   }
   const json = { isEqual: results.every(isEqual), sample, topics: results }
-  process.stdout.write(
-    args.has('json') ? line(JSON.stringify(json)) : linesText(resultLines(results, topics.length > maxListed, sample)),
-  )
-  return json.isEqual ? 0 : 1
+  const text = linesText(resultLines(results, topics.length > maxListed, sample))
+  return { json, text, exitCode: json.isEqual ? 0 : 1 }
 }
 
 /** A topic that cannot be read does not keep the others from being compared. */

@@ -8,7 +8,7 @@ import { ManualTime } from '../../../common/testing/manual-time.ts'
 import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
 import type { Mirror } from '../../../crds/types/mirror.ts'
 import { openLocalStore, type LocalStore } from '../../../store/local/local-store.ts'
-import { parseStartOptions } from '../start-options.ts'
+import { parseStartOptions } from '../testing/parse-start-options.ts'
 import { followMirrors, type FollowedMirrors } from './follow-mirrors.ts'
 
 const ENDPOINT = { host: 'kafka', port: 9093 }

@@ -9,7 +9,7 @@ import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
 import { clusterStateRef } from '../../../crds/types/cluster-state.ts'
 import { openLocalStore, type LocalStore } from '../../../store/local/local-store.ts'
 import type { Environment } from '../kafka-environment.ts'
-import { parseStartOptions } from '../start-options.ts'
+import { parseStartOptions } from '../testing/parse-start-options.ts'
 import { startSecurity } from './standalone-security.ts'
 
 describe('a listener without a login on a secured data directory', () => {

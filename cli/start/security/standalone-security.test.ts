@@ -10,7 +10,7 @@ import { ManualTime } from '../../../common/testing/manual-time.ts'
 import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
 import { openLocalStore, type LocalStore } from '../../../store/local/local-store.ts'
 import { matchesPassword } from '../../../store/verifiers/scram-verifier.ts'
-import { parseStartOptions } from '../start-options.ts'
+import { parseStartOptions } from '../testing/parse-start-options.ts'
 import { startSecurity, type StandaloneSecurity } from './standalone-security.ts'
 
 describe('security in ottla start', () => {

@@ -1,32 +1,58 @@
 /** The options of one action: their declaration, which is also their help, and their checked values. */
 import { parseArgs } from 'node:util'
-import { commandLine } from '../shared/command-line.ts'
-import type { UsageError } from '../shared/errors.ts'
+import { UsageError } from './errors.ts'
 
 /** From a form such as `-o, --output FORMAT` to its description. A form that ends in `...` may be repeated. */
 export type Options = Readonly<Record<string, string>>
+
+type NameOf<Form> = Form extends `${string}--${infer Rest}`
+  ? Rest extends `${infer Name} ${string}`
+    ? Name
+    : Rest
+  : never
+type ValueOf<Form> = Form extends `${string}...`
+  ? string[]
+  : Form extends `${string}--${string} ${string}`
+    ? string
+    : true
+export type Values<Declared> = { readonly [Form in keyof Declared as NameOf<Form>]?: ValueOf<Form> }
+
+interface Option {
+  readonly name: string
+  readonly short: string | undefined
+  /** Undefined if it takes no value. */
+  readonly placeholder: string | undefined
+  readonly isRepeatable: boolean
+}
 
 export const MAX_INT32 = 2 ** 31 - 1
 /** The protocol's limit for a string. */
 const MAX_ARGUMENT_BYTES = 32_767
 const UNIT_MS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 }
 
+export function parseOptions(declared: Options): Option[] {
+  return Object.keys(declared).map((form) => {
+    const [, short, name = '', placeholder] = /^(?:-(\w), )?--(\S+)(?: (.+))?$/.exec(form) ?? []
+    return { name, short, placeholder, isRepeatable: form.endsWith('...') }
+  })
+}
+
+/** Of an option that is given twice the last value counts, so that one can override the options of a script or an image. */
 export class Arguments {
   readonly operands: readonly string[]
+  readonly isJson: boolean
   readonly error: (message: string) => UsageError
+  readonly #options: readonly Option[]
   readonly #values: Readonly<Record<string, (string | boolean)[] | undefined>>
 
   constructor(command: string, declared: Options, args: readonly string[]) {
-    const { parsed, usageError } = commandLine(command)
-    this.error = usageError
-    if (args.some((arg) => Buffer.byteLength(arg) > MAX_ARGUMENT_BYTES))
-      throw usageError(`an argument is longer than ${MAX_ARGUMENT_BYTES} bytes`)
+    this.error = (message) => new UsageError(`${message} (see ottla ${command} --help)`)
+    this.#options = parseOptions(declared)
     const options = Object.fromEntries(
-      Object.keys(declared).map((form) => {
-        const [, short, name = '', value] = /^(?:-(\w), )?--(\S+)( .+)?$/.exec(form) ?? []
-        const type = value ? 'string' : 'boolean'
-        return [name, { type, multiple: true, isRepeatable: form.endsWith('...'), ...(short && { short }) }] as const
-      }),
+      this.#options.map(
+        ({ name, short, placeholder }) =>
+          [name, { type: placeholder ? 'string' : 'boolean', multiple: true, ...(short && { short }) }] as const,
+      ),
     )
     // parseArgs would take a negative number for an option.
     const joined =
@@ -36,11 +62,34 @@ export class Arguments {
             .join('\0')
             .replace(/(?<=(?:^|\0)--[a-z-]+)\0(?=-\d)/g, '=')
             .split('\0')
-    const { values, positionals } = parsed(() => parseArgs({ args: joined, options, allowPositionals: true }))
-    this.#values = values
-    this.operands = positionals
-    for (const [name, { isRepeatable }] of Object.entries(options))
-      if (!isRepeatable && this.all(name).length > 1) throw usageError(`--${name} is given twice`)
+    try {
+      const { values, positionals } = parseArgs({ args: joined, options, allowPositionals: true })
+      this.#values = values
+      this.operands = positionals
+    } catch (error) {
+      if (!(error instanceof TypeError)) throw error
+      throw this.error(error.message.split(/\. |\n/)[0] ?? error.message)
+    }
+    const output = this.choice('output', ['text', 'json'])
+    if (output === 'text') this.atMostOne('json', 'output')
+    this.isJson = output === 'json' || this.has('json')
+  }
+
+  /** For a Kafka client: a second `--topic` must not be dropped, and each argument must fit a request. */
+  checkForClient(): void {
+    for (const { name, isRepeatable } of this.#options)
+      if (!isRepeatable && this.all(name).length > 1) throw this.error(`--${name} is given twice`)
+    const texts = [...this.operands, ...this.#options.flatMap(({ name }) => this.all(name))]
+    if (texts.some((text) => Buffer.byteLength(text) > MAX_ARGUMENT_BYTES))
+      throw this.error(`an argument is longer than ${MAX_ARGUMENT_BYTES} bytes`)
+  }
+
+  /** The unchecked values of those options of `declared` that are given. */
+  values<Declared extends Options>(declared: Declared): Values<Declared> {
+    const given = parseOptions(declared).filter(({ name }) => this.has(name))
+    return Object.fromEntries(
+      given.map(({ name, isRepeatable }) => [name, isRepeatable ? this.all(name) : this.#values[name]?.at(-1)]),
+    ) as Values<Declared>
   }
 
   has(name: string): boolean {
@@ -53,7 +102,7 @@ export class Arguments {
 
   /** An empty value is refused: it is usually an unset shell variable. */
   text(name: string): string | undefined {
-    const [text] = this.all(name)
+    const text = this.all(name).at(-1)
     if (text === '') throw this.error(`--${name} is empty`)
     return text
   }
@@ -66,7 +115,7 @@ export class Arguments {
   }
 
   integer(name: string, min: number, max?: number): number | undefined {
-    return this.integers(name, min, max)[0]
+    return this.integers(name, min, max).at(-1)
   }
 
   /** Ignores case, dashes and underscores, in which Kafka's tools differ. */
@@ -80,7 +129,13 @@ export class Arguments {
   }
 
   choice<const T extends string>(name: string, allowed: readonly T[]): T | undefined {
-    return this.choices(name, allowed)[0]
+    return this.choices(name, allowed).at(-1)
+  }
+
+  namespace(name = 'namespace'): string | undefined {
+    const text = this.text(name)
+    if (text === undefined || /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/.test(text)) return text
+    throw this.error(`'${text}' is not a namespace's name`)
   }
 
   pairs(name: string): { name: string; value: string }[] {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { Arguments } from './arguments.ts'
-import { clientSettings } from './client-settings.ts'
+import { clientSettings } from '../client/client-settings.ts'
 
 const OPTIONS = { '--at TIME': '', '--by N': '', '-b, --bootstrap-server HOST:PORT': '', '--set NAME=VALUE...': '' }
 const parse = (...args: string[]): Arguments => new Arguments('topic list', OPTIONS, args)
@@ -12,7 +12,11 @@ describe("a client command's arguments", () => {
       { name: 'a', value: 'b=c' },
       { name: 'd', value: '' },
     ])
-    assert.throws(() => parse('--by', '1', '--by', '2'), /given twice/)
+    assert.throws(() => parse('--by', '1', '--by', '2').checkForClient(), /given twice/)
+    assert.deepEqual(parse('--by', '1', '--by', '2', '--set', 'a', '--set=').values(OPTIONS), {
+      by: '2',
+      set: ['a', ''],
+    })
     for (const text of ['', '1e3', '1.5', '0x1', '10'])
       assert.throws(() => parse('--by', text).integer('by', 0, 9), /whole number/)
   })
