@@ -36,6 +36,7 @@ interface Found {
   readonly offset: number
   readonly leaderEpoch: number
   readonly recordEndOffset?: number
+  readonly logStartOffset?: number
 }
 
 const NOTHING: Found = { errorCode: ErrorCode.NONE, timestamp: -1, offset: -1, leaderEpoch: -1 }
@@ -144,6 +145,7 @@ async function find(
         ...NOTHING,
         offset: upperBoundOffset,
         leaderEpoch: partition.leaderEpoch,
+        ...(request.includeRecordEnd && { logStartOffset: log.logStartOffset }),
         ...(request.includeRecordEnd && log.hasMarkers && { recordEndOffset: await refreshRecordEnd(log) }),
       }
     case EARLIEST:

@@ -22,6 +22,7 @@ export interface PartitionEndsOptions extends PeerPoolOptions {
 interface RemoteEnd {
   readonly highWatermark: number
   readonly recordEndOffset: number
+  readonly logStartOffset: number
 }
 
 type Partitions = Map<string, number[]>
@@ -49,6 +50,11 @@ export class PartitionEnds {
     return replica?.isLeader === true ? replica.highWatermark : this.#told.get(topicName)?.get(partition)?.highWatermark
   }
 
+  logStartOffset(topicName: string, partition: number): number | undefined {
+    const replica = this.#options.replicas.partition(topicName, partition)
+    return (replica?.isLeader === true ? replica.log : this.#told.get(topicName)?.get(partition))?.logStartOffset
+  }
+
   /** All that are known, as of now. */
   all(): Ends {
     const ends = new Map<string, (number | undefined)[]>()
@@ -66,13 +72,19 @@ export class PartitionEnds {
 
   /**
    * How many offsets lie between a committed one and the end; at least 0, since the end may have been told before the commit.
-   * Undefined where the end is not known.
+   * Undefined where the end is not known. With `skipsDeleted`, the offsets below the log start do not count.
    */
-  lag(topicName: string, partition: number, committedOffset: number): number | undefined | 'no-partition' {
+  lag(
+    topicName: string,
+    partition: number,
+    committedOffset: number,
+    options?: { readonly skipsDeleted?: boolean },
+  ): number | undefined | 'no-partition' {
     const replica = this.#options.replicas.partition(topicName, partition)
     const end =
       replica?.isLeader === true ? recordEndOf(replica.log) : this.#told.get(topicName)?.get(partition)?.recordEndOffset
-    if (end !== undefined) return Math.max(0, end - committedOffset)
+    const start = options?.skipsDeleted ? this.logStartOffset(topicName, partition) : undefined
+    if (end !== undefined) return Math.max(0, end - Math.max(committedOffset, start ?? committedOffset))
     return this.#options.metadata.partition(topicName, partition) === undefined ? 'no-partition' : undefined
   }
 
@@ -118,9 +130,10 @@ export class PartitionEnds {
     for (const { name, partitions: answered } of response?.topics ?? []) {
       const ends = this.#told.get(name) ?? new Map<number, RemoteEnd>()
       this.#told.set(name, ends)
-      for (const { partitionIndex, errorCode, offset, recordEndOffset } of answered)
+      for (const { partitionIndex, errorCode, offset, recordEndOffset, logStartOffset } of answered)
         if (errorCode === ErrorCode.NONE)
           ends.set(partitionIndex, {
+            logStartOffset,
             highWatermark: offset,
             recordEndOffset: recordEndOffset < 0 ? offset : recordEndOffset,
           })

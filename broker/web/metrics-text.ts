@@ -7,6 +7,7 @@ import { createTurnQueue } from '../../common/turn-queue.ts'
 import { topicsOf } from '../coordinator/group/group-view.ts'
 import { createBrokerMetrics } from '../metrics/broker-metrics.ts'
 import { groupMetrics } from '../metrics/group-metrics.ts'
+import { stallMetrics } from '../metrics/group-stalls.ts'
 import { partitionMetrics } from '../metrics/partition-metrics.ts'
 import { auditMetrics } from '../metrics/audit-metrics.ts'
 import { quotaMetrics } from '../metrics/quota-metrics.ts'
@@ -28,7 +29,7 @@ export class MetricsText {
   }
 
   async chunks(): Promise<Iterable<string>> {
-    const { broker, brokerId, groups, clock } = this.#sources
+    const { broker, brokerId, groups, history, clock } = this.#sources
     const { metadata, replicas, configs } = broker
     const maxSeries = configs.current.get('ottla.metrics.group.series.max')
     const isPerPartition = configs.current.get('ottla.metrics.partition.enable')
@@ -57,6 +58,7 @@ export class MetricsText {
       ofBroker,
       byPartition,
       byGroup,
+      stallMetrics(history.stalls.current, maxSeries),
       byShare ?? [],
       byTier ?? [],
       byMirror ?? [],

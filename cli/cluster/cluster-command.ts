@@ -51,7 +51,9 @@ async function clusterStatus({ client }: Invocation): Promise<Result> {
     ),
     ...(isReported
       ? []
-      : ['Only brokers, partitions and disks were checked: this cluster does not report its own health.']),
+      : [
+          'Only brokers, disks and the topics that you may describe were checked: this cluster does not report its own health.',
+        ]),
     '',
   ]
   const rows = brokers.map((each) => [

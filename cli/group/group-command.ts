@@ -8,16 +8,20 @@ import { printable, table, warn } from '../client/output.ts'
 import { byTopic } from '../client/topics.ts'
 import { UsageError } from '../shared/errors.ts'
 import { deleteGroups, resetGroup } from './change-groups.ts'
-import { allGroups, findGroup, membersOf, positionsOf, withLag, type GroupLag } from './groups.ts'
+import { allGroups, findGroup, lagText, membersOf, positionsOf, withLag, type GroupLag } from './groups.ts'
 
 const CONCURRENT_GROUPS = 8
 /** A user may list more groups than they may describe, and a listed group may have been deleted since. */
-const UNREADABLE: readonly number[] = [ErrorCode.GROUP_AUTHORIZATION_FAILED, ErrorCode.GROUP_ID_NOT_FOUND]
+const UNREADABLE: readonly number[] = [
+  ErrorCode.GROUP_AUTHORIZATION_FAILED,
+  ErrorCode.TOPIC_AUTHORIZATION_FAILED,
+  ErrorCode.GROUP_ID_NOT_FOUND,
+]
 
 export const groupCommand = clientCommand({
   list: {
     summary: 'Lists the groups of every type, with their lag.',
-    options: { '--topic TOPIC': 'only groups with offsets on this topic, and their lag on it' },
+    options: { '--topic TOPIC': 'only groups that read this topic, and their lag on it' },
     run: listGroups,
   },
   describe: { operands: 'GROUP', summary: "Shows a group's offsets, lag and members.", run: describeGroup },
@@ -47,19 +51,20 @@ export const groupCommand = clientCommand({
 async function listGroups({ args, client }: Invocation): Promise<Result> {
   const topic = args.text('topic')
   const limit = pLimit(CONCURRENT_GROUPS)
-  const read = await Promise.all(
-    (await allGroups(client)).map(async (group) => {
-      const positions = await limit(positionsOf, client, group).catch((error: unknown) => {
-        if (!(error instanceof KafkaError && UNREADABLE.includes(error.code))) throw error
-        warn(error.message)
-        return []
-      })
-      return { ...group, positions: positions.filter((each) => topic === undefined || each.topic === topic) }
-    }),
-  )
+  const isWanted = (each: { topic: string }): boolean => topic === undefined || each.topic === topic
+  const unreadable = (error: unknown): undefined => {
+    if (!(error instanceof KafkaError && UNREADABLE.includes(error.code))) throw error
+    warn(error.message)
+  }
+  const read = await limit.map(await allGroups(client), async (group) => {
+    const positions = await positionsOf(client, group).catch(unreadable)
+    const members = positions && (group.state === 'Empty' ? [] : await membersOf(client, group).catch(unreadable))
+    const assigned = members?.flatMap(({ assignment }) => assignment).filter(isWanted)
+    return { ...group, positions: positions?.filter(isWanted) ?? [], assigned }
+  })
   const groups = await withLag(
     client,
-    read.filter(({ positions }) => topic === undefined || positions.length > 0),
+    read.filter(({ positions, assigned = [] }) => topic === undefined || positions.length + assigned.length > 0),
   )
   return { json: { groups: groups.map((group) => ({ ...group, partitions: undefined })) }, text: summary(groups) }
 }
@@ -69,14 +74,12 @@ async function describeGroup({ client, name }: Invocation): Promise<Result> {
   if (found === undefined) throw new UsageError(printable(`group ${name} does not exist`))
   const members = await membersOf(client, found)
   const positions = await positionsOf(client, found)
-  const groups = await withLag(
-    client,
-    [{ ...found, positions }],
-    members?.flatMap(({ assignment }) => assignment),
-  )
+  const groups = await withLag(client, [
+    { ...found, positions, assigned: members?.flatMap(({ assignment }) => assignment) },
+  ])
   const offsetRows = groups
     .flatMap(({ partitions }) => partitions)
-    .map((each) => [each.topic, each.partition, each.offset, each.endOffset, each.lag])
+    .map((each) => [each.topic, each.partition, each.offset, each.endOffset, lagText(each)])
   const memberRows = (members ?? []).map(({ memberId, clientId, clientHost, assignment }) => {
     const topics = byTopic(assignment, ({ partition }) => partition).map(
       (each) => `${each.name}:${each.partitions.join()}`,
@@ -100,6 +103,6 @@ function tasksText(tasks: readonly TaskIds[]): string {
 function summary(groups: readonly GroupLag[]): string {
   return table(
     'GROUP TYPE STATE LAG',
-    groups.map((each) => [each.groupId, each.type, each.state, each.lag]),
+    groups.map((each) => [each.groupId, each.type, each.state, lagText(each)]),
   )
 }

@@ -5,7 +5,7 @@ import {
   type TopicPartitions,
 } from '../../broker/coordinator/group/classic/consumer-protocol.ts'
 import type { GroupMemberView } from '../../broker/coordinator/group/group.ts'
-import { LATEST } from '../../broker/protocol/messages/02-list-offsets.ts'
+import { EARLIEST, LATEST } from '../../broker/protocol/messages/02-list-offsets.ts'
 import { describeGroupsApi } from '../../broker/protocol/messages/15-describe-groups.ts'
 import { listGroupsApi } from '../../broker/protocol/messages/16-list-groups.ts'
 import { consumerGroupDescribeApi } from '../../broker/protocol/messages/69-consumer-group-describe.ts'
@@ -36,11 +36,22 @@ interface PartitionLag extends TopicPartition {
   readonly offset: number | null
   readonly endOffset: number | null
   readonly lag: number | null
+  /** Without an offset, counted from the log start: only the member knows whether it started there. */
+  readonly maxLag: number | null
+}
+
+export interface GroupProgress extends Group {
+  readonly positions: readonly (Position & { lag?: number })[]
+  /** Undefined if unknown. */
+  readonly assigned: readonly TopicPartition[] | undefined
 }
 
 export interface GroupLag extends Group {
-  /** Over the partitions with an offset. Null if there are none, or if the lag of one is unknown. */
+  /** Null without partitions, or if the lag of one is unknown. */
   readonly lag: number | null
+  /** The bounds of the lag. The upper one is null if a partition's end is unknown. */
+  readonly minLag: number
+  readonly maxLag: number | null
   readonly partitions: readonly PartitionLag[]
 }
 
@@ -147,31 +158,39 @@ export function positionsOf(client: Client, { groupId: group, type }: Group): Pr
 }
 
 /** Partitions that are `assigned` are listed even without an offset. */
-export async function withLag(
-  client: Client,
-  groups: readonly (Group & { positions: Awaited<ReturnType<typeof positionsOf>> })[],
-  assigned: readonly TopicPartition[] = [],
-): Promise<GroupLag[]> {
-  const wanted = [...assigned, ...groups.flatMap(({ positions }) => positions)]
-  const ends = await listOffsets(client, wanted, LATEST, { skipsOffline: true })
-  return groups.map(({ positions, ...group }) => {
-    const all: (TopicPartition & { offset?: number; lag?: number })[] = [...assigned, ...positions]
-    const partitions = inOrder(all).map(({ topic, partition, offset = null, lag }) => {
-      const end = ends.get(keyOf({ topic, partition }))
-      if (end && offset !== null)
-        lag ??= Math.max(0, (end.recordEndOffset < 0 ? end.offset : end.recordEndOffset) - offset)
-      return {
-        topic,
-        partition,
-        offset,
-        endOffset: end?.offset ?? null,
-        lag: lag === undefined || lag < 0 ? null : lag,
-      }
-    })
-    const lags = partitions.flatMap(({ lag }) => lag ?? [])
-    const isKnown = lags.length > 0 && lags.length === positions.length
-    return { ...group, lag: isKnown ? lags.reduce((sum, lag) => sum + lag) : null, partitions }
+export async function withLag(client: Client, groups: readonly GroupProgress[]): Promise<GroupLag[]> {
+  const read = groups.map(({ positions, assigned, ...group }) => {
+    const rows = inOrder<TopicPartition & { offset?: number; lag?: number }>([...(assigned ?? []), ...positions])
+    return { group, rows, isComplete: assigned !== undefined && rows.length > 0 }
   })
+  const all = read.flatMap(({ rows }) => rows)
+  const uncommitted = all.filter(({ offset }) => offset === undefined)
+  const starts =
+    uncommitted.length > 0 ? await listOffsets(client, uncommitted, EARLIEST, { skipsOffline: true }) : undefined
+  const ends = await listOffsets(client, all, LATEST, { skipsOffline: true })
+  return read.map(({ group, rows, isComplete }) => {
+    const partitions = rows.map(({ topic, partition, offset = null, lag }): PartitionLag => {
+      const key = keyOf({ topic, partition })
+      const [from, end] = [offset ?? starts?.get(key)?.offset, ends.get(key)]
+      if (end && from !== undefined)
+        lag ??= Math.max(0, (end.recordEndOffset < 0 ? end.offset : end.recordEndOffset) - from)
+      const maxLag = lag === undefined || lag < 0 ? null : lag
+      return { topic, partition, offset, endOffset: end?.offset ?? null, lag: offset === null ? null : maxLag, maxLag }
+    })
+    const minLag = partitions.reduce((sum, { lag }) => sum + (lag ?? 0), 0)
+    const bound = partitions.reduce((sum, { maxLag }) => sum + (maxLag ?? Infinity), 0)
+    const maxLag = isComplete && bound < Infinity ? bound : null
+    return { ...group, lag: minLag === maxLag ? minLag : null, minLag, maxLag, partitions }
+  })
+}
+
+/** One word, so that the columns of a table stay apart: `7`, `0..100`, or `7..` without an upper bound. */
+export function lagText({
+  lag,
+  minLag = 0,
+  maxLag,
+}: Pick<GroupLag, 'lag' | 'maxLag'> & { minLag?: number }): string | number | null {
+  return lag ?? (minLag || maxLag ? `${minLag}..${maxLag ?? ''}` : null)
 }
 
 /** Sorted, with only the last entry for each partition. */

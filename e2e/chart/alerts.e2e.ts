@@ -146,6 +146,15 @@ const CASES: readonly Case[] = [
     silent: [15, 29, 51],
   },
   {
+    alert: 'OttlaGroupNotCommitting',
+    series: {
+      [`ottla_consumergroup_stalled_partitions{${GROUP_TOPIC},reason="NoCommit"}`]: '_x10 1x29 stale',
+      [`ottla_consumergroup_stalled_partitions{${GROUP_TOPIC},reason="UnknownStart"}`]: '1x60',
+    },
+    fires: [10, 39],
+    silent: [9, 41],
+  },
+  {
     alert: 'OttlaShareGroupLag',
     series: {
       [`ottla_sharegroup_lag_sum{${SHARE_GROUP},topic="jobs"}`]: '10000x70',
@@ -411,6 +420,19 @@ describe('alerts', () => {
     const test = testOf({ alert: 'OttlaUncleanElection', series, fires: [30, 44], silent: [29, 46] })
     assert.equal(await complaint('OttlaUncleanElection', test), undefined)
   })
+
+  for (const [alert, kind, reason, otherReason] of [
+    ['OttlaConsumerGroupLag', 'consumergroup', 'NoProgress', 'NoCommit'],
+    ['OttlaShareGroupLag', 'sharegroup', 'NoProgress', 'UnknownStart'],
+    ['OttlaShareGroupLag', 'sharegroup', 'NoCommit', 'UnknownStart'],
+  ] as const) {
+    it(`${alert} fires for one partition with ${reason}`, async () => {
+      const name = (each: string): string =>
+        `ottla_${kind}_stalled_partitions{${OF_BROKER},${kind}="g",topic="orders",reason="${each}"}`
+      const series = { [name(reason)]: '_x10 1x29 stale', [name(otherReason)]: '1x60' }
+      assert.equal(await complaint(alert, testOf({ alert, series, fires: [20, 39], silent: [19, 41] })), undefined)
+    })
+  }
 
   it('say what they are about', async () => {
     const series = {

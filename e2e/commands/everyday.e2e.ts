@@ -134,8 +134,10 @@ for (const [name, start] of Object.entries({ Ottla: () => Ottla.start(), Kafka: 
         protocolType: 'consumer',
         state: 'Empty',
         lag: 3,
+        minLag: 3,
+        maxLag: 3,
         members: [],
-        partitions: [{ topic: 'jobs', partition: 0, offset: 7, endOffset: 10, lag: 3 }],
+        partitions: [{ topic: 'jobs', partition: 0, offset: 7, endOffset: 10, lag: 3, maxLag: 3 }],
       })
       await cli.text('group delete work -y')
       assert.deepEqual(await java.groupOffsets('work'), {})

@@ -62,4 +62,14 @@ describe('a streams group', () => {
       [],
     )
   })
+
+  it('shows a range of lag before its first commit, and links to the first record', async () => {
+    await session.topic('clicks')
+    await settle([new StreamsMember(session, 'new', countingTopology('new', ['clicks']))])
+    await tab.page.goto(`${brokers.webUrlOf(0)}/#/group?id=new`)
+    await tab.waitForText('clicks')
+    assert.match(await tab.text('main'), /Lag\s+0 to 3\s.*clicks\s+0\s+–\s+3\s+0 to 3\s/is)
+    await tab.page.getByRole('link', { name: 'clicks', exact: true }).click()
+    await tab.waitForText('Move group new past this record')
+  })
 })

@@ -3,6 +3,7 @@ import type { Registry } from 'prom-client'
 import { auditMetrics } from '../../broker/metrics/audit-metrics.ts'
 import { createBrokerMetrics } from '../../broker/metrics/broker-metrics.ts'
 import { groupMetrics } from '../../broker/metrics/group-metrics.ts'
+import { stallMetrics, type Stall } from '../../broker/metrics/group-stalls.ts'
 import { mirrorMetrics } from '../../broker/metrics/mirror-metrics.ts'
 import { partitionMetrics } from '../../broker/metrics/partition-metrics.ts'
 import { quotaMetrics } from '../../broker/metrics/quota-metrics.ts'
@@ -125,6 +126,7 @@ function exampleScrapes(): Record<'partitions' | 'groups' | 'quotas' | 'tiering'
     offsets: () => [{ topicName: 't', partition: 0, offset: 0, pendingDeadLetterCount: 0 }],
   }
   const groups = { groups: () => [group, { ...group, type: 'share' }] }
+  const stall: Stall = { group: 'g', isShare: false, topic: 't', reason: 'NoProgress', partitions: [0] }
   const use = { quota: 'q', user: 'u', clientId: 'c', limit: 0, rate: 0, throttledCount: 0, throttledMs: 0 }
   const broker = { replicas, configs: { current: { get: () => 1 } }, backup: { savedAtMs: 0, resourcesSavedAtMs: 0 } }
   const certificate = { current: { leaf: { validToDate: new Date(0) } } }
@@ -132,7 +134,10 @@ function exampleScrapes(): Record<'partitions' | 'groups' | 'quotas' | 'tiering'
     partitions: [true, false].flatMap((isPerPartition) => [
       ...partitionMetrics({ brokerId: 0, metadata, replicas, isPerPartition } as never),
     ]),
-    groups: [...groupMetrics({ groups, metadata, ends: new Map([['t', [0]]]), maxSeries: 1 } as never)],
+    groups: [
+      ...groupMetrics({ groups, metadata, ends: new Map([['t', [0]]]), maxSeries: 1 } as never),
+      ...stallMetrics([stall, { ...stall, isShare: true }], 1),
+    ],
     quotas: quotaMetrics({ uses: () => [use] } as never),
     tiering: tieringMetrics(
       broker as never,

@@ -4,6 +4,7 @@
  * Read-only and synchronous: what one turn of the event loop reads belongs together. It shows the state as it is, also
  * what is not committed yet; a group whose shard is being loaded is not there.
  */
+import { CONSUMER_PROTOCOL_TYPE, type TopicPartitions } from './classic/consumer-protocol.ts'
 import type { GroupMemberView, GroupType } from './group.ts'
 
 export interface CommittedOffsetView {
@@ -46,6 +47,28 @@ export function topicsOf(groups: Pick<GroupViews, 'groups'>): Set<string> {
   const topics = new Set<string>()
   for (const group of groups.groups()) for (const name of group.topicNames()) topics.add(name)
   return topics
+}
+
+/** The topics in which these groups have offsets or assignments. */
+export function topicsReadBy(groups: readonly GroupView[]): Set<string> {
+  const topics = topicsOf({ groups: () => groups })
+  for (const group of groups) for (const { topicName } of assignmentsOf(group)) topics.add(topicName)
+  return topics
+}
+
+/** The assigned partitions without a committed offset, each once. A classic group can assign some that do not exist. */
+export function* uncommittedOf(group: GroupView): Generator<{ topicName: string; partition: number }> {
+  const byTopic = new Map<string, Set<number>>()
+  for (const [topicName, assigned] of Map.groupBy(assignmentsOf(group), (each) => each.topicName))
+    byTopic.set(topicName, new Set(assigned.flatMap(({ partitions }) => partitions)))
+  if (byTopic.size === 0) return
+  for (const { topicName, partition } of group.offsets()) byTopic.get(topicName)?.delete(partition)
+  for (const [topicName, partitions] of byTopic) for (const partition of partitions) yield { topicName, partition }
+}
+
+function assignmentsOf(group: GroupView): TopicPartitions[] {
+  if (group.type === 'classic' && group.protocolType !== CONSUMER_PROTOCOL_TYPE) return []
+  return group.members().flatMap(({ assignment }) => assignment)
 }
 
 /** The offset that lag is measured from. */

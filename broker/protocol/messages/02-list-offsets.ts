@@ -80,6 +80,10 @@ export const listOffsetsApi = api(2, {
           tag: FIRST_PRIVATE_TAG,
           about: 'The latest offset without trailing markers and aborted records.',
         }),
+        logStartOffset: int64('6+', {
+          tag: FIRST_PRIVATE_TAG + 1,
+          about: 'With `includeRecordEnd`; 0 from older brokers.',
+        }),
       }),
     }),
   },

@@ -363,6 +363,19 @@ describe('the API of the web port', () => {
       )
     })
 
+    it('have a range of lag while an assigned partition has records and no commit', async () => {
+      await cluster.createTopic('empty')
+      const waiting = { ...member('m', []), assignment: [{ topicName: 'empty', partitions: [0, 7] }] }
+      groups.push(fakeGroup('new', { members: () => [member('m', [0, 1]), waiting] }))
+      assert.partialDeepStrictEqual((await listGroups(sources(), query())).groups, [
+        { groupId: 'busy', lag: 2, unknownLagCount: 1, maxLag: 5 },
+        { groupId: 'idle', lag: 3, unknownLagCount: 0, maxLag: 3 },
+        { groupId: 'new', lag: 0, unknownLagCount: 2, maxLag: 6, topicCount: 2 },
+      ])
+      const { partitions } = await describeGroup(sources(), 'busy')
+      assert.partialDeepStrictEqual(partitions[1], { lag: null, maxLag: 3, logStartOffset: 0 })
+    })
+
     it('of the share type leave their finished records out of the lag', async () => {
       groups = [fakeGroup('workers', { type: 'share', committed: [{ ...committed('a', 0, 0), finishedCount: 2 }] })]
       const { lag, partitions } = await describeGroup(sources(), 'workers')

@@ -3,7 +3,13 @@
  * be any text, also '' and '..', which no path can hold.
  */
 import type { GroupMemberView } from '../../coordinator/group/group.ts'
-import { progressOf, type CommittedOffsetView, topicsOf, type GroupView } from '../../coordinator/group/group-view.ts'
+import {
+  progressOf,
+  type CommittedOffsetView,
+  topicsReadBy,
+  uncommittedOf,
+  type GroupView,
+} from '../../coordinator/group/group-view.ts'
 import type { ApiSources } from '../web-sources.ts'
 import { notFound } from './api-error.ts'
 import { authorize, narrowedGroup } from './authorize.ts'
@@ -25,10 +31,12 @@ export interface GroupSummary {
   readonly protocolType: string
   readonly memberCount: number
   readonly topicCount: number
-  /** Sum over the partitions whose end is known. */
+  /** Sum over the partitions whose lag is known. */
   readonly lag: number
-  /** Partitions with a committed offset whose leader does not tell their end: their lag is not in the sum. */
+  /** Partitions that are not in the sum: their leader does not respond, or they are assigned and have records but no commit. */
   readonly unknownLagCount: number
+  /** The lag if the group reads those without a commit from their start. Null if a leader does not respond; absent from older brokers. */
+  readonly maxLag?: number | null
 }
 
 export interface GroupDetails extends GroupSummary {
@@ -46,11 +54,13 @@ export interface GroupPartitionView {
   readonly committedOffset: number | null
   readonly commitTimestampMs: number | null
   readonly metadata: string | null
-  /** Null where another broker leads. */
+  /** Null where the leader does not tell. */
   readonly logStartOffset: number | null
   /** The high watermark; null where the leader does not tell. */
   readonly endOffset: number | null
   readonly lag: number | null
+  /** Without a commit, counted from the log start. */
+  readonly maxLag?: number | null
   /** The member that it is assigned to; in a share group, one of them. */
   readonly memberId: string | null
   /** Of a share group. */
@@ -64,13 +74,10 @@ const MAX_METADATA_LENGTH = 500
 
 export async function listGroups(sources: ApiSources, query: URLSearchParams): Promise<GroupsPage> {
   const { groups, broker } = sources
-  await broker.ends.refresh(topicsOf(groups))
   const { total, names, next } = namePage(groupIds(sources), query)
-  const summaries: GroupSummary[] = []
-  for (const groupId of names) {
-    const group = groups.group(groupId)
-    if (group !== undefined) summaries.push(summaryOf(sources, group))
-  }
+  const listed = (): GroupView[] => names.flatMap((groupId) => groups.group(groupId) ?? [])
+  await broker.ends.refresh(topicsReadBy(listed()))
+  const summaries = listed().map((group) => summaryOf(sources, group))
   return { total, next, groups: summaries, otherBrokers: otherBrokers(sources) }
 }
 
@@ -91,13 +98,8 @@ export async function listConsumers(sources: ApiSources, query: URLSearchParams)
 
 export async function describeGroup(sources: ApiSources, groupId: string): Promise<GroupDetails> {
   authorize(sources.access, 'Describe', 'Group', groupId)
-  const assigned =
-    sources.groups
-      .group(groupId)
-      ?.members()
-      .flatMap(({ assignment }) => assignment) ?? []
-  const committed = sources.groups.group(groupId)?.topicNames() ?? []
-  await sources.broker.ends.refresh(new Set([...committed, ...assigned.map(({ topicName }) => topicName)]))
+  const before = sources.groups.group(groupId)
+  if (before !== undefined) await sources.broker.ends.refresh(topicsReadBy([before]))
   const group = sources.groups.group(groupId)
   if (group === undefined) {
     throw notFound(`There is no group '${groupId.slice(0, 300)}'.`)
@@ -120,18 +122,20 @@ function* groupIds({ groups }: ApiSources): Generator<string> {
 
 function summaryOf({ broker }: ApiSources, group: GroupView): GroupSummary {
   const topics = new Set<string>()
-  let lag = 0
-  let unknownLagCount = 0
-  for (const committed of group.offsets()) {
-    const { topicName, partition } = committed
-    const behind = broker.ends.lag(topicName, partition, progressOf(committed))
-    if (behind === 'no-partition') continue
+  let [lag, maxLag, unknownLagCount] = [0, 0, 0]
+  const add = (topicName: string, partition: number, offset?: number): void => {
+    const behind = broker.ends.lag(topicName, partition, offset ?? 0, { skipsDeleted: offset === undefined })
+    if (behind === 'no-partition') return
     topics.add(topicName)
-    if (behind === undefined) unknownLagCount++
-    else lag += behind
+    maxLag += behind ?? Infinity
+    if (behind !== undefined && offset !== undefined) lag += behind
+    else if (behind !== 0) unknownLagCount++
   }
+  for (const each of group.offsets()) add(each.topicName, each.partition, progressOf(each))
+  for (const { topicName, partition } of uncommittedOf(group)) add(topicName, partition)
   const { groupId, type, stateName, protocolType, memberCount } = group
-  return { groupId, type, state: stateName, protocolType, memberCount, topicCount: topics.size, lag, unknownLagCount }
+  const lags = { lag, unknownLagCount, maxLag: maxLag === Infinity ? null : maxLag }
+  return { groupId, type, state: stateName, protocolType, memberCount, topicCount: topics.size, ...lags }
 }
 
 /** What a group has of one partition. */
@@ -181,8 +185,8 @@ function partitionView(
   partition: number,
   { committed, memberId }: Position,
 ): GroupPartitionView {
-  const replica = broker.replicas.partition(topicName, partition)
   const lag = committed && broker.ends.lag(topicName, partition, progressOf(committed))
+  const maxLag = lag ?? broker.ends.lag(topicName, partition, 0, { skipsDeleted: true })
   const pendingDeadLetters = committed?.pendingDeadLetterCount
   return {
     topicName,
@@ -190,9 +194,10 @@ function partitionView(
     committedOffset: committed?.offset ?? null,
     commitTimestampMs: committed?.commitTimestampMs ?? null,
     metadata: committed?.metadata.slice(0, MAX_METADATA_LENGTH) ?? null,
-    logStartOffset: replica?.isLeader === true ? replica.log.logStartOffset : null,
+    logStartOffset: broker.ends.logStartOffset(topicName, partition) ?? null,
     endOffset: broker.ends.highWatermark(topicName, partition) ?? null,
     lag: typeof lag === 'number' ? lag : null,
+    maxLag: typeof maxLag === 'number' ? maxLag : null,
     memberId: memberId ?? null,
     ...(pendingDeadLetters !== undefined && { pendingDeadLetters }),
   }

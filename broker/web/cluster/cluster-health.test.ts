@@ -14,6 +14,9 @@ import { clusterHealth } from './cluster-health.ts'
 /** How a healthy broker differs in each minute. */
 type Fault = (minute: number) => { broker?: object; groups?: GroupView[]; cluster?: object; certificates?: object }
 
+/** Of the topic, the group and the Mirror. */
+const NAMES = /\b[tgm]\b/
+
 const ALERTS = (
   parse(readFileSync(new URL('../../../charts/ottla/monitoring/alerts.yaml', import.meta.url), 'utf8')) as {
     groups: { rules: { alert: string; labels: { severity: string } }[] }[]
@@ -45,7 +48,9 @@ const clusterIs =
   () => ({ cluster: conditions(text, sinceMs) })
 const brokerIs = (text: string): Fault => broker({ metadata: { brokerResource: () => conditions(text) } })
 const entry = (changes: object): Fault =>
-  broker({ metadata: { topic: () => ({ partitions: [{ leader: 0, replicas: [0, 1], isr: [0], ...changes }] }) } })
+  broker({
+    metadata: { topics: () => [{ name: 't', partitions: [{ leader: 0, replicas: [0, 1], isr: [0], ...changes }] }] },
+  })
 const brokers = (...fenced: boolean[]): object => {
   const images = fenced.map((isFenced, brokerId) => ({ brokerId, isFenced }))
   return { metadata: { brokers: () => images, brokersById: () => new Map(images.entries()) } }
@@ -61,6 +66,11 @@ const mirror = (copy: object, ageMs = 0): Fault =>
 const lagging = (more: Parameters<typeof fakeGroup>[1], lag = 100): ReturnType<Fault> => ({
   groups: [fakeGroup('g', { memberCount: 1, committed: [committed('t', 0, 0)], ...more })],
   broker: { ends: { lag: () => lag } },
+})
+const MEMBER = { memberId: 'm', groupInstanceId: null, clientId: 'c', clientHost: '' }
+const uncommitted = (end: number): ReturnType<Fault> => ({
+  groups: [fakeGroup('g', { members: () => [{ ...MEMBER, assignment: [{ topicName: 't', partitions: [0] }] }] })],
+  broker: { ends: { highWatermark: () => end, lag: (_topic: string, _partition: number, from: number) => end - from } },
 })
 const exhausted = broker({ shares: { views: () => [{ groupId: 'g', topicName: 't', counts: { exhausted: 1 } }] } })
 const UNSEEN = { metadata: { name: 't', generation: 2 }, spec: {}, status: { observedGeneration: 1 } }
@@ -80,6 +90,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   CompactionFails: broker({ logs: { cleanerStats: { uncleanablePartitionsCount: 1 } } }),
   UncleanElection: () => ({ broker: { replicas: { uncleanElections: 1, lastUncleanElectionMs: Date.now() } } }),
   ConsumerGroupLag: (minute) => lagging({ committed: [committed('t', 0, 9 * minute)] }),
+  GroupNotCommitting: uncommitted,
   ShareGroupLag: () => lagging({ type: 'share' }),
   DeadLettersBlocked: () =>
     lagging({ type: 'share', committed: [{ ...committed('t', 0, 0), pendingDeadLetterCount: 1 }] }),
@@ -151,6 +162,10 @@ describe('the health of a cluster', () => {
       const { status, problems } = await healthWith(fault)
       assert.equal(problems.find(({ code }) => code === name)?.severity, labels.severity)
       assert.equal(status, labels.severity === 'info' ? 'healthy' : labels.severity)
+      const withoutAcls = await healthWith(fault, 'app')
+      assert.equal(withoutAcls.status, status)
+      assert.equal(withoutAcls.problems.find(({ code }) => code === name)?.severity, labels.severity)
+      assert.doesNotMatch(JSON.stringify(withoutAcls), NAMES)
     })
   }
 
@@ -166,11 +181,25 @@ describe('the health of a cluster', () => {
   }))
     it(`finds no problem in ${state}`, async () => assert.deepEqual((await healthWith(fault)).problems, []))
 
-  it("hides others' topics and groups, causes and volumes", async () => {
-    for (const fault of [entry({ leader: -1 }), () => lagging({}), mirror({}, 1e6)])
-      assert.deepEqual((await healthWith(fault, 'app')).problems, [])
+  it('names the one partition in which a group is blocked', async () => {
+    const fault: Fault = (minute) => lagging({ committed: [committed('t', 0, 1000 * minute), committed('t', 1, 7)] })
+    const message = 'Group g has not advanced in partition 1 of t for 10 minutes, although records wait.'
+    assert.deepEqual((await healthWith(fault)).problems, [
+      { code: 'ConsumerGroupLag', severity: 'warning', message, group: 'g', topic: 't' },
+    ])
+  })
+
+  it('stays healthy with a consumer that may have started at the end', async () => {
+    const { status, problems } = await healthWith(() => uncommitted(100))
+    assert.deepEqual([status, ...problems.map(({ code }) => code)], ['healthy', 'GroupStartUnknown'])
+  })
+
+  it("hides others' groups, causes and volumes", async () => {
     await secured.grant([{}])
-    assert.deepEqual((await healthWith(() => lagging({}), 'app')).problems, [])
+    const message = 'A resource that you may not describe has a problem (ConsumerGroupLag).'
+    assert.deepEqual((await healthWith(() => lagging({}), 'app')).problems, [
+      { code: 'ConsumerGroupLag', severity: 'warning', message },
+    ])
     const seenBy = async (user: string) => JSON.stringify(await healthWith(brokerIs('Ready False Isolated'), user))
     assert.match(await seenBy('admin'), /cause.*freeBytes/)
     assert.match(await seenBy('app'), /BrokerIsolated(?!.*(cause|freeBytes))/)

@@ -2,7 +2,7 @@
 import { NO_LEADER } from '../../../crds/types/partition-slice.ts'
 import { topicNameOf } from '../../../crds/types/topic.ts'
 import type { Client } from '../../security/authorization/access.ts'
-import { restrictedSources, visibleTopicNames } from '../api/authorize.ts'
+import { restrictedSources } from '../api/authorize.ts'
 import { visibleProblems, type BrokerReport } from '../health/broker-report.ts'
 import { conditionProblems } from '../health/condition-problems.ts'
 import { assessHealth, type Health, type PartitionFacts } from '../health/health.ts'
@@ -35,9 +35,10 @@ export async function answerHealth(sources: ApiSources, client: Client): Promise
   return JSON.stringify(await clusterHealth(restrictedSources(sources, access)))
 }
 
-function* partitionFacts(sources: ApiSources): Generator<PartitionFacts> {
-  for (const topic of visibleTopicNames(sources)) {
-    for (const entry of sources.broker.metadata.topic(topic)?.partitions.values() ?? []) {
+function* partitionFacts({ broker, access }: ApiSources): Generator<PartitionFacts> {
+  for (const { name, partitions } of broker.metadata.topics()) {
+    const topic = access?.sees('Describe', 'Topic', name) === false ? undefined : name
+    for (const entry of partitions.values()) {
       const { leader, replicas, addingReplicas = [], isr, minIsr } = entry
       const replicaCount = replicas.length - addingReplicas.length
       yield { topic, hasLeader: leader !== NO_LEADER, replicaCount, isrCount: isr.length, minIsr }

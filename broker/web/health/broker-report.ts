@@ -3,7 +3,7 @@ import { seesAllTopics } from '../api/cluster-requests.ts'
 import type { ApiSources } from '../web-sources.ts'
 import { limitProblems, type VolumeFacts } from './health.ts'
 import { localProblems } from './local-problems.ts'
-import type { Problem } from './problems.ts'
+import { withoutNames, type Problem } from './problems.ts'
 import { minutesSinceRise, trendProblems } from './trend-problems.ts'
 
 export interface BrokerReport {
@@ -33,8 +33,11 @@ export function visibleProblems(sources: ApiSources, problems: readonly Problem[
   const { access } = sources
   if (access === undefined || problems.length === 0) return problems
   const showsDetails = access.sees('Describe', 'Cluster') && seesAllTopics(sources)
-  return problems
-    .filter(({ topic }) => topic === undefined || access.sees('Describe', 'Topic', topic))
-    .filter(({ group }) => group === undefined || access.sees('Describe', 'Group', group))
-    .map((each) => (showsDetails ? each : { ...each, detail: undefined }))
+  const isVisible = ({ topic, group }: Problem): boolean =>
+    (topic === undefined || access.sees('Describe', 'Topic', topic)) &&
+    (group === undefined || access.sees('Describe', 'Group', group))
+  return problems.map((each) => {
+    if (!isVisible(each)) return withoutNames(each)
+    return showsDetails ? each : { ...each, detail: undefined }
+  })
 }

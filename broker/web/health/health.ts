@@ -26,7 +26,8 @@ export interface VolumeFacts {
 }
 
 export interface PartitionFacts {
-  readonly topic: string
+  /** Undefined if the viewer may not describe it. */
+  readonly topic: string | undefined
   readonly hasLeader: boolean
   /** Without those that a reassignment adds. */
   readonly replicaCount: number
@@ -83,10 +84,12 @@ function* partitionProblems(partitions: readonly PartitionFacts[]): Generator<Pr
     ['UnderReplicated', short, 'under-replicated'],
   ] as const) {
     if (affected.length === 0) continue
-    const topics = [...new Set(affected.map(({ topic }) => topic))].sort()
+    const topics = [...new Set(affected.flatMap(({ topic }) => topic ?? []))].sort()
     const others = topics.splice(MAX_NAMED_TOPICS).length
-    const names = topics.join(', ') + (others > 0 ? ` and ${counted(others, 'other topic')}` : '')
+    const names = topics.length > 0 ? [topics.join(', ')] : []
+    if (others > 0) names.push(counted(others, 'other topic'))
+    if (affected.some(({ topic }) => topic === undefined)) names.push('topics that you may not describe')
     const verb = affected.length === 1 ? 'is' : 'are'
-    yield problem(code, `${counted(affected.length, 'partition')} ${verb} ${state} (${names}).`)
+    yield problem(code, `${counted(affected.length, 'partition')} ${verb} ${state} (${names.join(' and ')}).`)
   }
 }

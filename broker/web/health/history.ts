@@ -3,7 +3,9 @@ import { asError } from '../../../common/as-error.ts'
 import type { Cluster } from '../../../crds/types/cluster.ts'
 import { isInternalTopic, type Topic } from '../../../crds/types/topic.ts'
 import type { Broker } from '../../broker.ts'
-import { progressOf, topicsOf, type GroupViews } from '../../coordinator/group/group-view.ts'
+import { progressOf, topicsReadBy, type GroupViews } from '../../coordinator/group/group-view.ts'
+import { MAX_GROUP_ID_LENGTH } from '../../metrics/group-metrics.ts'
+import { GroupStalls } from '../../metrics/group-stalls.ts'
 import type { Subject } from './problems.ts'
 
 export type Measure =
@@ -33,7 +35,6 @@ export type ReadCluster = () => Promise<Cluster | undefined>
 export const SAMPLE_INTERVAL_MS = 60_000
 const MAX_AGE_MINUTES = 75
 const MAX_SERIES = 10_000
-const MAX_GROUP_ID_LENGTH = 1024
 
 const keyOf = (measure: Measure, { brokerId, topic, group }: Subject): string =>
   [measure, brokerId, topic, group].join()
@@ -43,12 +44,14 @@ export class HealthHistory {
   cluster: Cluster | undefined
   /** Why the last sample is incomplete. */
   failure: string | undefined
+  readonly stalls = new GroupStalls()
   #series = new Map<string, Series>()
 
   async sample(broker: Broker, groups: GroupViews, nowMs: number, readCluster?: ReadCluster): Promise<void> {
     try {
       const active = [...groups.groups()].filter(({ memberCount }) => memberCount > 0)
-      await broker.ends.refresh(topicsOf({ groups: () => active }))
+      await broker.ends.refresh(topicsReadBy(active))
+      this.stalls.sample(active, broker.ends)
       this.add(brokerReadings(broker, nowMs), statusReadings(broker, this.cluster), groupReadings(broker, groups))
       this.cluster = await readCluster?.()
       this.failure = undefined
@@ -116,7 +119,7 @@ function* groupReadings({ ends }: Broker, groups: GroupViews): Generator<Reading
       const subject = { group: group.groupId, topic }
       let [progress, lag] = [0, 0]
       for (const committed of offsets) {
-        const behind = ends.lag(topic, committed.partition, progressOf(committed))
+        const behind = ends.lag(topic, committed.partition, progressOf(committed), { skipsDeleted: true })
         if (typeof behind === 'number') lag += behind
         progress += committed.offset
         if ((committed.pendingDeadLetterCount ?? 0) > 0) yield ['deadLetterOffset', subject, committed.offset]

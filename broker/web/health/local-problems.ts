@@ -2,14 +2,16 @@
 import { mirrorRows } from '../../metrics/mirror-metrics.ts'
 import { topicRows } from '../../metrics/tiering-metrics.ts'
 import type { ApiSources } from '../web-sources.ts'
-import { problem, type Problem, type ProblemCode } from './problems.ts'
+import { problem, withoutNames, type Problem, type ProblemCode } from './problems.ts'
 
 const MINUTE_MS = 60_000
 const WEEK_MS = 7 * 24 * 60 * MINUTE_MS
 const MIRROR_STOP_REASONS = ['Diverged', 'Stale', 'SourceGone', 'SourceAdvanced']
 
 export function localProblems(sources: ApiSources): Problem[] {
-  return [...brokerProblems(sources), ...bucketProblems(sources), ...mirrorProblems(sources)]
+  const seesMirrors = sources.access?.sees('Describe', 'Cluster') ?? true
+  const ofMirrors = mirrorProblems(sources).map((each) => (seesMirrors ? each : withoutNames(each)))
+  return [...brokerProblems(sources), ...bucketProblems(sources), ...ofMirrors]
 }
 
 function* brokerProblems(sources: ApiSources): Generator<Problem> {
@@ -67,8 +69,8 @@ function* bucketProblems({ broker, brokerId, clock }: ApiSources): Generator<Pro
     yield problem('ResourceBackupStale', 'The bucket has no recent, complete backup of resources and Secrets.')
 }
 
-function* mirrorProblems({ broker: { mirroring, replicas }, access, clock }: ApiSources): Generator<Problem> {
-  if (mirroring === undefined || access?.sees('Describe', 'Cluster') === false) return
+function* mirrorProblems({ broker: { mirroring, replicas }, clock }: ApiSources): Generator<Problem> {
+  if (mirroring === undefined) return
   const rows = mirrorRows({ mirrors: mirroring.mirrors, partitions: replicas.partitions(), nowMs: clock.wallMs() })
   for (const { mirror, topic, reason } of rows.problems) {
     const [where, subject] = topic === '' ? ['', {}] : [` on ${topic}`, { topic }]

@@ -1,4 +1,4 @@
-/** What can be wrong with a cluster. A code is the name of the chart's alert without `Ottla`, and has its severity. */
+/** What can be wrong with a cluster. Each of the chart's alerts has a code: its name without `Ottla`, with its severity. */
 export const SEVERITIES = ['critical', 'warning', 'info'] as const
 export type Severity = (typeof SEVERITIES)[number]
 
@@ -15,6 +15,8 @@ export const SEVERITY_BY_CODE = {
   CompactionFails: 'warning',
   ScrapeProblem: 'warning',
   ConsumerGroupLag: 'warning',
+  GroupNotCommitting: 'warning',
+  GroupStartUnknown: 'info',
   ShareGroupLag: 'warning',
   DeadLettersBlocked: 'warning',
   DeliveryLimitReached: 'info',
@@ -67,6 +69,11 @@ export interface Problem extends Subject {
 
 export function problem(code: ProblemCode, message: string, more: Subject & Pick<Problem, 'detail'> = {}): Problem {
   return { code, severity: SEVERITY_BY_CODE[code], message, ...more }
+}
+
+/** For a viewer who may not know the subject. Every viewer gets the same verdict. */
+export function withoutNames({ code, severity }: Problem): Problem {
+  return { code, severity, message: `A resource that you may not describe has a problem (${code}).` }
 }
 
 export function counted(count: number, noun: string): string {

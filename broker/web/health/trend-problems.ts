@@ -1,6 +1,9 @@
 /** Problems that show only over time. The windows, in minutes, are those of the alerts. */
+import { STALL_MINUTES, type Stall } from '../../metrics/group-stalls.ts'
 import type { HealthHistory, Measure, Series } from './history.ts'
 import { problem, type Problem, type ProblemCode, type Subject } from './problems.ts'
+
+const MAX_NAMED_PARTITIONS = 5
 
 type Test = (series: Series, history: HealthHistory) => boolean
 
@@ -23,10 +26,11 @@ const neverFell =
 
 const isFarBehind: Test = ({ subject, values: [lag = 0] }, history) => {
   const { 0: now = 0, 10: earlier } = history.values('progress', subject)
-  return earlier !== undefined && lag > now - earlier
+  // A group that has stopped is reported as a stall, which names its partitions.
+  return earlier !== undefined && now !== earlier && lag > now - earlier
 }
 const farBehind = ({ group, topic }: Required<Subject>): string =>
-  `Group ${group} has stopped in ${topic}, or needs over 10 minutes to catch up.`
+  `Group ${group} needs over 10 minutes to catch up in ${topic}.`
 
 const RULES: Partial<Record<Measure, readonly [ProblemCode, Test, (subject: Required<Subject>) => string]>> = {
   brokerEpoch: [
@@ -65,12 +69,35 @@ const RULES: Partial<Record<Measure, readonly [ProblemCode, Test, (subject: Requ
 }
 
 export function* trendProblems(history: HealthHistory): Generator<Problem> {
+  yield* history.stalls.current.map(stallProblem)
   for (const series of history.all()) {
     const rule = RULES[series.measure]
     if (rule === undefined) continue
     const [code, test, describe] = rule
     if (test(series, history)) yield problem(code, describe(series.subject as Required<Subject>), series.subject)
   }
+}
+
+function stallProblem({ group, isShare, topic, reason, partitions }: Stall): Problem {
+  const named = partitions.toSorted((a, b) => a - b)
+  const others = named.splice(MAX_NAMED_PARTITIONS).length
+  const where = `partition${named.length > 1 ? 's' : ''} ${named.join(', ')}${others > 0 ? ` and ${others} more` : ''} of ${topic}`
+  const say = (code: ProblemCode, predicate: string): Problem =>
+    problem(code, `Group ${group} ${predicate}.`, { group, topic })
+  if (reason === 'UnknownStart')
+    return say(
+      'GroupStartUnknown',
+      `has no offset in ${where}: it started at the end, or is stuck before its first commit`,
+    )
+  if (reason === 'NoCommit' && !isShare)
+    return say(
+      'GroupNotCommitting',
+      `has never committed in ${where}, where records arrived over ${STALL_MINUTES} minutes ago`,
+    )
+  return say(
+    isShare ? 'ShareGroupLag' : 'ConsumerGroupLag',
+    `has not advanced in ${where} for ${STALL_MINUTES} minutes, although records wait`,
+  )
 }
 
 /** A counter starts at zero. Undefined if it has never risen. */

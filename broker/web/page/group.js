@@ -2,7 +2,8 @@
 import { getGroup } from './api.js'
 import { h, replace, setText } from './dom.js'
 import { formatCount, formatTime } from './format.js'
-import { lagText, nextRecordsRoute, toneOfState, typeText } from './groups.js'
+import { lagText, nextRecordsRoute, partitionLagText, toneOfState, typeText } from './groups.js'
+import { problemList } from './health.js'
 import { emptyState, facts } from './parts.js'
 import { plot } from './plot.js'
 import { resetForm } from './reset-form.js'
@@ -56,8 +57,8 @@ export function groupView({ params }) {
       {
         id: 'lag',
         title: 'Lag',
-        value: (row) => row.lag ?? undefined,
-        text: (row) => offset(row.lag),
+        value: (row) => row.lag ?? row.maxLag ?? undefined,
+        text: partitionLagText,
         isNumeric: true,
       },
       { id: 'client', title: 'Client', value: clientOf, tip: (row) => row.memberId ?? '' },
@@ -99,6 +100,7 @@ export function groupView({ params }) {
   const delivery = shareDelivery(groupId)
   const lag = plot('Lag', ['All partitions'], formatCount)
   const reset = resetForm(groupId, params)
+  const problems = problemList(({ group }) => group === groupId)
   const noMembers = h('div')
   const noPartitions = h('div')
   const note = h('p', { class: 'note' })
@@ -106,7 +108,8 @@ export function groupView({ params }) {
   /** @param {Group} group */
   const draw = (group) => {
     members = new Map(group.members.map((member) => [member.memberId, member]))
-    lag.add(group.unknownLagCount === 0 ? group.lag : undefined)
+    problems.refresh()
+    lag.add(group.unknownLagCount === 0 || group.maxLag ? group.lag : undefined)
     reset.update(group)
     numbers.set('State', group.state, toneOfState(group.state))
     numbers.set('Lag', lagText(group))
@@ -141,6 +144,7 @@ export function groupView({ params }) {
       {},
       h('p', { class: 'crumbs' }, h('a', { href: routeTo(['groups']) }, 'Groups')),
       h('div', { class: 'head' }, h('h1', { class: 'name' }, groupId || '(no name)')),
+      problems.element,
       numbers.element,
       delivery.totals,
       lag.element,

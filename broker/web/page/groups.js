@@ -32,10 +32,12 @@ const COLUMNS = [
     id: 'lag',
     title: 'Lag',
     hint: 'Offsets that the group has yet to commit or acknowledge, in all partitions',
-    value: (row) => row.lag,
+    value: (row) => row.maxLag ?? row.lag,
     text: lagText,
     tip: (row) =>
-      row.unknownLagCount > 0 ? `without ${row.unknownLagCount} partitions whose leader did not respond` : '',
+      row.unknownLagCount > 0
+        ? `${row.unknownLagCount} partitions have no committed offset, or their leader did not respond`
+        : '',
     isNumeric: true,
   },
 ]
@@ -91,14 +93,22 @@ export function typeText({ type, protocolType }) {
 }
 
 /** The records that a group reads next. @param {string} group @param {import('../api/groups.ts').GroupPartitionView} row */
-export function nextRecordsRoute(group, { topicName, partition, committedOffset: offset }) {
+export function nextRecordsRoute(group, { topicName, partition, committedOffset, logStartOffset }) {
+  const offset = committedOffset ?? logStartOffset
   return routeTo(['topics', topicName, 'records'], { partition, ...(offset !== null && { offset, group }) })
 }
 
 /** @param {Group} group */
-export function lagText({ lag, unknownLagCount, topicCount }) {
+export function lagText({ lag, maxLag, unknownLagCount, topicCount }) {
   if (topicCount === 0) return '–'
-  return unknownLagCount > 0 ? `≥ ${formatCount(lag)}` : formatCount(lag)
+  if (unknownLagCount === 0) return formatCount(lag)
+  return maxLag ? `${formatCount(lag)} to ${formatCount(maxLag)}` : `≥ ${formatCount(lag)}`
+}
+
+/** @param {import('../api/groups.ts').GroupPartitionView} row */
+export function partitionLagText({ lag, maxLag }) {
+  if (lag !== null) return formatCount(lag)
+  return maxLag ? `0 to ${formatCount(maxLag)}` : '–'
 }
 
 /** @param {string} state */

@@ -2,7 +2,7 @@
 import { configTable } from './configs.js'
 import { h, setText } from './dom.js'
 import { formatCount } from './format.js'
-import { nextRecordsRoute } from './groups.js'
+import { nextRecordsRoute, partitionLagText } from './groups.js'
 import { facts } from './parts.js'
 import { routeTo } from './route.js'
 import { Table } from './table.js'
@@ -50,7 +50,10 @@ export function shareDelivery(groupId) {
       },
       { id: 'partition', title: 'Partition', value: (row) => row.partition, isNumeric: true },
       countColumn('Start', 'The first unfinished offset', (row) => row.committedOffset ?? undefined, true),
-      countColumn('Lag', 'Offsets that are neither accepted nor archived', (row) => row.lag ?? undefined, false),
+      {
+        ...countColumn('Lag', 'Offsets that are neither accepted nor archived', (row) => row.lag ?? undefined, false),
+        text: partitionLagText,
+      },
       ...COUNTS.map(([key, title, hint]) => countColumn(title, hint, (row) => row.delivery?.[key], key !== 'inFlight')),
     ],
     keyOf: (row) => `${row.topicName}-${row.partition}`,

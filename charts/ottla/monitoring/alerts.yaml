@@ -133,14 +133,25 @@ groups:
           ) > 600
           and on (namespace, ottla_cluster, consumergroup)
           max by (namespace, ottla_cluster, consumergroup) (kafka_consumergroup_members) > 0
+          or max by (namespace, ottla_cluster, consumergroup, topic) (ottla_consumergroup_stalled_partitions{reason="NoProgress"})
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: 'The group {{ $labels.consumergroup }} is far behind in {{ $labels.topic }}'
           description: >-
-            At its current rate it needs more than ten minutes to catch up, or it has stopped. Look at the logs of its members first;
-            if they are busy, add members, up to the number of partitions.
+            At its current rate it needs more than ten minutes to catch up, or it has stopped in a partition, which
+            `ottla cluster status` names. Look at the logs of its members first; if they are busy, add members, up to the number of partitions.
           runbook: docs/operate/monitoring.md#ottlaconsumergrouplag
+
+      - alert: OttlaGroupNotCommitting
+        expr: max by (namespace, ottla_cluster, consumergroup, topic) (ottla_consumergroup_stalled_partitions{reason="NoCommit"})
+        labels: { severity: warning }
+        annotations:
+          summary: 'The group {{ $labels.consumergroup }} has never committed in {{ $value }} partitions of {{ $labels.topic }}'
+          description: >-
+            Records arrived there over ten minutes ago, and no lag metric counts them. Look at the logs of its members. Silence
+            this alert for a group that stores its offsets elsewhere.
+          runbook: docs/operate/monitoring.md#ottlagroupnotcommitting
 
       - alert: OttlaShareGroupLag
         expr: >-
@@ -149,12 +160,13 @@ groups:
           ) > 600
           and on (namespace, ottla_cluster, sharegroup)
           max by (namespace, ottla_cluster, sharegroup) (ottla_sharegroup_members) > 0
+          or max by (namespace, ottla_cluster, sharegroup, topic) (ottla_sharegroup_stalled_partitions{reason!="UnknownStart"})
         for: 10m
         labels: { severity: warning }
         annotations:
           summary: 'The share group {{ $labels.sharegroup }} is far behind in {{ $labels.topic }}'
           description: >-
-            At its current rate it needs more than ten minutes to catch up, or it has stopped. If many records are redelivered,
+            At its current rate it needs more than ten minutes to catch up, or it has stopped in a partition. If many records are redelivered,
             check the workers' logs. Otherwise add workers.
           runbook: docs/operate/monitoring.md#ottlasharegrouplag
 
