@@ -408,10 +408,16 @@ export class Partition {
         `The size of the current ISR ${this.#entry.isr.length} is insufficient to satisfy the min.isr requirement of ${effectiveMinIsr(this.#entry)}`,
       )
     }
-    const { origin = 'client', produceVersion, validation } = options
+    const { origin = 'client', produceVersion, validation, comparison } = options
     if (origin === 'client' && isShortOfSealedEnd(this.#entry, this.log))
       return failure(ErrorCode.NOT_LEADER_OR_FOLLOWER)
-    return this.log.appendAsLeader(records, { leaderEpoch: this.leaderEpoch, origin, produceVersion, validation })
+    return this.log.appendAsLeader(records, {
+      leaderEpoch: this.leaderEpoch,
+      origin,
+      produceVersion,
+      validation,
+      comparison,
+    })
   }
 
   /** Calls `waiter` once all before `offset` is committed: below the high watermark. */

@@ -196,7 +196,7 @@ describe('the data path of a broker', () => {
     assert.equal(valuesOf(await fetch(0, { maxBytes: 10 })).length, 1)
   })
 
-  it('answers a repeated batch of an idempotent producer with its first offset, as long as that is known, and appends it once', async () => {
+  it('answers a repeated batch of an idempotent producer with its first offset, and appends it once', async () => {
     cluster = await TestCluster.start()
     await cluster.createTopic('t')
     const { producerId, producerEpoch } = await cluster.call(initProducerIdApi, 4, {
@@ -204,7 +204,8 @@ describe('the data path of a broker', () => {
       transactionTimeoutMs: 1000,
     })
     const first = (): Buffer => batch(['a', 'b'], { producerId, producerEpoch, baseSequence: 0 })
-    assert.equal((await produce(first())).baseOffset, 0)
+    const original = first()
+    assert.equal((await produce(original)).baseOffset, 0)
     const repeated = await produce(first())
     assert.deepEqual([repeated.errorCode, repeated.baseOffset], [ErrorCode.NONE, 0])
     const gap = await produce(batch(['x'], { producerId, producerEpoch, baseSequence: 5 }))
@@ -216,8 +217,8 @@ describe('the data path of a broker', () => {
         2 + i,
       )
     }
-    const late = await produce(first())
-    assert.deepEqual([late.errorCode, late.baseOffset], [ErrorCode.DUPLICATE_SEQUENCE_NUMBER, -1])
+    const late = await produce(original)
+    assert.deepEqual([late.errorCode, late.baseOffset], [ErrorCode.NONE, 0])
     assert.deepEqual(valuesOf(await fetch(0)), ['a', 'b', ...more])
   })
 

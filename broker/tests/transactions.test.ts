@@ -72,6 +72,18 @@ describe('transactions', () => {
   const reaches = (producer: TestProducer, state: string): Promise<void> =>
     untilAsync(async () => (await describeId(producer)).transactionState === state)
 
+  it('refuse a reused sequence, unless it repeats records of the open transaction', async () => {
+    const producer = await start(1)
+    await producer.send('t', 0, 'a')
+    assert.equal(await producer.produce('t', 0, 'a', 0), 'NONE')
+    assert.equal(await producer.produce('t', 0, 'b', 0), 'OUT_OF_ORDER_SEQUENCE_NUMBER')
+    await producer.end(false)
+    await reaches(producer, 'CompleteAbort')
+    await producer.add('t', 0)
+    assert.equal(await producer.produce('t', 0, 'a', 0), 'OUT_OF_ORDER_SEQUENCE_NUMBER')
+    assert.equal(await stable(), 'a ABORT')
+  })
+
   for (const version of [1, 2] as const) {
     describe(`of version ${version}`, () => {
       it('commit and abort back to back across brokers, with offsets', async () => {

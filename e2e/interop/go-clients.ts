@@ -1,4 +1,4 @@
-/** The Go clients, which only read. They are one program, which is built into the cache when a test first needs it. */
+/** The Go clients. They are one program, which is built into the cache when a test first needs it. */
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { runProgramOk } from '../../common/testing/process.ts'
@@ -11,7 +11,7 @@ export const goClientNames = ['kafka-go', 'sarama', 'franz-go'] as const
 
 export type GoClientName = (typeof goClientNames)[number]
 
-export async function startGoClient(name: GoClientName, bootstrap: string): Promise<WorkerClient> {
+export async function goProgram(): Promise<string> {
   const cwd = join(import.meta.dirname, 'clients', 'go')
   const sources = readdirSync(cwd).map((file) => readFileSync(join(cwd, file)))
   const built = await cachedDirectory('go-clients', hashOf(sources), (directory) => {
@@ -22,7 +22,11 @@ export async function startGoClient(name: GoClientName, bootstrap: string): Prom
       timeoutMs: 600_000,
     })
   })
+  return join(built, 'readers')
+}
+
+export async function startGoClient(name: GoClientName, bootstrap: string): Promise<WorkerClient> {
   // kafka-go decodes no bytes as null.
   const traits = { ...clientTraits.java, name, emptyKeys: name !== 'kafka-go', emptyValues: name !== 'kafka-go' }
-  return new WorkerClient(traits, join(built, 'readers'), [name, bootstrap])
+  return new WorkerClient(traits, await goProgram(), [name, bootstrap])
 }

@@ -1,17 +1,23 @@
-/** The step of Produce before the append: batches that need a codec go through the validation pool. */
+/**
+ * The steps of Produce before the append: batches that need a codec go through the validation pool, and those that may be retries
+ * are compared with the log.
+ */
+import { asError } from '../../../common/as-error.ts'
+import { pauseEachTurn } from '../../../common/pause.ts'
 import type { RequestContext } from '../../network/api-handler.ts'
 import { framePool } from '../../network/frame-decoder.ts'
 import type { PartitionRecords } from '../../replication/produce/append-partition.ts'
+import { needsComparison, StoredBatches } from '../../storage/log/stored-batches.ts'
 import { needsCodec, type ValidatorConfig } from '../../storage/validation/log-validator.ts'
 import type { ValidationTask } from '../../storage/validation/validation-thread.ts'
 import type { BrokerContext } from './broker-context.ts'
 
 /**
- * Calls `append` before it returns, unless a thread has to validate first. Either way that is before the connection's next
+ * Calls `append` before it returns, unless a thread or a read comes first. Either way that is before the connection's next
  * request starts, and the records of `batches` are valid only during that call.
  */
 export function validateThen(
-  { replicas, validation, clock }: BrokerContext,
+  { replicas, validation, clock, timers }: BrokerContext,
   batches: readonly PartitionRecords[],
   context: RequestContext,
   append: () => void,
@@ -33,7 +39,7 @@ export function validateThen(
     })
   }
   const remaining = tasks.length === 0 ? tasks : validation.validateInline(tasks)
-  if (remaining.length === 0) {
+  if (remaining.length === 0 && !batches.some(mayBeRetry)) {
     append()
     return
   }
@@ -42,9 +48,24 @@ export function validateThen(
   for (const batch of batches) {
     batch.records = block.bytes.subarray(position, (position += batch.records.copy(block.bytes, position)))
   }
-  const appended = validation.validate(remaining).then(() => {
+  const appended = validation.validate(remaining).then(async () => {
+    if (batches.some(mayBeRetry))
+      await compare(batches, new StoredBatches(context.apiVersion, pauseEachTurn(clock, timers)))
     for (const batch of batches) batch.replica = replicas.find(batch.topicName, batch.partition)
     append()
   })
   context.holdConnectionFor(appended.finally(() => block.release())).catch((error: unknown) => context.fail(error))
+}
+
+function mayBeRetry({ replica, records }: PartitionRecords): boolean {
+  return typeof replica !== 'number' && needsComparison(replica.log, records)
+}
+
+async function compare(batches: readonly PartitionRecords[], stored: StoredBatches): Promise<void> {
+  for (const batch of batches) {
+    const leadership = typeof batch.replica === 'number' ? undefined : batch.replica.leadership
+    if (leadership === undefined || !mayBeRetry(batch)) continue
+    const result = await stored.compare(leadership.partition.log, batch.records).catch(asError)
+    batch.compared = { leadership, result }
+  }
 }

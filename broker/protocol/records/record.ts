@@ -192,6 +192,14 @@ export class RecordCursor {
     return this.records.subarray(this.#position - this.sizeInBytes, this.#position)
   }
 
+  /** Whether the current records of both have the same key, value and headers. */
+  hasContentOf(other: RecordCursor): boolean {
+    return (
+      this.keyLength === other.keyLength &&
+      this.records.compare(other.records, other.keyStart, other.#position, this.keyStart, this.#position) === 0
+    )
+  }
+
   /** Checks that the headers are sound and end where the record does. */
   #checkHeaders(end: number): void {
     let position = this.#headersStart

@@ -2,8 +2,9 @@ import { invariant } from '../../../common/invariant.ts'
 import { isInternalTopic } from '../../../crds/types/topic.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import { RECORD_BATCH_OVERHEAD, recordsCount } from '../../protocol/records/record-batch.ts'
+import type { Comparison } from '../../storage/producer/retries.ts'
 import type { ProducedBatch } from '../../storage/validation/validation-thread.ts'
-import type { Partition } from '../partition.ts'
+import type { Leadership, Partition } from '../partition.ts'
 import type { PendingProduce } from './pending-produce.ts'
 
 export interface PartitionRecords extends ProducedBatch {
@@ -13,11 +14,13 @@ export interface PartitionRecords extends ProducedBatch {
   readonly partition: number
   /** What `ReplicaManager.find` returned. Whoever appends in a later turn of the event loop looks it up again. */
   replica: Partition | number
+  /** Set if the log was read for a batch that this one may repeat. That holds within one leadership, which truncates nothing. */
+  compared?: { readonly leadership: Leadership; readonly result: Comparison | Error | undefined }
 }
 
 /** Appends what a client produces to one partition, and fills that slot of the request. */
 export function appendToPartition(
-  { topicName, topicId, partition: index, replica: found, records, validation }: PartitionRecords,
+  { topicName, topicId, partition: index, replica: found, records, validation, compared }: PartitionRecords,
   produceVersion: number,
   produce: PendingProduce,
   slot: number,
@@ -36,8 +39,18 @@ export function appendToPartition(
     results.refused(slot, index, { errorCode: found, message: null })
     return
   }
-  const { log, stats } = found
-  const outcome = found.appendAsLeader(records, acks, { origin: 'client', produceVersion, validation })
+  const { log, stats, leadership } = found
+  const comparison = compared?.result
+  if (compared !== undefined && compared.leadership !== leadership) {
+    results.refused(slot, index, { errorCode: ErrorCode.NOT_LEADER_OR_FOLLOWER, message: null })
+    return
+  }
+  if (comparison instanceof Error) {
+    const message = `The batch may be a retry, and the log could not be read: ${comparison.message}`
+    results.refused(slot, index, { errorCode: ErrorCode.REQUEST_TIMED_OUT, message })
+    return
+  }
+  const outcome = found.appendAsLeader(records, acks, { origin: 'client', produceVersion, validation, comparison })
   stats.produceRequests++
   if (!outcome.ok) {
     stats.failedProduceRequests++
@@ -48,7 +61,6 @@ export function appendToPartition(
     stats.recordsIn += recordsCount(records, 0)
     stats.bytesIn += outcome.info.sizeBytes
   }
-  const { leadership } = found
   invariant(leadership !== undefined, 'only a leader appends')
   results.appended(slot, index, outcome.info, log.logStartOffset)
   produce.await(slot, leadership)

@@ -67,14 +67,10 @@ export class ProduceResults {
   }
 
   at(slot: number): PartitionResult {
-    const errorCode = this.errorCodeAt(slot)
-    const baseOffset = this.#get(slot, BASE_OFFSET)
-    // It was taken before, and its offset is forgotten: what producers take for a success without one.
-    const isForgotten = errorCode === ErrorCode.NONE && baseOffset < 0
     return {
       index: this.#get(slot, INDEX),
-      errorCode: isForgotten ? ErrorCode.DUPLICATE_SEQUENCE_NUMBER : errorCode,
-      baseOffset,
+      errorCode: this.errorCodeAt(slot),
+      baseOffset: this.#get(slot, BASE_OFFSET),
       logAppendTimeMs: this.#get(slot, LOG_APPEND_TIME),
       logStartOffset: this.#get(slot, LOG_START_OFFSET),
     }

@@ -31,7 +31,7 @@ export function appendAsLeader(log: LogCore, records: Buffer, options: AppendOpt
       produceVersion: options.produceVersion,
       validation: options.validation,
     })
-    duplicate = log.parts.producers.check(batch, 0, origin)
+    duplicate = log.parts.producers.check(batch, 0, origin, options.comparison)
   } catch (error) {
     return appendFailureOf(error)
   }
@@ -46,7 +46,7 @@ export function appendAsLeader(log: LogCore, records: Buffer, options: AppendOpt
   const info = {
     firstOffset: duplicate?.firstOffset ?? baseOffset,
     lastOffset: duplicate?.lastOffset ?? log.nextOffset - 1,
-    logAppendTimeMs: recordBatch.isLogAppendTime(batch, 0) ? nowMs : recordBatch.NO_TIMESTAMP,
+    logAppendTimeMs: recordBatch.isLogAppendTime(batch, 0) ? (duplicate?.timestamp ?? nowMs) : recordBatch.NO_TIMESTAMP,
     sizeBytes: batch.length,
   }
   return { ok: true, isDuplicate: duplicate !== undefined, info }

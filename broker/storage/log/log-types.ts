@@ -1,6 +1,7 @@
 /** The values that go into and come out of a log. */
 import type { Releasable } from '../../../common/block-pool.ts'
 import type { FileRegion } from '../../../common/file-region.ts'
+import type { Comparison } from '../producer/retries.ts'
 import type { AbortedTxn } from '../segment/transaction-index.ts'
 import type { AppendOrigin, RecordError, Validation } from '../validation/log-validator.ts'
 
@@ -14,6 +15,7 @@ export interface AppendOptions {
   /** Version of the Produce request, where there is one. */
   readonly produceVersion?: number | undefined
   readonly validation?: Validation | undefined
+  readonly comparison?: Comparison | undefined
 }
 
 export interface AppendInfo {

@@ -311,7 +311,8 @@ describe('UnifiedLog: memory', () => {
       )
       assert.equal((await log.offsetForTimestamp(1055))?.offset, 12)
       assert.deepEqual([log.epochForOffset(9), log.lastEpoch], [1, 2])
-      const repeated = batchOf(2, { producerId: 3, producerEpoch: 0, baseSequence: 20 })
+      const sameRecords = { firstValue: 10, valueBytes: 60, timestamp: 1100 }
+      const repeated = batchOf(2, { ...sameRecords, producerId: 3, producerEpoch: 0, baseSequence: 20 })
       const again = log.appendAsLeader(repeated, { leaderEpoch: 2 })
       assert.ok(again.ok && again.isDuplicate && again.info.firstOffset === 20)
       const reopened = await openLog(await openManager(disk.powerLoss(), { config }), config)

@@ -1,4 +1,4 @@
-/** Whether a producer's state allows its next batch. The rules are Kafka's (ProducerAppendInfo; KIP-98, KIP-360). */
+/** Whether a producer's state allows its next batch. But for retries, the rules are Kafka's (ProducerAppendInfo; KIP-98, KIP-360). */
 import { readEndTransactionMarker } from '../../protocol/records/control-record.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import {
@@ -8,6 +8,7 @@ import {
   type ProducerStateEntry,
   ProducerStateError,
 } from './producer-state.ts'
+import { type Comparison, resolveRetry } from './retries.ts'
 
 /** See `ProducerStateManager.check`. */
 export function checkBatch(
@@ -16,14 +17,14 @@ export function checkBatch(
   position: number,
   origin: ProducerAppendOrigin,
   topicPartition: string,
+  comparison: Comparison | undefined,
 ): BatchMetadata | undefined {
   const producerEpoch = recordBatch.producerEpoch(records, position)
   const firstSequence = recordBatch.baseSequence(records, position)
   const offset = recordBatch.baseOffset(records, position)
-  if (origin === 'client') {
-    const duplicate = entry.findDuplicate(producerEpoch, firstSequence, recordBatch.lastSequence(records, position))
-    if (duplicate !== undefined) return duplicate
-  }
+  const mayBeRetry = origin === 'client' && entry.isOutOfSequence(records, position)
+  const retry = mayBeRetry ? resolveRetry(entry, records, position, comparison) : undefined
+  if (typeof retry === 'object') return retry
   if (recordBatch.isControlBatch(records, position)) {
     const marker = readEndTransactionMarker(records, position)?.marker
     if (marker === undefined || origin === 'replication') return undefined
@@ -38,7 +39,8 @@ export function checkBatch(
     return undefined
   }
   if (origin !== 'replication') checkProducerEpoch(entry, producerEpoch, offset, topicPartition)
-  if (origin === 'client') checkSequence(entry, producerEpoch, firstSequence, offset, topicPartition)
+  if (origin === 'client' && retry !== 'append')
+    checkSequence(entry, producerEpoch, firstSequence, offset, topicPartition)
   if (entry.currentTxnFirstOffset !== NO_TXN && !recordBatch.isTransactional(records, position)) {
     throw new ProducerStateError(
       'INVALID_TXN_STATE',

@@ -80,7 +80,8 @@ function describeState(manager: ProducerStateManager): object {
       coordinatorEpoch: entry.coordinatorEpoch,
       lastTimestamp: entry.lastTimestamp,
       currentTxnFirstOffset: entry.currentTxnFirstOffset,
-      batches: entry.batches(),
+      // A snapshot has no checksums.
+      batches: entry.batches().map((batch) => ({ ...batch, checksum: 0 })),
     })),
     firstUnstableOffset: manager.firstUnstableOffset(),
     mapEndOffset: manager.mapEndOffset,
@@ -107,7 +108,7 @@ describe('producer state: idempotence', () => {
     assert.equal(log.manager.lastEntry(7)?.lastSequence, 13)
   })
 
-  it('recognises the last five batches by epoch and exact sequences, and older ones without their offsets', async () => {
+  it('recognises the last five batches by epoch and exact sequences, and no older one without its records', async () => {
     const log = await TestLog.open()
     for (let i = 0; i < 7; i++) log.append(log.data(7, 0, i * 2, 2))
     for (let i = 2; i < 7; i++) assert.deepEqual(log.append(log.data(7, 0, i * 2, 2)), [i * 2, i * 2 + 1])
@@ -116,7 +117,7 @@ describe('producer state: idempotence', () => {
       [2, 2],
       [1, 1],
     ] as const) {
-      assert.deepEqual(log.append(log.data(7, 0, sequence, count)), [-1, 3])
+      log.refuses('OUT_OF_ORDER_SEQUENCE_NUMBER', log.data(7, 0, sequence, count))
     }
     log.refuses('OUT_OF_ORDER_SEQUENCE_NUMBER', log.data(7, 0, 3, 2))
     log.refuses('OUT_OF_ORDER_SEQUENCE_NUMBER', log.data(7, 0, 12, 1))
@@ -128,6 +129,7 @@ describe('producer state: idempotence', () => {
       firstOffset: 12,
       lastOffset: 13,
       timestamp: 1000,
+      checksum: recordBatch.crc(log.data(7, 0, 12, 2), 0) | 0,
     })
   })
 
@@ -141,7 +143,7 @@ describe('producer state: idempotence', () => {
     const other = await TestLog.open()
     other.append(other.data(7, 0, MAX_SEQUENCE, 1))
     for (let i = 0; i < 9; i++) other.append(other.data(7, 0, i))
-    assert.deepEqual(other.append(other.data(7, 0, 0)), [-1, 4])
+    assert.deepEqual(other.append(other.data(7, 0, 4)), [5, 5])
     other.refuses('OUT_OF_ORDER_SEQUENCE_NUMBER', other.data(7, 0, MAX_SEQUENCE))
   })
 
@@ -151,7 +153,7 @@ describe('producer state: idempotence', () => {
     log.refuses('OUT_OF_ORDER_SEQUENCE_NUMBER', log.data(7, 3, 502))
     for (let i = 1; i < 9; i++) log.append(log.data(7, 3, 500 + i))
     log.refuses('OUT_OF_ORDER_SEQUENCE_NUMBER', log.data(7, 3, 499))
-    assert.deepEqual(log.append(log.data(7, 3, 500)), [-1, 3])
+    assert.deepEqual(log.append(log.data(7, 3, 504)), [4, 4])
   })
 
   it('fences old epochs and wants a new one to start at 0', async () => {
@@ -209,9 +211,7 @@ describe('producer state: idempotence', () => {
       const sequence = random.next() < 0.1 ? next + 1 : random.next() < 0.2 && repeated ? repeated[0] : next
       let expected: unknown = []
       const same = epoch === known?.epoch ? known.batches.find(([s, c]) => s === sequence && c === count) : undefined
-      const first = known?.batches[0]
       if (same) expected = [same[2], same[2] + count - 1]
-      else if (epoch === known?.epoch && first && sequence + count <= first[0]) expected = [-1, first[2] - 1]
       else if (known !== undefined && epoch < known.epoch) expected = 'INVALID_PRODUCER_EPOCH'
       else if (known !== undefined && sequence !== next) expected = 'OUT_OF_ORDER_SEQUENCE_NUMBER'
       else {
@@ -328,7 +328,7 @@ describe('producer state: snapshots', () => {
     )
     assert.equal(entries[0]?.currentTxnFirstOffset, 95)
     assert.deepEqual(entries[0].batches(), [
-      { firstSequence: 17, lastSequence: 21, firstOffset: 100, lastOffset: 104, timestamp: 1700000000000 },
+      { firstSequence: 17, lastSequence: 21, firstOffset: 100, lastOffset: 104, timestamp: 1700000000000, checksum: 0 },
     ])
     assert.equal(entries[1]?.batchCount, 0)
     assert.ok(encodeSnapshot(decodeSnapshot(bytes)).equals(bytes))

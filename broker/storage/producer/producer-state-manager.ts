@@ -30,6 +30,7 @@ import type { BatchMetadata, CompletedTxn, ProducerAppendOrigin } from './produc
 import { FIRST_MIRRORED_PRODUCER_ID, NO_TXN, type ProducerStateEntry } from './producer-state.ts'
 import { ProducerTable } from './producer-table.ts'
 import { checkBatch } from './check-batch.ts'
+import { checksumOf, type Comparison } from './retries.ts'
 import { readEndTransactionMarker } from '../../protocol/records/control-record.ts'
 
 /** A transaction counts as late when its timeout and this have passed since its last append. */
@@ -149,11 +150,16 @@ export class ProducerStateManager {
    *
    * @throws {@link ProducerStateError} with the code for the answer; {@link RecordsError} for a malformed marker.
    */
-  check(records: Buffer, position: number, origin: ProducerAppendOrigin): BatchMetadata | undefined {
+  check(
+    records: Buffer,
+    position: number,
+    origin: ProducerAppendOrigin,
+    comparison?: Comparison,
+  ): BatchMetadata | undefined {
     const producerId = recordBatch.producerId(records, position)
     if (producerId <= recordBatch.NO_PRODUCER_ID) return undefined
     const entry = this.#producers.get(producerId) ?? unknownProducer.reset(producerId)
-    return checkBatch(entry, records, position, origin, this.#options.topicPartition)
+    return checkBatch(entry, records, position, origin, this.#options.topicPartition, comparison)
   }
 
   /** Takes a checked batch into the state. Returns the transaction that it ends, for {@link completeTxn}. */
@@ -172,6 +178,7 @@ export class ProducerStateManager {
       lastOffset,
       offsetDelta,
       recordBatch.maxTimestamp(records, position),
+      checksumOf(records, position),
     )
     if (recordBatch.isTransactional(records, position) && entry.currentTxnFirstOffset === NO_TXN) {
       const firstOffset = (entry.currentTxnFirstOffset = lastOffset - offsetDelta)

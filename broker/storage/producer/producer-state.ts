@@ -4,11 +4,14 @@ import * as recordBatch from '../../protocol/records/record-batch.ts'
 /** Batches of a producer that are remembered, so that a repeated one is recognised: as many as it may have in flight. */
 export const BATCHES_TO_RETAIN = 5
 export const NO_TXN = -1
+/** Of a batch that is known from a snapshot, or only as compaction left it. */
+export const NO_CHECKSUM = 0
 /** Ids from here on belong to producers of another cluster, and are never handed out (docs/design/mirroring.md, M3). */
 export const FIRST_MIRRORED_PRODUCER_ID = 2 ** 52
 
 /** Kafka's error codes that a producer's state can cause. */
 export const producerStateErrorCodes = {
+  REQUEST_TIMED_OUT: 7,
   OUT_OF_ORDER_SEQUENCE_NUMBER: 45,
   INVALID_PRODUCER_EPOCH: 47,
   INVALID_TXN_STATE: 48,
@@ -36,10 +39,10 @@ export type ProducerAppendOrigin = 'client' | 'coordinator' | 'replication'
 export interface BatchMetadata {
   readonly firstSequence: number
   readonly lastSequence: number
-  /** -1: it lies somewhere before `lastOffset`, and nobody remembers where. */
   readonly firstOffset: number
   readonly lastOffset: number
   readonly timestamp: number
+  readonly checksum: number
 }
 
 /** A transaction that a marker has just ended. */
@@ -58,17 +61,17 @@ const TXN_FIRST_OFFSET = 16
 const COORDINATOR_EPOCH = 24
 const LAST_APPEND_SECONDS = 28
 const LAST_SEQUENCE = 32
-const UNBROKEN_FROM = 36
-const PRODUCER_EPOCH = 40
-const BATCH_COUNT = 42
-const NEXT_SLOT = 43
-const RING = 44
+const PRODUCER_EPOCH = 36
+const BATCH_COUNT = 38
+const NEXT_SLOT = 39
+const RING = 40
 /** Positions in a slot of the ring. */
 const SLOT_LAST_SEQUENCE = 0
 const SLOT_OFFSET_DELTA = 4
 const SLOT_LAST_OFFSET = 8
 const SLOT_TIMESTAMP = 16
-const SLOT_BYTES = 24
+const SLOT_CHECKSUM = 24
+const SLOT_BYTES = 28
 export const ROW_BYTES: number = RING + BATCHES_TO_RETAIN * SLOT_BYTES
 
 export function producerIdOfRow(rows: DataView, position: number): number {
@@ -139,15 +142,6 @@ export class ProducerStateEntry {
     this.#rows.setInt32(this.#at + LAST_APPEND_SECONDS, value, true)
   }
 
-  /** All sequences of the epoch from this one to the last were appended. */
-  get #unbrokenFrom(): number {
-    return this.#rows.getInt32(this.#at + UNBROKEN_FROM, true)
-  }
-
-  set #unbrokenFrom(value: number) {
-    this.#rows.setInt32(this.#at + UNBROKEN_FROM, value, true)
-  }
-
   get batchCount(): number {
     return this.#rows.getUint8(this.#at + BATCH_COUNT)
   }
@@ -189,23 +183,20 @@ export class ProducerStateEntry {
     return Array.from({ length: this.batchCount }, (_, index) => this.batchAt(index))
   }
 
-  /**
-   * The batch of exactly this epoch and these sequences: the one of which the given batch is a repetition. It may be older than
-   * those that are remembered, as when the leader that had taken it never answered, and the producer went on with the next one.
-   */
-  findDuplicate(producerEpoch: number, firstSequence: number, lastSequence: number): BatchMetadata | undefined {
-    if (producerEpoch !== this.producerEpoch || this.#isNext(firstSequence)) return undefined
-    for (let index = 0; index < this.batchCount; index++) {
-      const batch = this.batchAt(index)
-      if (batch.firstSequence === firstSequence && batch.lastSequence === lastSequence) return batch
-    }
-    if (lastSequence >= this.lastSequence || firstSequence > lastSequence || firstSequence < this.#unbrokenFrom) {
-      return undefined
-    }
-    const { firstSequence: rememberedFrom, firstOffset } = this.batchAt(0)
-    if (lastSequence >= rememberedFrom) return undefined
-    const lastOffset = firstOffset - 1
-    return { firstSequence, lastSequence, firstOffset: -1, lastOffset, timestamp: recordBatch.NO_TIMESTAMP }
+  /** Whether the batch at `position` has the epoch of the remembered batches, but does not follow them. */
+  isOutOfSequence(records: Buffer, position: number): boolean {
+    return (
+      recordBatch.baseSequence(records, position) !== recordBatch.incrementSequence(this.lastSequence, 1) &&
+      recordBatch.producerEpoch(records, position) === this.producerEpoch &&
+      this.batchCount > 0
+    )
+  }
+
+  /** The newest remembered batch with the sequences of the one at `position`. Its records may differ. */
+  findBatch(records: Buffer, position: number): BatchMetadata | undefined {
+    const first = recordBatch.baseSequence(records, position)
+    const last = recordBatch.lastSequence(records, position)
+    return this.batches().findLast((batch) => batch.firstSequence === first && batch.lastSequence === last)
   }
 
   /** Adds a batch; another epoch than before forgets the older ones. */
@@ -215,9 +206,9 @@ export class ProducerStateEntry {
     lastOffset: number,
     offsetDelta: number,
     timestamp: number,
+    checksum: number = NO_CHECKSUM,
   ): void {
     this.updateProducerEpoch(producerEpoch)
-    this.#noteSequences(recordBatch.decrementSequence(lastSequence, offsetDelta), lastSequence)
     this.lastTimestamp = timestamp
     const rows = this.#rows
     const at = this.#at
@@ -230,6 +221,7 @@ export class ProducerStateEntry {
     rows.setInt32(slot + SLOT_OFFSET_DELTA, offsetDelta, true)
     rows.setFloat64(slot + SLOT_LAST_OFFSET, lastOffset, true)
     rows.setFloat64(slot + SLOT_TIMESTAMP, timestamp, true)
+    rows.setInt32(slot + SLOT_CHECKSUM, checksum, true)
   }
 
   updateProducerEpoch(producerEpoch: number): void {
@@ -238,16 +230,6 @@ export class ProducerStateEntry {
     rows.setInt16(this.#at + PRODUCER_EPOCH, producerEpoch, true)
     rows.setUint8(this.#at + BATCH_COUNT, 0)
     rows.setInt32(this.#at + LAST_SEQUENCE, recordBatch.NO_SEQUENCE, true)
-  }
-
-  #isNext(firstSequence: number): boolean {
-    return this.lastSequence >= 0 && firstSequence === recordBatch.incrementSequence(this.lastSequence, 1)
-  }
-
-  #noteSequences(firstSequence: number, lastSequence: number): void {
-    if (!this.#isNext(firstSequence)) this.#unbrokenFrom = firstSequence
-    // After the greatest they begin at 0 again.
-    if (lastSequence < this.#unbrokenFrom) this.#unbrokenFrom = 0
   }
 
   #slotOf(index: number): number {
@@ -268,6 +250,7 @@ export class ProducerStateEntry {
       firstOffset: lastOffset - offsetDelta,
       lastOffset,
       timestamp: rows.getFloat64(slot + SLOT_TIMESTAMP, true),
+      checksum: rows.getInt32(slot + SLOT_CHECKSUM, true),
     }
   }
 }

@@ -1,4 +1,5 @@
 // Reads with one of three Go clients: `readers LIBRARY BOOTSTRAP`. It answers the `read` request of e2e/interop/client.ts.
+// `readers purge BOOTSTRAP TOPIC VALUE...` produces instead.
 package main
 
 import (
@@ -44,6 +45,10 @@ type reader func(ctx context.Context, bootstrap string, r request, deliver func(
 var readers = map[string]reader{"kafka-go": readKafkaGo, "sarama": readSarama, "franz-go": readFranzGo}
 
 func main() {
+	if os.Args[1] == "purge" {
+		produceAndPurge(os.Args[2], os.Args[3], os.Args[4:])
+		return
+	}
 	library, bootstrap := readers[os.Args[1]], os.Args[2]
 	in, out := json.NewDecoder(os.Stdin), json.NewEncoder(os.Stdout)
 	for {
