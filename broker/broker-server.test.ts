@@ -63,7 +63,7 @@ describe('a broker with its ports', () => {
     try {
       await server.listen()
       await server.join()
-      server.serve()
+      await server.serve()
       const liveness = async (): Promise<number> =>
         (await fetch(`http://${HOST}:${server.httpPort}/livez`, { method: 'HEAD' })).status
       assert.equal(await liveness(), 200)
@@ -82,7 +82,7 @@ describe('a broker with its ports', () => {
     try {
       await server.listen()
       await server.join()
-      server.serve()
+      await server.serve()
       const client = await RawClient.connect(server.port)
       await waitFor('the coordinator', ANSWER_TIMEOUT_MS, async () => {
         const groups = [{ groupId: 'g', topics: [] }]
@@ -112,7 +112,7 @@ describe('a broker with its ports', () => {
     if (process.platform !== 'linux') this.skip()
     const server = makeServer(new BrokerConfig())
     await server.listen()
-    server.serve()
+    await server.serve()
     const client = connect(server.port, HOST)
     try {
       // Local port, remote address, state 01 (established), queue sizes, timer 02 (keep-alive).

@@ -1,7 +1,7 @@
 /**
  * One broker with its ports: the Kafka ports and the web port.
  *
- * Start: ports are taken first, so that a clash is told at once; clients that connect wait until the broker serves.
+ * Start: ports are checked first, so that a clash is reported at once. The Kafka ports refuse connections until the broker serves.
  * Stop: others lead what this broker led (controlled shutdown), no more requests are taken, those under way are answered,
  * then the broker is closed.
  */
@@ -241,7 +241,7 @@ export class BrokerServer {
     return this.#httpPort
   }
 
-  /** Takes the ports. Errors: Node's (`EADDRINUSE`, `EACCES`, ...). */
+  /** Checks the Kafka ports and opens the web ports. Errors: Node's (`EADDRINUSE`, `EACCES`, ...). */
   async listen(): Promise<void> {
     this.#security = await this.#loadSecurity()
     this.#listenerPorts = (await this.#server.listen()).slice(0, this.#options.listeners.length)
@@ -264,10 +264,11 @@ export class BrokerServer {
     await this.#security?.start(status)
   }
 
-  /** Begins to answer clients. After {@link join}. */
-  serve(): void {
+  /** Begins to answer clients. After {@link join}. Errors: as for {@link listen}. */
+  async serve(): Promise<void> {
+    await this.#server.serve()
+    if (this.#state === 'stopping') return
     this.#state = 'ready'
-    this.#server.serve()
     const { timers, clock } = this.#dependencies
     this.#historyTimer = new PeriodicTask(timers, SAMPLE_INTERVAL_MS, () =>
       this.#history.sample(this.#broker, this.#broker.groups, clock.wallMs(), this.#options.readCluster),

@@ -82,7 +82,7 @@ async function brokerMetrics(isPerPartition: boolean): Promise<ReadonlySet<strin
   try {
     await server.listen()
     await server.join()
-    server.serve()
+    await server.serve()
     const text = await (await fetch(`http://${HOST}:${port + 1}/metrics`)).text()
     const withTls = [
       text,

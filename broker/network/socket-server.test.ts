@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { connect } from 'node:net'
 import { silentLogger } from '../../common/logger.ts'
 import { ManualTime } from '../../common/testing/manual-time.ts'
+import { freePort } from '../../common/testing/net.ts'
 import { waitFor } from '../../common/testing/wait.ts'
 import { MemoryBudget } from './memory-budget.ts'
 import type { RequestProcessor } from './request-processor.ts'
@@ -17,22 +19,59 @@ describe('the socket server', () => {
     limits: () => ({ maxConnections: 1, maxConnectionsPerAddress: 1 }),
   }
 
-  it('starts without an optional port that is in use, and counts connections by listener name', async () => {
-    await using cleanup = new AsyncDisposableStack()
+  let cleanup: AsyncDisposableStack
+  beforeEach(() => {
+    cleanup = new AsyncDisposableStack()
+  })
+  afterEach(() => cleanup.disposeAsync())
+
+  function serverOf(...listeners: Listener[]): SocketServer {
     const time = new ManualTime()
-    const serverOf = (...listeners: Listener[]): SocketServer =>
-      cleanup.adopt(
-        new SocketServer({} as never, new MemoryBudget(1e6), time, time, silentLogger, {
-          ...options,
-          listeners,
-        }),
-        (server) => server.close(0),
+    const server = new SocketServer({} as never, new MemoryBudget(1e6), time, time, silentLogger, {
+      ...options,
+      listeners,
+    })
+    return cleanup.adopt(server, () => server.close(0))
+  }
+
+  it('refuses connections before it serves and after it closes', async () => {
+    const port = await freePort()
+    const server = serverOf({ name: 'L', port })
+    const connects = () =>
+      once(
+        cleanup.adopt(connect(port, options.host), (client) => void client.destroy()),
+        'connect',
       )
+    assert.deepEqual(await server.listen(), [port])
+    await assert.rejects(connects(), { code: 'ECONNREFUSED' })
+    await server.serve()
+    await connects()
+    await server.close(0)
+    await server.serve()
+    await assert.rejects(connects(), { code: 'ECONNREFUSED' })
+  })
+
+  it('keeps a port that the system chose, and closes its connections until it serves', async () => {
+    const server = serverOf({ name: 'L', port: 0 })
+    const [port = 0] = await server.listen()
+    await once(connect(port, options.host).resume(), 'end')
+    assert.deepEqual(server.connectionCounts, [['L', 0]])
+  })
+
+  it('fails to serve if its port was taken during the start', async () => {
+    const listener = { name: 'L', port: await freePort() }
+    const server = serverOf(listener)
+    await server.listen()
+    await serverOf(listener).serve()
+    await assert.rejects(server.serve(), { code: 'EADDRINUSE' })
+  })
+
+  it('starts without an optional port that is in use, and counts connections by listener name', async () => {
     const [taken = 0] = await serverOf({ name: 'L', port: 0 }).listen()
     await assert.rejects(serverOf({ name: 'L', port: taken }).listen(), { code: 'EADDRINUSE' })
     const server = serverOf({ name: 'L', port: 0 }, { name: 'L', port: taken, isOptional: true })
     const [port = 0] = await server.listen()
-    server.serve()
+    await server.serve()
     cleanup.adopt(connect(port, '127.0.0.1'), (client) => void client.destroy())
     await waitFor('the connection', 5000, () => server.connectionCounts[0]?.[1] === 1 || undefined)
     assert.deepEqual(server.connectionCounts, [['L', 1]])
@@ -52,7 +91,7 @@ describe('the socket server', () => {
       listeners: [{ name: 'L', port: 0 }],
     })
     const [port = 0] = await server.listen()
-    server.serve()
+    await server.serve()
     const client = connect(port, '127.0.0.1').pause()
     try {
       client.write(Buffer.alloc(4))

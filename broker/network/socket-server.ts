@@ -101,8 +101,6 @@ export class SocketServer {
   #connectionCount = 0
   #isServing = false
   #isClosing = false
-  /** Connections that came before {@link serve}; they are not read from until then. */
-  readonly #early = new Map<Socket, { readonly address: string; readonly listener: OpenListener }>()
   /** Connections over the quota of their address; they are never read from. */
   readonly #heldUp = new Set<Socket>()
   readonly #closed = Promise.withResolvers<undefined>()
@@ -127,6 +125,10 @@ export class SocketServer {
       const server = createServer(SOCKET_OPTIONS, (socket) => {
         this.#accept(socket, listener)
       })
+      server.on('error', (error) => {
+        // A failure to bind is reported by #listen.
+        if (server.listening) logger.error({ listener: each.name, err: error }, 'the listener failed')
+      })
       const listener: OpenListener = { options: each, server, connectionCount: 0 }
       return listener
     })
@@ -140,12 +142,18 @@ export class SocketServer {
     ])
   }
 
-  /** Resolves with the port of each listener. Errors: Node's (`EADDRINUSE`, `EACCES`, ...). */
+  /**
+   * Checks that the ports are free, and resolves with that of each listener. They refuse connections until {@link serve}, as in
+   * Kafka, so that clients and TCP health checks choose another broker. A port that the system chose could be lost meanwhile,
+   * so it stays bound and closes its connections. Errors: Node's (`EADDRINUSE`, `EACCES`, ...).
+   */
   async listen(): Promise<number[]> {
     const ports = []
-    for (const listener of this.#listeners) ports.push(await this.#listen(listener))
-    this.#checkConnections()
-    this.#memoryTimer = new PeriodicTask(this.#timers, MEMORY_CHECK_INTERVAL_MS, () => this.#checkMemory()).start()
+    for (const listener of this.#listeners) {
+      const { port, isOptional = false } = listener.options
+      ports.push(isOptional ? port : await this.#listen(listener))
+      if (port !== 0) listener.server.close()
+    }
     return ports
   }
 
@@ -162,17 +170,19 @@ export class SocketServer {
       )
     })
     server.off('error', reject)
-    server.on('error', (error) => this.#logger.error({ listener: name, err: error }, 'the listener failed'))
     const address = server.address()
     return typeof address === 'object' && address !== null ? address.port : port
   }
 
-  /** Begins to read from connections; those that came before have waited. */
-  serve(): void {
+  /** Opens the ports. Errors: as for {@link listen}. */
+  async serve(): Promise<void> {
     this.#isServing = true
-    const early = [...this.#early]
-    this.#early.clear()
-    for (const [socket, { address, listener }] of early) this.#open(socket, address, listener)
+    for (const listener of this.#listeners) {
+      if (!this.#isClosing && !listener.server.listening) await this.#listen(listener)
+    }
+    if (this.#isClosing) return
+    this.#checkConnections()
+    this.#memoryTimer = new PeriodicTask(this.#timers, MEMORY_CHECK_INTERVAL_MS, () => this.#checkMemory()).start()
   }
 
   /** Accepts no more, answers what was taken, and closes all; connections that are not done after `graceMs` are cut. */
@@ -184,7 +194,7 @@ export class SocketServer {
       server.close()
       this.#options.acceptorOf?.(options.name)?.close()
     }
-    for (const socket of [...this.#early.keys(), ...this.#heldUp]) socket.destroy()
+    for (const socket of this.#heldUp) socket.destroy()
     for (const connection of this.#connections) connection.end()
     if (this.#connectionCount === 0) return
     const cut = this.#timers.schedule(graceMs, () => {
@@ -195,12 +205,16 @@ export class SocketServer {
   }
 
   #accept(socket: Socket, listener: OpenListener): void {
+    if (!this.#isServing || this.#isClosing) {
+      socket.on('error', ignore).destroy()
+      return
+    }
     const address = socket.remoteAddress ?? 'unknown'
     const ofAddress = this.#perAddress.get(address) ?? 0
     const { maxConnections, maxConnectionsPerAddress } = this.#options.limits()
-    const isExempt = this.#isServing && this.#options.acceptorOf?.(listener.options.name)?.isForPeers === true
+    const isExempt = this.#options.acceptorOf?.(listener.options.name)?.isForPeers === true
     const isOverLimit = this.#connectionCount >= maxConnections || ofAddress >= maxConnectionsPerAddress
-    if (this.#isClosing || (isOverLimit && !isExempt)) {
+    if (isOverLimit && !isExempt) {
       this.#logger.warn(
         { remoteAddress: address, connections: this.#connectionCount },
         'refusing a connection over the limit',
@@ -213,19 +227,8 @@ export class SocketServer {
     this.#connectionCount++
     listener.connectionCount++
     const throttleMs = isExempt ? 0 : this.#options.throttleConnectionMs(address)
-    if (throttleMs > 0) {
-      this.#holdUp(socket, address, listener, throttleMs)
-      return
-    }
-    if (this.#isServing) {
-      this.#open(socket, address, listener)
-      return
-    }
-    this.#early.set(socket, { address, listener })
-    socket.on('error', ignore)
-    socket.once('close', () => {
-      if (this.#early.delete(socket)) this.#left(address, listener)
-    })
+    if (throttleMs > 0) this.#holdUp(socket, address, listener, throttleMs)
+    else this.#open(socket, address, listener)
   }
 
   /** A connection over the quota of its address: closed, but not at once, or it would be there again at once. */

@@ -200,7 +200,7 @@ describe('a broker in its pod', () => {
     closers.push(() => other.close())
     await other.listen()
     await other.join()
-    other.serve()
+    await other.serve()
     const metadata = { namespace: store.namespace, name: 't' }
     await store.create({ kind: 'Topic', metadata, spec: { partitions: 2, replicas: 2, config: {} } })
     await until(() =>

@@ -140,7 +140,7 @@ export async function runBroker(
     takeConfig(server.broker.configs, now, logger)
   }
   closers.push(followFile(configFile, text, timers, logger, apply))
-  server.serve()
+  await server.serve()
   logger.info({ broker: brokerId, version: VERSION, advertisedHost, port: server.port }, 'the broker is ready')
   return server
 }

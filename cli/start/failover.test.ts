@@ -79,7 +79,7 @@ describe('a failover in one process', function () {
     })
     await brokers.listen()
     await brokers.join()
-    brokers.serve()
+    await brokers.serve()
   })
   afterEach(async () => {
     await brokers.close()

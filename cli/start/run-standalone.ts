@@ -162,7 +162,7 @@ export async function runStandalone(
   await brokers.join()
   const first = brokers.joined(0)
   if (first) await createInitialTopics(options.topics, first.topicAdmin, logger)
-  brokers.serve()
+  await brokers.serve()
   return { brokers, controllers, store, clientListeners: security ? listeners.slice(0, -1) : listeners }
 }
 

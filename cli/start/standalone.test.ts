@@ -73,7 +73,7 @@ describe('brokers that share a process', () => {
     })
     await brokers.listen()
     await brokers.join()
-    brokers.serve()
+    await brokers.serve()
   }
   const states = (): string[] => brokers.brokers().map(({ state }) => state)
   const refused =

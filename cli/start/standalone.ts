@@ -82,7 +82,7 @@ export class Standalone implements BrokerControl {
     return this.#slots.map(({ ports }) => ports)
   }
 
-  /** Takes the ports of all brokers, one broker after another. Errors: Node's (`EADDRINUSE`, ...). */
+  /** Checks the ports of all brokers, one broker after another. Errors: Node's (`EADDRINUSE`, ...). */
   async listen(): Promise<void> {
     for (const slot of this.#slots) await this.#listen(slot)
   }
@@ -97,10 +97,10 @@ export class Standalone implements BrokerControl {
     return this.#slots[brokerId]?.server?.broker
   }
 
-  /** All begin to answer clients. After {@link join}. */
-  serve(): void {
+  /** All begin to answer clients. After {@link join}. Errors: as for {@link listen}. */
+  async serve(): Promise<void> {
     for (const slot of this.#slots) {
-      slot.server?.serve()
+      await slot.server?.serve()
       slot.state = 'running'
     }
   }
@@ -167,7 +167,7 @@ export class Standalone implements BrokerControl {
     try {
       await this.#listen(slot)
       await slot.server?.join()
-      slot.server?.serve()
+      await slot.server?.serve()
       slot.state = 'running'
       logger.info({ broker: brokerId }, 'restarted the broker on request')
     } catch (error) {

@@ -110,6 +110,6 @@ process.on('SIGTERM', () => {
 })
 await server.listen()
 await server.join()
-server.serve()
+await server.serve()
 limitHeapGrowth()
 console.log('ready')

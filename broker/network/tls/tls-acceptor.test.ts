@@ -83,7 +83,7 @@ describe('a TLS listener', () => {
       limits: () => ({ maxConnections: Infinity, maxConnectionsPerAddress: Infinity }),
     })
     port = (await server.listen())[0] ?? 0
-    server.serve()
+    await server.serve()
   })
   afterEach(async () => {
     await Promise.all(clients.splice(0).map((client) => client.close()))
