@@ -79,14 +79,21 @@ describe("ServiceAccount keys from the issuer's discovery", () => {
 
   it('are looked up at most every 30 s, and dropped when they are withdrawn', async () => {
     await logIn(external)
-    issuer.jwks = rotated.jwks
     await assert.rejects(logIn(rotated), /unknown key/)
-    assert.equal(issuer.requests.length, 2)
+    issuer.jwks = rotated.jwks
+    await assert.rejects(logIn(rotated), LoginUnavailableError)
+    assert.equal(issuer.requests.length, 4)
     await clock.advance(30_000)
     assert.equal(await logIn(rotated), USER)
     issuer.jwks = external.jwks
     await refresh()
     await assert.rejects(logIn(rotated), /unknown key/)
+  })
+
+  it('are looked up although the API server may not be asked again yet', async () => {
+    await logIn(listed)
+    await assert.rejects(logIn(rotated, 'https://other.test'), /unknown key/)
+    assert.equal(await logIn(external), USER)
   })
 
   it('outlast outages, during which an unknown key gets no verdict', async () => {
@@ -107,6 +114,7 @@ describe("ServiceAccount keys from the issuer's discovery", () => {
       apiServer.issuer = name
       await refresh()
       await assert.rejects(logIn(external, url), /unknown key/)
+      await clock.advance(30_000)
       await assert.rejects(logIn(external, name), /unknown key/)
     }
   })

@@ -29,11 +29,15 @@ export class ServiceAccountKeys {
   async forKeyId(keyId: unknown, claimedIssuer: unknown): Promise<KeySet> {
     const discovered = this.#discovered()
     if (!this.#ofApiServer.has(keyId) && discovered?.has(keyId) === true) return discovered.forKeyId(keyId)
-    const keys = await this.#ofApiServer.forKeyId(keyId)
-    const { issuer } = keys
-    if (this.#ofApiServer.has(keyId) || claimedIssuer !== issuer || !isExternal(issuer)) return keys
+    const listed = this.#ofApiServer.forKeyId(keyId)
+    // If the API server cannot be asked now, that matters only for a key that the issuer lacks too.
+    await Promise.allSettled([listed])
+    const { issuer } = this.#ofApiServer
+    if (this.#ofApiServer.has(keyId) || issuer === undefined || claimedIssuer !== issuer || !isExternal(issuer))
+      return listed
     if (this.#ofIssuer?.issuer !== issuer) this.#ofIssuer = { issuer, keys: this.#create(issuer) }
-    return this.#ofIssuer.keys.forKeyId(keyId)
+    const keys = await this.#ofIssuer.keys.forKeyId(keyId)
+    return keys.keyIds.has(keyId) ? keys : listed
   }
 
   /** Never rejects. */

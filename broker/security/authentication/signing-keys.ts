@@ -24,6 +24,9 @@ export class SigningKeys {
   #keys: KeySet | undefined
   #loading: Promise<void> | undefined
   #attemptedMs = -Infinity
+  /** Of the last load for an unknown key. Routine loads do not count against that limit. */
+  #lookedUpMs = -Infinity
+  #loadCount = 0
   #isFailing = false
 
   constructor(source: KeySource, clock: Clock, logger: Logger) {
@@ -37,11 +40,19 @@ export class SigningKeys {
     return this.#keys?.issuer
   }
 
-  /** The keys to check a token against. Errors: {@link LoginUnavailableError}. */
+  /**
+   * The keys to check a token against. They lack `keyId` only if the issuer was asked after this call began: any earlier answer
+   * may predate the key. Errors: {@link LoginUnavailableError}.
+   */
   async forKeyId(keyId: unknown): Promise<KeySet> {
-    if (!this.has(keyId)) await this.#refresh(this.#keys === undefined ? RETRY_INTERVAL_MS : REFRESH_INTERVAL_MS)
+    const loadsBefore = this.#loadCount
+    if (this.#keys === undefined) await this.#refresh(RETRY_INTERVAL_MS)
+    else if (!this.has(keyId)) await this.#lookUp(keyId)
     if (this.#keys === undefined || (this.#isFailing && !this.has(keyId))) {
       throw new LoginUnavailableError("the token issuer's keys are unavailable")
+    }
+    if (!this.has(keyId) && this.#loadCount === loadsBefore) {
+      throw new LoginUnavailableError("the token's key is not loaded, and it is too soon to ask the issuer again")
     }
     return this.#keys
   }
@@ -55,6 +66,15 @@ export class SigningKeys {
     return this.#keys !== undefined && (keyId === undefined || this.#keys.keyIds.has(keyId))
   }
 
+  async #lookUp(keyId: unknown): Promise<void> {
+    await this.#loading
+    if (this.has(keyId)) return
+    const nowMs = this.#clock.monotonicMs()
+    if (nowMs - this.#lookedUpMs < REFRESH_INTERVAL_MS) return await this.#loading
+    this.#lookedUpMs = nowMs
+    await this.#refresh(0)
+  }
+
   async #refresh(intervalMs: number): Promise<void> {
     if (this.#clock.monotonicMs() - this.#attemptedMs >= intervalMs) {
       this.#loading ??= this.#load().finally(() => (this.#loading = undefined))
@@ -64,6 +84,7 @@ export class SigningKeys {
 
   async #load(): Promise<void> {
     this.#attemptedMs = this.#clock.monotonicMs()
+    this.#loadCount++
     try {
       const { issuer, jwks } = await this.#source()
       const getKey = createLocalJWKSet(jwks as JSONWebKeySet)

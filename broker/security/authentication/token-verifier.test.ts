@@ -70,14 +70,28 @@ describe('token verification', () => {
       await assert.rejects(setUp({ principalPrefix: 's' }).verify(sso.sign({ ...CLAIMS, sub })), /principal/)
   })
 
-  it('looks up an unknown key at most every 30 s, and drops withdrawn keys', async () => {
+  it('accepts a new key right after a routine reload, or during one', async () => {
+    for (const isDuring of [false, true]) {
+      const { verify, verifier, issuer, clock } = setUp()
+      const token = await rotated.sign(CLAIMS)
+      await verify(sso.sign(CLAIMS))
+      await clock.advance(300_000)
+      const reload = verifier.refreshKeys()
+      if (!isDuring) await reload
+      issuer.jwks = rotated.jwks
+      assert.equal((await verifier.verify(token)).user, 'sso:alice')
+    }
+  })
+
+  it('looks up an unknown key at most every 30 s, gives no verdict between, and drops withdrawn keys', async () => {
     const { verify, verifier, issuer, clock } = setUp()
     await verify(sso.sign(CLAIMS))
-    issuer.jwks = rotated.jwks
     await assert.rejects(verify(rotated.sign(CLAIMS)), AuthenticationError)
+    issuer.jwks = rotated.jwks
+    await assert.rejects(verify(rotated.sign(CLAIMS)), LoginUnavailableError)
     await clock.advance(30_000)
     await Promise.all([verify(rotated.sign(CLAIMS)), verify(rotated.sign(CLAIMS))])
-    assert.equal(issuer.requests, 2)
+    assert.equal(issuer.requests, 3)
     issuer.jwks = sso.jwks
     await clock.advance(300_000)
     await verifier.refreshKeys()
