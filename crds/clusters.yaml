@@ -5,7 +5,7 @@ metadata:
   name: clusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: f22fd9373d81b5e4
+    ottla.dev/definition: 8bc39db28f42b009
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -624,7 +624,6 @@ spec:
                         type: object
                         required:
                           - issuer
-                          - audience
                           - principalPrefix
                         properties:
                           issuer:
@@ -637,6 +636,26 @@ spec:
                             type: string
                             minLength: 1
                             maxLength: 1000
+                          audiences:
+                            description: 'Instead of `audience`: `aud` must contain one of these.'
+                            type: array
+                            x-kubernetes-list-type: set
+                            minItems: 1
+                            maxItems: 100
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 1000
+                          clientIds:
+                            description: 'Instead of `audience`: `client_id` must be one of these, and `aud` is not checked.'
+                            type: array
+                            x-kubernetes-list-type: set
+                            minItems: 1
+                            maxItems: 100
+                            items:
+                              type: string
+                              minLength: 1
+                              maxLength: 1000
                           principalClaim:
                             description: 'The claim that names the user. Default: sub.'
                             type: string
@@ -653,6 +672,9 @@ spec:
                             pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             minLength: 1
                             maxLength: 253
+                        x-kubernetes-validations:
+                          - rule: '[has(self.audience), has(self.audiences), has(self.clientIds)].exists_one(isSet, isSet)'
+                            message: set exactly one of audience, audiences and clientIds
                     certificateAuthority:
                       description: Rotation of the operator's CAs.
                       type: object

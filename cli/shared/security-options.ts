@@ -1,5 +1,6 @@
 /** The security settings that `broker.yaml` and the config file of `ottla start` share. An unknown key is an error: it may be a typo. */
 import { AUTHORIZATION_MODES, PLAINTEXT_MODES } from '../../crds/types/cluster-security.ts'
+import { oneRecipientField, recipientLists } from '../../crds/schemas/cluster-security.ts'
 import { integer, list, object, oneOf, optional, text, type Schema } from '../../crds/schemas/schema.ts'
 import {
   AUTHENTICATION_METHODS,
@@ -36,13 +37,18 @@ export const authentication: Schema<readonly AuthenticationMethod[]> = {
   ],
 }
 
-const issuer = object<OidcSettings>('', {
-  issuer: text(undefined, { pattern: /^https:\/\/[^\s?#]+$/ }),
-  audience: nonEmpty,
-  principalClaim: optional(nonEmpty),
-  principalPrefix: nonEmpty,
-  caFile: optional(nonEmpty),
-})
+const issuer = object<OidcSettings>(
+  '',
+  {
+    issuer: text(undefined, { pattern: /^https:\/\/[^\s?#]+$/ }),
+    audience: optional(nonEmpty),
+    ...recipientLists,
+    principalClaim: optional(nonEmpty),
+    principalPrefix: nonEmpty,
+    caFile: optional(nonEmpty),
+  },
+  { rules: [oneRecipientField] },
+)
 
 export const oidc: Schema<readonly OidcSettings[]> = {
   ...list('', issuer, { maxSize: 8, uniqueBy: 'issuer' }),

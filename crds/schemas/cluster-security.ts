@@ -7,9 +7,9 @@ import {
   type OidcProvider,
   type SecurityState,
 } from '../types/cluster-security.ts'
-import { AUTHENTICATION_METHODS, MAX_MAPPING_RULES_LENGTH } from '../types/security-settings.ts'
+import { AUTHENTICATION_METHODS, MAX_MAPPING_RULES_LENGTH, type TokenRecipients } from '../types/security-settings.ts'
 import { MAX_INT } from './parts.ts'
-import { integer, list, object, oneOf, optional, text } from './schema.ts'
+import { exactlyOneOf, integer, list, object, oneOf, optional, text } from './schema.ts'
 
 const MAX_OVERLAP_SECONDS = 365 * 86_400
 
@@ -40,13 +40,32 @@ export const listenerAuthentication = list(
   { minSize: 1, maxSize: AUTHENTICATION_METHODS.length, isSet: true },
 )
 
-const oidcProvider = object<OidcProvider>('', {
-  issuer: text('The issuer URL, as in the `iss` claim.', { maxSize: 1000, pattern: /^https:\/\/[^\s?#]+$/ }),
-  audience: text('The value that the `aud` claim must contain.', { minSize: 1, maxSize: 1000 }),
-  principalClaim: optional(text('The claim that names the user. Default: sub.', { minSize: 1, maxSize: 253 })),
-  principalPrefix: text('Prepended to the claim, such as `sso:`. Unique to this issuer.', { minSize: 1, maxSize: 63 }),
-  caSecretName: secretName("A Secret whose `ca.crt` verifies the issuer's certificate. Default: public CAs."),
-})
+const recipient = text(undefined, { minSize: 1, maxSize: 1000 })
+const RECIPIENTS = { minSize: 1, maxSize: 100, isSet: true } as const
+
+export const recipientLists = {
+  audiences: optional(list('Instead of `audience`: `aud` must contain one of these.', recipient, RECIPIENTS)),
+  clientIds: optional(
+    list('Instead of `audience`: `client_id` must be one of these, and `aud` is not checked.', recipient, RECIPIENTS),
+  ),
+}
+export const oneRecipientField = exactlyOneOf<TokenRecipients>('audience', 'audiences', 'clientIds')
+
+const oidcProvider = object<OidcProvider>(
+  '',
+  {
+    issuer: text('The issuer URL, as in the `iss` claim.', { maxSize: 1000, pattern: /^https:\/\/[^\s?#]+$/ }),
+    audience: optional({ ...recipient, description: 'The value that the `aud` claim must contain.' }),
+    ...recipientLists,
+    principalClaim: optional(text('The claim that names the user. Default: sub.', { minSize: 1, maxSize: 253 })),
+    principalPrefix: text('Prepended to the claim, such as `sso:`. Unique to this issuer.', {
+      minSize: 1,
+      maxSize: 63,
+    }),
+    caSecretName: secretName("A Secret whose `ca.crt` verifies the issuer's certificate. Default: public CAs."),
+  },
+  { rules: [oneRecipientField] },
+)
 
 export const clusterSecurity = object<ClusterSecurity>(
   'Enables TLS listeners, Users and mutual TLS between brokers. It cannot be removed once it is in effect.',

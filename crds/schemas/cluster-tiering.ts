@@ -10,7 +10,7 @@ import type {
   StoreSecrets,
 } from '../types/cluster-tiering.ts'
 import { secretName } from './cluster-security.ts'
-import { object, oneOf, optional, text, truth, type Rule } from './schema.ts'
+import { exactlyOneOf, object, oneOf, optional, text, truth, type Rule } from './schema.ts'
 
 export const HTTP_URL_PATTERN = /^https?:[/][/]([-\w.]+|\[[0-9A-Fa-f:.]+\])(:[0-9]{1,5})?([/][-\w./]*)?$/
 
@@ -143,11 +143,7 @@ export const CLUSTER_STORES = {
   ),
 }
 
-export const oneStore: Rule<Stores<unknown>> = {
-  cel: `[${CLOUDS.map((cloud) => `has(self.${cloud})`).join(', ')}].exists_one(isSet, isSet)`,
-  message: 'set exactly one of s3, gcs and azure',
-  holds: (stores) => CLOUDS.filter((cloud) => stores[cloud] !== undefined).length === 1,
-}
+export const oneStore = exactlyOneOf<Stores<unknown>>(...CLOUDS)
 
 const drillRules: Rule<ClusterTieredStorage>[] = [
   {

@@ -69,6 +69,14 @@ export interface Rule<T> {
   readonly allows?: (before: T, after: T) => boolean
 }
 
+export function exactlyOneOf<T>(...fields: readonly (keyof T & string)[]): Rule<T> {
+  return {
+    cel: `[${fields.map((field) => `has(self.${field})`).join(', ')}].exists_one(isSet, isSet)`,
+    message: `set exactly one of ${fields.slice(0, -1).join(', ')} and ${fields.at(-1) ?? ''}`,
+    holds: (value) => fields.filter((field) => value[field] !== undefined).length === 1,
+  }
+}
+
 type Options = Omit<AnySchema, 'type' | 'description' | 'rules'>
 
 /** One field for each of T's, optional where T's is. */

@@ -1,5 +1,6 @@
 /** The security fields of Cluster and ClusterState (docs/design/security.md). */
 import type { ObjectMeta } from './resource.ts'
+import type { TokenRecipients } from './security-settings.ts'
 
 /** From the weakest to the strictest. */
 export const AUTHORIZATION_MODES = ['Disabled', 'Audit', 'Enforce'] as const
@@ -18,9 +19,8 @@ export interface ClusterSecurity {
   readonly certificateAuthority?: CertificateAuthoritySettings
 }
 
-export interface OidcProvider {
+export interface OidcProvider extends TokenRecipients {
   readonly issuer: string
-  readonly audience: string
   /** Default: `sub`. */
   readonly principalClaim?: string
   readonly principalPrefix: string

@@ -29,9 +29,20 @@ export interface ListenerSecurity {
   readonly authentication?: readonly AuthenticationMethod[]
 }
 
-export interface OidcSettings {
+/**
+ * Which of an issuer's tokens are meant for this cluster. Exactly one field is set. Brokers and CRDs before 0.9.0 require
+ * `audience`, so they refuse an entry with another field and cannot apply half of it.
+ */
+export interface TokenRecipients {
+  readonly audience?: string
+  /** The `aud` claim must contain one of them. */
+  readonly audiences?: readonly string[]
+  /** The `client_id` claim must be one of them, and `aud` is not checked. */
+  readonly clientIds?: readonly string[]
+}
+
+export interface OidcSettings extends TokenRecipients {
   readonly issuer: string
-  readonly audience: string
   /** Default: `sub`. */
   readonly principalClaim?: string
   /** Not empty, and no prefix of another issuer's. */

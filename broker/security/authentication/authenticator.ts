@@ -59,7 +59,7 @@ export class Authenticator {
       return async (message) => {
         const { authorizationId, token } = parseOAuthBearer(message)
         const login = await this.token(token)
-        checkAuthorizationId(authorizationId, login.user)
+        if (authorizationId !== login.subject) checkAuthorizationId(authorizationId, login.user)
         return { reply: '', login }
       }
     }

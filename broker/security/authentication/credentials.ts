@@ -17,6 +17,6 @@ export interface LoginEvent {
   readonly remoteAddress: string
   readonly listener: string
   readonly mechanism: string
-  /** Why the login failed; absent if it succeeded. Never quotes the client. */
+  /** Why the login failed; absent if it succeeded. Quotes only what a trusted issuer has signed. */
   readonly failure?: string
 }

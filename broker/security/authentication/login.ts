@@ -5,6 +5,8 @@ export interface Login {
   readonly user: string
   /** See `Identity.alias`. */
   readonly alias?: string
+  /** The name in a token, without its issuer's prefix. It grants nothing. */
+  readonly subject?: string
   /** When the credential expires, by the wall clock. */
   readonly expiresAtMs?: number
   /** Whether the credential has been deleted since. */
@@ -19,7 +21,7 @@ export interface SaslStep {
   readonly login?: Login
 }
 
-/** The credentials are wrong. The message is for the log only, and never quotes the client. */
+/** The credentials are wrong. The message is for the log only, and quotes only what a trusted issuer has signed. */
 export class AuthenticationError extends Error {
   override readonly name = 'AuthenticationError'
   /** Set only if that user exists, or is the subject of a trusted certificate. */

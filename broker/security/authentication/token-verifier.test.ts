@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict'
 import { SignJWT, UnsecuredJWT } from 'jose'
 import { silentLogger } from '../../../common/logger.ts'
+import { SeededRandom } from '../../../common/random.ts'
 import { ManualTime } from '../../../common/testing/manual-time.ts'
 import type { OidcSettings } from '../../../crds/types/security-settings.ts'
 import { TokenSigner } from '../../testing/token-signer.ts'
+import { Authenticator } from './authenticator.ts'
 import { AuthenticationError, LoginUnavailableError } from './login.ts'
 import { TokenVerifier } from './token-verifier.ts'
 
@@ -36,6 +38,7 @@ describe('token verification', () => {
   it('yields the principal and the expiry', async () => {
     assert.deepEqual(await setUp().verify(sso.sign({ ...CLAIMS, nbf: NOW + 5 })), {
       user: 'sso:alice',
+      subject: 'alice',
       expiresAtMs: CLAIMS.exp * 1000,
     })
     assert.equal((await setUp().verify(kubernetes.sign(POD))).user, POD.sub)
@@ -44,17 +47,41 @@ describe('token verification', () => {
     await assert.rejects(verify(sso.sign({ ...CLAIMS, email: 'a@b', email_verified: false })), /principal/)
   })
 
+  it('accepts any of several audiences, and does not split one at its commas', async () => {
+    const { verify } = setUp({ audiences: ['a', 'b,c'] })
+    for (const aud of ['a', ['x', 'b,c']]) assert.equal((await verify(sso.sign({ ...CLAIMS, aud }))).user, 'sso:alice')
+    await assert.rejects(verify(sso.sign({ ...CLAIMS, aud: 'b' })), /aud claim is "b"/)
+  })
+
+  it('checks client_id instead of aud', async () => {
+    const { verify } = setUp({ clientIds: ['shop'] })
+    assert.equal((await verify(sso.sign({ ...CLAIMS, aud: undefined, client_id: 'shop' }))).user, 'sso:alice')
+    await assert.rejects(verify(sso.sign({ ...CLAIMS, client_id: 'other' })), /client_id claim is "other"/)
+    await assert.rejects(verify(sso.sign({ ...CLAIMS, aud: 'shop' })), /client_id claim is missing/)
+  })
+
+  it('takes the subject as authorization id, with or without the prefix, and no other name', async () => {
+    const options = { credentials: {} as never, decoyKey: () => '', random: new SeededRandom(1) }
+    const exchange = new Authenticator({ ...options, tokens: setUp().verifier }).exchange('OAUTHBEARER')
+    const logIn = async (id: string) => exchange(`n,a=${id},\x01auth=Bearer ${await sso.sign(CLAIMS)}\x01\x01`)
+    for (const id of ['alice', 'sso:alice']) assert.equal((await logIn(id)).login?.user, 'sso:alice')
+    await assert.rejects(logIn('admin'), /authorization id/)
+  })
+
   it('refuses each kind of invalid token for its own reason', async () => {
     const cases = [
       [sso.sign({ ...CLAIMS, exp: NOW }), /expired/],
       [sso.sign({ ...CLAIMS, exp: undefined }), /exp claim/],
       [sso.sign({ ...CLAIMS, nbf: NOW + 60 }), /nbf claim/],
-      [sso.sign({ ...CLAIMS, aud: 'other' }), /audience/],
-      [sso.sign({ ...CLAIMS, iss: 'https://other.test' }), /issuer/],
+      [sso.sign({ ...CLAIMS, aud: 'other' }), /aud claim is "other"; expected one of \["kafka"\]$/],
+      [sso.sign({ ...CLAIMS, aud: undefined, client_id: 'kafka' }), /aud claim is missing/],
+      [sso.sign({ ...CLAIMS, aud: 'x'.repeat(999) }), /"x{199}\.\.\.;/],
+      [rotated.sign({ ...CLAIMS, aud: 'unsigned' }, sso.kid), /^the token's signature is wrong$/],
+      [sso.sign({ ...CLAIMS, iss: 'https://other.test' }), /iss claim names no trusted issuer; .*sso.test/],
       [sso.sign({ ...CLAIMS, sub: ['alice'] }), /principal/],
       [rotated.sign(CLAIMS, sso.kid), /signature is wrong/],
       [sso.sign(POD), /unknown key/],
-      [kubernetes.sign({ ...POD, aud: POD.iss }), /audience/],
+      [kubernetes.sign({ ...POD, aud: POD.iss }), /aud claim is "https:..kubernetes.test"; .*"cluster"/],
       [kubernetes.sign({ ...POD, iss: CLAIMS.iss }), /iss claim/],
       [kubernetes.sign({ ...POD, sub: 'admin' }), /principal/],
       [new UnsecuredJWT(CLAIMS).encode(), /asymmetric/],

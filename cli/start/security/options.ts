@@ -21,6 +21,7 @@ import {
   port,
   superUsers,
 } from '../../shared/security-options.ts'
+import { isMap } from '../../shared/yaml-file.ts'
 import type { StartListener } from '../listeners.ts'
 import { MAX_PORT, type SecurityKeys } from '../settings.ts'
 
@@ -153,7 +154,7 @@ export function parseStartSecurity(
   }
   const parsed = {
     ...DEFAULTS,
-    ...checked(general, security, `${path}: security`),
+    ...checked(general, withAudienceLists(security), `${path}: security`),
     ...(httpsPort !== undefined && { httpsPort }),
     // The file states every protection that it gives up.
     allowsDowngrade: true,
@@ -163,6 +164,17 @@ export function parseStartSecurity(
   const problem = listenersProblem(parsed, parsed.plaintext === 'Enabled' ? plaintextListeners : [], brokers)
   if (problem !== undefined) throw new UsageError(`${path}: ${problem}`)
   return parsed
+}
+
+/** Kafka's `sasl.oauthbearer.expected.audience` takes a list, so a list in `audience` stands for `audiences`. */
+function withAudienceLists(security: unknown): unknown {
+  if (!isMap(security) || !Array.isArray(security['oidc'])) return security
+  const issuers = security['oidc'].map((entry: unknown) =>
+    isMap(entry) && Array.isArray(entry['audience']) && !('audiences' in entry)
+      ? { ...entry, audience: undefined, audiences: entry['audience'] }
+      : entry,
+  )
+  return { ...security, oidc: issuers }
 }
 
 function listenersProblem(

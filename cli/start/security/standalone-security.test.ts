@@ -41,10 +41,26 @@ describe('security in ottla start', () => {
     rmSync(directory, { recursive: true })
   })
 
+  const issuer = (fields: string): string =>
+    `security: { oidc: [{ issuer: 'https://sso.test', principalPrefix: s, ${fields} }] }`
+
+  it('takes a list in audience or audiences', async () => {
+    for (const field of ['audience', 'audiences']) {
+      const security = await start(issuer(`${field}: [a, b]`), '')
+      await security.close()
+      assert.deepEqual(security.settingsOf(0).oidc, [
+        { issuer: 'https://sso.test', principalPrefix: 's', audiences: ['a', 'b'] },
+      ])
+    }
+  })
+
   it('refuses settings that would protect less than they seem to', async () => {
     const listener = (fields: string): string => `security: {}\nlisteners: [{ name: A, port: 9093, ${fields} }]`
     for (const [yaml, message] of [
       ['users: []', /require security/],
+      [issuer(''), /exactly one of audience, audiences and clientIds/],
+      [issuer('audience: a, clientIds: [b]'), /exactly one of/],
+      [issuer('audiences: []'), /at least 1/],
       ['security:', /has no value/],
       ['security: { authorisation: Enforce }', /authorisation is not a known field/],
       ['security: { plaintext: Disabled }', /at least one/],
