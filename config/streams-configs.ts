@@ -16,7 +16,11 @@ export const STREAMS_BROKER_CONFIGS = {
   'group.streams.max.assignment.interval.ms': fixedInt(15_000, NON_NEGATIVE, UPPER),
   'group.streams.max.heartbeat.interval.ms': fixedInt(15_000, POSITIVE, UPPER),
   'group.streams.max.session.timeout.ms': fixedInt(60_000, POSITIVE, UPPER),
-  'group.streams.max.size': fixedInt(2 ** 31 - 1, POSITIVE, 'The most members (stream threads) of one streams group.'),
+  'group.streams.max.size': fixedInt(
+    2 ** 31 - 1,
+    POSITIVE,
+    'The most members (stream threads) of one streams group. A value above 2,000 counts as 2,000.',
+  ),
   'group.streams.max.standby.replicas': fixedInt(2, NON_NEGATIVE, UPPER),
   'group.streams.min.assignment.interval.ms': fixedInt(0, NON_NEGATIVE, LOWER),
   'group.streams.min.heartbeat.interval.ms': fixedInt(5000, POSITIVE, LOWER),

@@ -38,8 +38,8 @@ operator:
   # Lets the operator read, create, patch and delete TLSRoutes, Ingresses and OpenShift Routes where it watches, for listeners of those
   # types. A listener in cluster.listeners implies it for its own kind.
   manageRoutes: false
-  # Lets the operator get StorageClasses and PersistentVolumes, and patch those of brokers, to replace volumes. Implied by
-  # cluster.healing and cluster.storage.replaceVolumes.
+  # Lets the operator get StorageClasses and PersistentVolumes, to replace volumes. It may patch the volume of any PVC named
+  # data-NAME-NUMBER in a watched namespace. Implied by cluster.healing and cluster.storage.replaceVolumes.
   manageVolumes: false
   # Deadline of a write to the Kubernetes API. It grows up to four times while writes are slow: see docs/operate/failures.md.
   apiWriteTimeoutMs: 3500

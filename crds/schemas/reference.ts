@@ -6,10 +6,14 @@ import type { AnySchema } from './schema.ts'
 const HEAD = `# Resource reference
 
 All kinds have the API version \`${API_VERSION}\`; \`kubectl explain\` shows the same descriptions, and \`kubectl get ottla\` lists all
-Ottla resources. Fields in **bold** are required.
+Ottla resources. Fields in **bold** are required. This page has the fields that you write. For those that Ottla writes, run
+\`kubectl explain topic.status\`, for example.
 
 For examples, see [Installing on Kubernetes](../start/kubernetes.md). [Condition reasons](conditions.md) explains \`status.conditions\`.
 `
+
+/** Only Ottla writes these, so the page leaves out their fields. */
+const INTERNAL_KINDS = new Set(['PartitionSlice', 'ClusterState', 'VolumeReport', 'LoadReport'])
 
 /** The page for users, in Markdown. */
 export function fieldReference(): string {
@@ -19,19 +23,11 @@ export function fieldReference(): string {
   return [HEAD, ...sections].join('\n')
 }
 
-function section(kind: string, { spec, status }: ResourceDefinition, custom: CustomResource): string {
+function section(kind: string, { spec }: ResourceDefinition, custom: CustomResource): string {
   const names = [custom.plural, ...custom.shortNames].map((name) => `\`${name}\``).join(', ')
-  return [
-    `## ${kind}`,
-    '',
-    `${custom.description} kubectl names: ${names}.`,
-    '',
-    '| Field | Type | Description |',
-    '|---|---|---|',
-    ...rows('spec', spec),
-    ...(status === undefined ? [] : rows('status', status)),
-    '',
-  ].join('\n')
+  const head = `## ${kind}\n\n${custom.description} kubectl names: ${names}.\n`
+  if (INTERNAL_KINDS.has(kind)) return head
+  return [head, '| Field | Type | Description |', '|---|---|---|', ...rows('spec', spec), ''].join('\n')
 }
 
 function rows(path: string, schema: AnySchema): string[] {
@@ -39,12 +35,10 @@ function rows(path: string, schema: AnySchema): string[] {
   const suffix = schema.items === undefined ? (schema.values === undefined ? '' : '.*') : '[]'
   return Object.entries(inner.fields ?? {}).flatMap(([name, { schema: field, isOptional }]) => {
     const at = `${path}${suffix}.${name}`
-    const isRequired =
-      !isOptional && field.default === undefined && field.isFilledOnRead !== true && path.startsWith('spec')
+    const isRequired = !isOptional && field.default === undefined && field.isFilledOnRead !== true
     const shown = isRequired ? `**\`${at}\`**` : `\`${at}\``
     const row = `| ${shown} | ${typeWords(field)} | ${cell(field)} |`
-    // All conditions have the same fields, in every kind of Kubernetes'.
-    return name === 'conditions' || field.kubernetesType !== undefined ? [row] : [row, ...rows(at, field)]
+    return field.kubernetesType === undefined ? [row, ...rows(at, field)] : [row]
   })
 }
 

@@ -1,4 +1,4 @@
-/** Measures Ottla and Apache Kafka side by side. The method is described in docs/design/benchmark-method.md. */
+/** Measures Ottla and Apache Kafka side by side. The method is described in e2e/bench/method.md. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 

@@ -81,7 +81,7 @@ export const usage = `usage: node e2e/bench/main.ts [OPTION...]
   --checkout DIR   run the cells on this checkout of Ottla, with its dependencies, and compile nothing
   --tiered-gb N    the size of the replaced broker in the part tiering (default 10); it needs four times that on disk
   --report FILE    report the results.json of an earlier run instead of measuring; repeat it to combine runs
-  --docs           also write the figures and plots into docs/reference/performance.md and README.md`
+  --docs           also write the figures and plots into e2e/bench/results.md, docs/reference/performance.md and README.md`
 
 /** Throws an Error with one sentence when an argument is wrong. */
 export function parseOptions(args: readonly string[]): BenchOptions {

@@ -1,4 +1,4 @@
-/** Share groups on three brokers. The method is described in docs/design/benchmark-method.md. */
+/** Share groups on three brokers. The method is described in e2e/bench/method.md. */
 import { sleep } from '../../common/testing/wait.ts'
 import {
   ConfigResource,

@@ -81,6 +81,7 @@ for (const [source, install] of Object.entries(SOURCES)) {
       const list = (root: string, path: string) => readdirSync(join(root, path), { recursive: true }).sort()
       assert.deepEqual(list(installed.files, 'charts/ottla'), list(rootFolder, 'charts/ottla'))
       assert.deepEqual(list(installed.files, 'docs'), list(rootFolder, 'docs'))
+      assert.ok(readdirSync(installed.files).includes('CHANGELOG.md'))
       assert.deepEqual(list(installed.files, 'crds'), list(rootFolder, 'charts/ottla/crds'))
     })
   })

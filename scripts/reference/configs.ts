@@ -54,9 +54,14 @@ function configTable<Def extends ConfigDef & Pick<BrokerConfigDef, 'replicatedDe
       const values = validator?.allowed === undefined ? type : `${type}: ${codeList(validator.allowed)}`
       const single = defaultValue ? code(defaultValue) : ''
       const replicated = replicatedDefault === undefined ? '' : `; ${code(replicatedDefault)} with 3+ brokers`
-      return [code(name), values, single + replicated, cellOf(def), prose(documentation)]
+      return [code(name), values, single + replicated, cellOf(def), prose(withoutRepetition(documentation))]
     }),
   )
+}
+
+/** The default of a topic config repeats that config's description, which the page already has. */
+function withoutRepetition(documentation: string): string {
+  return documentation.replace(/^The default of the topic config (\S+)\. (?!No effect).*/, 'Default for `$1`.')
 }
 
 function unsupportedTable(groups: typeof REFUSED): string {

@@ -70,7 +70,7 @@ export function metricSections(): Map<string, { readonly note: string; readonly 
         metrics: scraped(groups).filter((metric) => !isOfShareGroups(metric)),
       },
       'Share groups': {
-        note: "The group's coordinator exports lag, start offsets, pending dead letters and members. Partition leaders export the others, and a former leader keeps its counters, so sum them across brokers. See [Share groups](../use/share-groups.md#monitor).",
+        note: "The group's coordinator exports lag, start offsets, pending dead letters and members. Partition leaders export the others, and a former leader keeps its counters, so sum them across brokers. See [Share groups](../use/share-groups.md#administer).",
         metrics: [
           ...scraped(groups).filter(isOfShareGroups),
           ...scraped(shareMetrics({ sessionCount: 0, views: () => [SHARE_VIEW] })),

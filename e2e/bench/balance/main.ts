@@ -1,10 +1,10 @@
-/** Measures balancing. The method is described in docs/design/benchmark-method.md. */
+/** Measures balancing. The method is described in e2e/bench/method.md. */
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { rootFolder } from '../../lib/paths.ts'
 import { describeHardware } from '../machine.ts'
 import { oneOf } from '../options.ts'
-import { replaceBlock } from '../output/publish.ts'
+import { replaceBlock, RESULTS_PAGE } from '../output/publish.ts'
 import { latency } from './latency.ts'
 import { noise } from './noise.ts'
 import { planning } from './planning.ts'
@@ -12,10 +12,10 @@ import { skew } from './skew.ts'
 
 const PARTS = { skew, noise, latency, planning }
 const NAMES = Object.keys(PARTS) as (keyof typeof PARTS)[]
-const PAGE = join(rootFolder, 'docs/reference/performance.md')
+const PAGE = join(rootFolder, RESULTS_PAGE)
 const USAGE = `usage: node e2e/bench/balance/main.ts [OPTION...]
   --only PART,...  some of ${NAMES.join()}
-  --docs           also write the figures into docs/reference/performance.md`
+  --docs           also write the figures into ${RESULTS_PAGE}`
 
 function parseOptions(): { readonly names: typeof NAMES; readonly docs: boolean } {
   try {

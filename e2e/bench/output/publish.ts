@@ -10,7 +10,10 @@ import { manualSection, markdownReport, ownSection, queuesSection } from './mark
 import { createPlots, type Plot } from './plots.ts'
 import { headline } from './summary.ts'
 
-/** Each has a block of its name on the performance page. */
+export const PERFORMANCE_PAGE = 'docs/reference/performance.md'
+export const RESULTS_PAGE = 'e2e/bench/results.md'
+
+/** Each has a block of its name on the results page. */
 const OWN_SECTIONS: readonly Part[] = ['tiering', 'backups', 'mirroring', 'queues', 'testing', 'commands']
 
 /** Writes the plots to `images` under `base`, which is relative to the Markdown file's `directory`. Returns them with paths from there. */
@@ -26,10 +29,10 @@ export function renderReport(results: Results, directory: string): string {
   return markdownReport(results, writePlots(results, directory, '.'))
 }
 
-/** Replaces the generated blocks of the performance page and of the README in the checkout at `root`, as far as the run covers them. */
+/** Replaces the generated blocks of both pages and of the README in the checkout at `root`, as far as the run covers them. */
 export async function publish(results: Results, root: string): Promise<void> {
   if (results.quick) throw new Error('--docs refuses the results of --quick: Kafka was not warmed up')
-  const page = join(root, 'docs/reference/performance.md')
+  const page = join(root, RESULTS_PAGE)
   const failure = results.failures.find((each) => OWN_SECTIONS.some((part) => each.startsWith(part)))
   if (failure !== undefined) throw new Error(`--docs refuses a run that failed: ${failure}`)
   const compared = results.measurements.filter(({ part }) => !OWN_SECTIONS.includes(part))
@@ -47,8 +50,8 @@ async function publishComparison(results: Results, root: string, page: string): 
   // First, because it refuses an incomplete run.
   const summary = headline(results)
   await replaceBlock(join(root, 'README.md'), 'headline', summary)
-  await replaceBlock(page, 'headline', summary)
-  await replaceBlock(page, 'bench', manualSection(results, writePlots(results, dirname(page), '..')))
+  await replaceBlock(join(root, PERFORMANCE_PAGE), 'headline', summary)
+  await replaceBlock(page, 'bench', manualSection(results, writePlots(results, dirname(page), '../../docs')))
 }
 
 export async function replaceBlock(path: string, name: string, content: string): Promise<void> {

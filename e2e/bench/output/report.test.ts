@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { copyFileSync, globSync, mkdirSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
+import { cpSync, globSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 
@@ -14,7 +14,8 @@ import { markdownReport } from './markdown.ts'
 import { createPlots } from './plots.ts'
 import { publish } from './publish.ts'
 
-const PAGE = 'docs/reference/performance.md'
+const PAGE = 'e2e/bench/results.md'
+const FILES = ['README.md', 'docs/reference/performance.md', PAGE]
 const single = defineCell(1, 'produce', 'generator')
 
 type Rates = Partial<Record<ContestantName, number[]>>
@@ -54,12 +55,10 @@ function assertIncludes(text: string, ...parts: string[]): void {
   for (const part of parts) assert.ok(text.replaceAll(/ +/g, ' ').includes(part), `${part} is missing from\n${text}`)
 }
 
-/** A copy of the two files that hold figures. */
+/** A copy of the files that hold figures. */
 function checkoutCopy(): ReturnType<typeof mkdtempDisposableSync> {
   const root = mkdtempDisposableSync(join(tmpdir(), 'ottla-bench-docs-'))
-  mkdirSync(join(root.path, 'docs/reference'), { recursive: true })
-  for (const path of ['README.md', PAGE])
-    copyFileSync(join(import.meta.dirname, '../../..', path), join(root.path, path))
+  for (const path of FILES) cpSync(join(import.meta.dirname, '../../..', path), join(root.path, path))
   return root
 }
 
@@ -153,15 +152,15 @@ describe('benchmark report', () => {
       ottla: [550],
     })
     await publish(results, root.path)
-    const [readme = '', page = ''] = ['README.md', PAGE].map((path) => readFileSync(join(root.path, path), 'utf8'))
-    for (const text of [readme, page])
+    const [readme = '', manual = '', page = ''] = FILES.map((path) => readFileSync(join(root.path, path), 'utf8'))
+    for (const text of [readme, manual])
       assertIncludes(
         text,
         '| Defaults (only Ottla fsyncs) | 0.6× | 0.6× |\n| Neither fsyncs | 1.1× | 1.1× |\n| Both fsync | 3.0× | 3.0× |',
         'with defaults is 0.3×, at 1,000 partitions on 1 broker.',
         "25% of Kafka's memory on one broker, and 25% on three.",
       )
-    assertIncludes(page, '](../images/bench-cpu.svg)')
+    assertIncludes(page, '](../../docs/images/bench-cpu.svg)')
     assert.deepEqual(
       globSync('**/*.svg', { cwd: root.path }).sort(),
       ['cpu', 'latency', 'throughput'].map((name) => `docs/images/bench-${name}.svg`),

@@ -1,4 +1,4 @@
-/** Measures the operator and the Kubernetes API at 100,000 partitions. The method is described in docs/design/benchmark-method.md. */
+/** Measures the operator and the Kubernetes API at 100,000 partitions. The method is described in e2e/bench/method.md. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { parseArgs } from 'node:util'
 import { e2eFolder, rootFolder } from '../../lib/paths.ts'
 import { describeHardware } from '../machine.ts'
 import { oneOf, positive } from '../options.ts'
-import { replaceBlock } from '../output/publish.ts'
+import { PERFORMANCE_PAGE, replaceBlock, RESULTS_PAGE } from '../output/publish.ts'
 import { comparisonTable, describeRow, disagreement, modelTable, shapeName, type Result } from './report.ts'
 import type { EventName, Job, Row } from './run.ts'
 import type { Shape } from './scale-cluster.ts'
@@ -17,14 +17,13 @@ const EVENTS: readonly EventName[] = ['create', 'start', 'rest', 'preview', 'dea
 const FIRST_SHAPE: Shape = { topics: 1000, partitions: 100, brokers: 30 }
 const SHAPES = [FIRST_SHAPE, { ...FIRST_SHAPE, brokers: 100 }, { topics: 20_000, partitions: 5, brokers: 30 }]
 const FOLDER = join(e2eFolder, '.cache', 'bench', 'scale')
-const PAGE = join(rootFolder, 'docs/reference/performance.md')
 
 const USAGE = `usage: node e2e/bench/scale/main.ts [OPTION...]
   --topics N --partitions N --brokers N
                       one shape (default: 1000, 100 and 30); without any of them: ${SHAPES.map(shapeName).join(', ')}
   --events EVENT,...  some of ${EVENTS.join(',')}; without create, the resources of the last run are used
   --real              also run the first shape's death on a real kube-apiserver, and fail if its counts differ
-  --docs              also write the figures into docs/reference/performance.md; takes no shape and no events`
+  --docs              also write the figures into the documentation; takes no shape and no events`
 
 interface Options {
   readonly shapes: readonly Shape[]
@@ -98,7 +97,8 @@ async function main(): Promise<number> {
   const { shapes, events, real, docs } = options
   const show = async (block: string, table: string): Promise<void> => {
     console.log(`\n${table}`)
-    if (docs) await replaceBlock(PAGE, block, `${table}\n\nOne run on ${describeHardware()}.`)
+    const page = join(rootFolder, block === 'scale' ? PERFORMANCE_PAGE : RESULTS_PAGE)
+    if (docs) await replaceBlock(page, block, `${table}\n\nOne run on ${describeHardware()}.`)
   }
   mkdirSync(FOLDER, { recursive: true })
   const results: Result[] = []

@@ -1,6 +1,6 @@
 /**
  * A model of the Kubernetes API on simulated time, behind the project's real client. Every request takes the CPU time of
- * {@link COST_MS} on one of four cores. docs/design/benchmark-method.md states the assumptions.
+ * {@link COST_MS} on one of four cores. e2e/bench/method.md states the assumptions.
  */
 import { randomUUID } from 'node:crypto'
 
