@@ -12,11 +12,13 @@ SUITES=(conformance chart simulation fresh-seeds fresh-codec allocation mutation
 
 mocha_in() { mocha --config "e2e/$1/.mocharc.json" "${@:2}"; }
 
+# Everything runs on the first store. The others differ only in their contract and their faults.
 on_each_store() {
-  local store status=0
+  local store status=0 files=(e2e/tiering/*.e2e.ts)
   for store in ${OTTLA_E2E_STORE:-seaweedfs minio azurite fake-gcs}; do
-    echo "tiering on $store"
-    OTTLA_E2E_STORE=$store mocha_in tiering "$@" || status=1
+    echo "tiering on $store: ${files[*]##*/}"
+    OTTLA_E2E_STORE=$store mocha_in tiering "${files[@]}" "$@" || status=1
+    files=(e2e/tiering/{faults,store}.e2e.ts)
   done
   return $status
 }

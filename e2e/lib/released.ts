@@ -6,74 +6,56 @@ import { rootFolder } from './paths.ts'
 import { runProgram, runProgramOk } from '../../common/testing/process.ts'
 import { MissingRequirementError } from '../../scripts/launchers/requirements.ts'
 
-export interface Release {
-  readonly version: string
+export interface Build {
+  /** For the titles of tests. */
+  readonly name: string
   readonly commit: string
-  /** What its `--version` and its brokers report. */
-  readonly reportedVersion: string
+  /** The generation of stored data that it writes. */
+  readonly format: number
   /** The level of `transaction.version` that it finalizes. */
   readonly transactionVersion: number
 }
 
-export const FIRST_RELEASE: Release = {
-  version: '0.1.0',
-  commit: 'b9b0be492db0fd2337aacfc0d86da787c835256a',
-  reportedVersion: '0.1.0',
-  transactionVersion: 0,
+export interface Release extends Build {
+  readonly version: string
+  /** What its `--version` and its brokers report. */
+  readonly reportedVersion: string
 }
-export const SECOND_RELEASE: Release = {
-  version: '0.2.0',
-  commit: 'c1a99f98061f039409c419c56500ab877d864224',
-  reportedVersion: '0.1.0',
-  transactionVersion: 2,
+
+function unreleased(format: number, commit: string): Build {
+  return { name: `format ${format}`, commit, format, transactionVersion: format === 1 ? 0 : 2 }
 }
-export const THIRD_RELEASE: Release = {
-  version: '0.3.0',
-  commit: 'dd745448de60fafd1a7e717d97d2d5034452def4',
-  reportedVersion: '0.3.0',
-  transactionVersion: 2,
+
+function release(format: number, commit: string, version: string, reportedVersion = version): Release {
+  return { ...unreleased(format, commit), name: version, version, reportedVersion }
 }
-const FOURTH_RELEASE: Release = {
-  version: '0.4.0',
-  commit: '6b4b889d12fc7fad09cbef9d3bfef77a9d2850e9',
-  reportedVersion: '0.4.0',
-  transactionVersion: 2,
-}
-export const FIFTH_RELEASE: Release = {
-  version: '0.5.0',
-  commit: 'cbafb0c298ac7c3d1b623739f628ef9701b55a31',
-  reportedVersion: '0.5.0',
-  transactionVersion: 2,
-}
-const SIXTH_RELEASE: Release = {
-  version: '0.6.0',
-  commit: 'a0a1c2b83ab6bd56afb86580326c178ff7c88027',
-  reportedVersion: '0.6.0',
-  transactionVersion: 2,
-}
-export const SEVENTH_RELEASE: Release = {
-  version: '0.7.0',
-  commit: 'ae077dd30ebf722c6fa39c0e2ae54703fb28aded',
-  reportedVersion: '0.7.0',
-  transactionVersion: 2,
-}
-export const LATEST_RELEASE: Release = {
-  version: '0.8.0',
-  commit: 'c7863be47c176f352c2061bd6f4a8ce77d024f3a',
-  reportedVersion: '0.8.0',
-  transactionVersion: 2,
-}
-/** Oldest first. */
-export const RELEASES: readonly Release[] = [
+
+export const FIRST_RELEASE = release(1, 'b9b0be492db0fd2337aacfc0d86da787c835256a', '0.1.0')
+export const LAST_BUILD_WITHOUT_STREAMS = unreleased(7, '4b3764e6fd83b431d3d359887fd1f9311dae30a9')
+
+/** Every release, and a build for each format, oldest first. Standalone upgrades start from all of them. */
+const BUILDS: readonly (Build | Release)[] = [
   FIRST_RELEASE,
-  SECOND_RELEASE,
-  THIRD_RELEASE,
-  FOURTH_RELEASE,
-  FIFTH_RELEASE,
-  SIXTH_RELEASE,
-  SEVENTH_RELEASE,
-  LATEST_RELEASE,
+  release(2, 'c1a99f98061f039409c419c56500ab877d864224', '0.2.0', '0.1.0'),
+  release(3, 'dd745448de60fafd1a7e717d97d2d5034452def4', '0.3.0'),
+  unreleased(4, '6b4b889d12fc7fad09cbef9d3bfef77a9d2850e9'),
+  unreleased(5, 'cbafb0c298ac7c3d1b623739f628ef9701b55a31'),
+  unreleased(6, '78bdfce4ec5d720cffa656b4ae13959000d596a8'),
+  LAST_BUILD_WITHOUT_STREAMS,
+  unreleased(8, 'ebe3a674135a8ef1ff548477074442c58f63de80'),
+  release(8, 'f500ddedd00bfec16be6c1056e251f065c8f8e55', '0.8.1'),
 ]
+
+/** Oldest first. Helm upgrades start from these, and rollbacks return to them. */
+export const RELEASES: readonly Release[] = BUILDS.filter(isRelease)
+
+export function isRelease(build: Build): build is Release {
+  return 'version' in build
+}
+
+export function buildsSinceFormat(first: number): Build[] {
+  return BUILDS.filter(({ format }) => format >= first)
+}
 
 /** Builds between 0.1.0 and 0.2.0 that users may run: one with transactions, and one with security and a journal too. */
 export const TRANSACTIONS_BUILD = '95fd64fecf17598f0e4a9436922294556b050fed'

@@ -7,7 +7,7 @@ import { KafkaTools } from '../kafka/tools.ts'
 import { freePort } from '../../common/testing/net.ts'
 import { makeRunFolder, rootFolder } from '../lib/paths.ts'
 import { LongProcess, runProgram, runProgramOk } from '../../common/testing/process.ts'
-import { JOURNAL_BUILD, releasedCheckout, RELEASES, TRANSACTIONS_BUILD } from '../lib/released.ts'
+import { buildsSinceFormat, JOURNAL_BUILD, releasedCheckout, TRANSACTIONS_BUILD } from '../lib/released.ts'
 import { waitFor } from '../../common/testing/wait.ts'
 import { startIdentityProvider, TOKEN_SECONDS, type IdentityProvider } from './identity-provider.ts'
 
@@ -148,7 +148,12 @@ describe('logins of real clients', () => {
 
   it('leaves a data directory that no release serves without security', async () => {
     assert.equal((await ottla.stop()).code, 0)
-    for (const commit of [undefined, TRANSACTIONS_BUILD, JOURNAL_BUILD, ...RELEASES.map((release) => release.commit)]) {
+    for (const commit of [
+      undefined,
+      TRANSACTIONS_BUILD,
+      JOURNAL_BUILD,
+      ...buildsSinceFormat(1).map((each) => each.commit),
+    ]) {
       const checkout = commit === undefined ? rootFolder : await releasedCheckout(commit)
       const { status, stderr } = await runProgram(process.execPath, [join(checkout, 'cli', 'main.ts'), ...START], {
         cwd,

@@ -10,7 +10,7 @@ import { ottlaImage } from '../kubernetes/lib/images.ts'
 import type { Objects, Pod } from '../kubernetes/lib/objects.ts'
 import { openWorld, upgradeTo, type World } from '../kubernetes/lib/world.ts'
 import { rootFolder } from '../lib/paths.ts'
-import { LATEST_RELEASE, RELEASES, type Release } from '../lib/released.ts'
+import { RELEASES, type Release } from '../lib/released.ts'
 import { BROKER_CONFIG, eventuallyEqual, type Clients } from './fixture.ts'
 import { StoredState } from './fixtures.ts'
 import { transactionVersion } from './fixtures/transactions.ts'
@@ -79,7 +79,7 @@ function defineTests(release: Release): void {
     state.defineTests(() => clients)
   })
 
-  if (release !== LATEST_RELEASE) return
+  if (release !== RELEASES.at(-1)) return
   describe('after helm rollback', () => {
     before(async () => {
       const args = ['rollback', world.objects.namespace, '--namespace', world.system.namespace]

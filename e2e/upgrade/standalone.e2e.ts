@@ -1,4 +1,4 @@
-/** `ottla start` of this checkout opens a data directory that a release wrote. */
+/** `ottla start` of this checkout opens a data directory of each release and format. */
 import assert from 'node:assert/strict'
 import { rmSync } from 'node:fs'
 import { WorkerClient } from '../interop/client.ts'
@@ -7,7 +7,7 @@ import { KafkaTools } from '../kafka/tools.ts'
 import { createBroker } from '../lib/create-broker.ts'
 import type { BrokerProcess, StartOptions } from '../lib/broker.ts'
 import { makeRunFolder } from '../lib/paths.ts'
-import { FIRST_RELEASE, releasedCheckout, RELEASES } from '../lib/released.ts'
+import { buildsSinceFormat, FIRST_RELEASE, isRelease, releasedCheckout } from '../lib/released.ts'
 import { BROKER_CONFIG, eventuallyEqual, type Clients } from './fixture.ts'
 import { StoredState } from './fixtures.ts'
 import { transactionVersion } from './fixtures/transactions.ts'
@@ -17,15 +17,17 @@ const ENDINGS = [
   { ending: 'kill', title: 'kill -9' },
 ] as const
 
-for (const { release, ending, title } of RELEASES.flatMap((release) => ENDINGS.map((each) => ({ release, ...each })))) {
-  describe(`a standalone upgrade from ${release.version} after ${title}`, () => {
+const UPGRADES = buildsSinceFormat(1).flatMap((build) => ENDINGS.map((each) => ({ build, ...each })))
+
+for (const { build, ending, title } of UPGRADES) {
+  describe(`a standalone upgrade from ${build.name} after ${title}`, () => {
     const state = new StoredState()
     const cleanup = new AsyncDisposableStack()
     let broker: BrokerProcess
     let clients: Clients
 
     before('write with the released version', async () => {
-      const checkout = await releasedCheckout(release.commit)
+      const checkout = await releasedCheckout(build.commit)
       const tools = await KafkaTools.open()
       const folder = makeRunFolder('upgrade')
       cleanup.defer(() => rmSync(folder, { recursive: true }))
@@ -39,7 +41,7 @@ for (const { release, ending, title } of RELEASES.flatMap((release) => ENDINGS.m
       }
       cleanup.defer(() => clients.java.close())
       await state.write(clients)
-      assert.equal(await transactionVersion(clients), release.transactionVersion)
+      assert.equal(await transactionVersion(clients), build.transactionVersion)
     })
     after(() => cleanup.disposeAsync())
 
@@ -54,11 +56,11 @@ for (const { release, ending, title } of RELEASES.flatMap((release) => ENDINGS.m
       })
     }
 
-    if (release !== FIRST_RELEASE) {
-      describe(`after a rollback to ${release.version}`, () => {
+    if (isRelease(build) && build !== FIRST_RELEASE) {
+      describe(`after a rollback to ${build.name}`, () => {
         before(async () => {
           await broker[ending]()
-          await broker.start({ checkout: await releasedCheckout(release.commit) })
+          await broker.start({ checkout: await releasedCheckout(build.commit) })
         })
         state.defineTests(() => clients)
       })

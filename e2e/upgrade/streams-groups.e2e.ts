@@ -9,7 +9,7 @@ import { Session, valuesOf } from '../differential/session.ts'
 import { countingTopology, settle, StreamsMember } from '../differential/streams-member.ts'
 import { OttlaBroker } from '../lib/ottla-broker.ts'
 import { makeRunFolder, rootFolder } from '../lib/paths.ts'
-import { releasedCheckout, RELEASES, SEVENTH_RELEASE } from '../lib/released.ts'
+import { buildsSinceFormat, LAST_BUILD_WITHOUT_STREAMS, releasedCheckout } from '../lib/released.ts'
 import { TIERED } from '../tiering/tiered-topic.ts'
 import { BROKER_CONFIG } from './fixture.ts'
 
@@ -21,8 +21,8 @@ const config = {
   'group.streams.max.session.timeout.ms': '600000',
 }
 
-for (const { version, commit } of RELEASES.slice(RELEASES.indexOf(SEVENTH_RELEASE) + 1))
-  describe(`a standalone upgrade of a streams group from ${version}`, () => defineTests(commit))
+for (const { name, commit } of buildsSinceFormat(8))
+  describe(`a standalone upgrade of a streams group from ${name}`, () => defineTests(commit))
 
 function defineTests(commit: string): void {
   const cleanup = new AsyncDisposableStack()
@@ -69,7 +69,7 @@ function defineTests(commit: string): void {
     const port = await freePort(2)
     broker = new OttlaBroker({ folder, config }, port, port + 1)
     session = cleanup.adopt(new Session(port), (each) => each.close())
-    await start(await releasedCheckout(SEVENTH_RELEASE.commit))
+    await start(await releasedCheckout(LAST_BUILD_WITHOUT_STREAMS.commit))
     cleanup.defer(() => broker.stop())
     await session.topic('views', TIERED, 3, 2)
     await session.require('FindCoordinator', 3, { key: groupId })
@@ -95,9 +95,9 @@ function defineTests(commit: string): void {
     await assertContinues()
   })
 
-  it(`keeps them after ${SEVENTH_RELEASE.version} has refused to start`, async () => {
+  it('keeps them after a build without streams groups has refused to start', async () => {
     await broker.stop()
-    await assert.rejects(start(await releasedCheckout(SEVENTH_RELEASE.commit)), /streams\.version/)
+    await assert.rejects(start(await releasedCheckout(LAST_BUILD_WITHOUT_STREAMS.commit)), /streams\.version/)
     await start(rootFolder)
     await assertContinues()
   })

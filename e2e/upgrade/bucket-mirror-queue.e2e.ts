@@ -1,4 +1,4 @@
-/** This checkout continues from a bucket, a Mirror and a share group that a release since 0.3.0 wrote, which then continues after it. */
+/** This checkout continues from a bucket, a Mirror and a share group that an earlier build wrote. A release then continues after it. */
 import assert from 'node:assert/strict'
 import { cpSync, readdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,20 +11,20 @@ import { clientTraits } from '../interop/world.ts'
 import { KafkaTools } from '../kafka/tools.ts'
 import { OttlaBroker } from '../lib/ottla-broker.ts'
 import { makeRunFolder, rootFolder } from '../lib/paths.ts'
-import { releasedCheckout, RELEASES, THIRD_RELEASE } from '../lib/released.ts'
+import { buildsSinceFormat, isRelease, releasedCheckout, type Build } from '../lib/released.ts'
 import { Acknowledge, ShareGroup } from '../lib/share-group.ts'
 import { append } from '../queues/topics.ts'
 import { BROKER_CONFIG as TIERING_CONFIG, EARLIEST_LOCAL, TIERED, TieredTopic, until } from '../tiering/tiered-topic.ts'
 import { BROKER_CONFIG, eventuallyEqual } from './fixture.ts'
 
-for (const { version, commit } of RELEASES.slice(RELEASES.indexOf(THIRD_RELEASE)))
-  describe(`a standalone upgrade of a bucket, a Mirror and a share group from ${version}`, () => defineTests(commit))
+for (const build of buildsSinceFormat(3))
+  describe(`a standalone upgrade of a bucket, a Mirror and a share group from ${build.name}`, () => defineTests(build))
 
 function ottla(...args: string[]): ReturnType<typeof runProgramOk> {
   return runProgramOk(process.execPath, [join(rootFolder, 'cli', 'main.ts'), ...args], { timeoutMs: 240_000 })
 }
 
-function defineTests(commit: string): void {
+function defineTests(build: Build): void {
   const cleanup = new AsyncDisposableStack()
   const config = { ...BROKER_CONFIG, ...TIERING_CONFIG }
   let directory: string
@@ -96,9 +96,9 @@ function defineTests(commit: string): void {
   }
 
   before('write with the released version', async () => {
-    released = await releasedCheckout(commit)
+    released = await releasedCheckout(build.commit)
     tools = await KafkaTools.open()
-    directory = cleanup.adopt(makeRunFolder('upgrade-third'), (path) => rmSync(path, { recursive: true }))
+    directory = cleanup.adopt(makeRunFolder('upgrade-bucket'), (path) => rmSync(path, { recursive: true }))
     source = await start('source', released, {})
     await createTopic(source.broker, 'mirrored', 1, 1)
     const mirror = { name: 'old', source: { bootstrapServers: [source.broker.bootstrap], tls: false }, topics: ['*'] }
@@ -146,9 +146,10 @@ function defineTests(commit: string): void {
   const steps = [
     { title: 'after kill -9 and the upgrade', ending: 'kill', isRollback: false },
     { title: 'after a rollback', ending: 'stop', isRollback: true },
-    { title: 'after a second upgrade', ending: 'stop', isRollback: false },
+    { title: 'on the next start', ending: 'stop', isRollback: false },
   ] as const
   for (const { title, ending, isRollback } of steps) {
+    if (isRollback && !isRelease(build)) continue
     describe(title, () => {
       before(async () => {
         await target.broker[ending]()

@@ -19,7 +19,7 @@ import { KafkaTools } from '../kafka/tools.ts'
 import { freePort } from '../../common/testing/net.ts'
 import { OttlaBroker } from '../lib/ottla-broker.ts'
 import { makeRunFolder } from '../lib/paths.ts'
-import { JOURNAL_BUILD, releasedCheckout, RELEASES } from '../lib/released.ts'
+import { buildsSinceFormat, JOURNAL_BUILD, releasedCheckout } from '../lib/released.ts'
 import { BROKER_CONFIG, eventuallyEqual } from './fixture.ts'
 
 const JOURNALED = Array.from({ length: 200 }, (_, index) => `record ${index}`)
@@ -28,8 +28,8 @@ const ACL = { principal: 'User:app', host: '*', operation: 3, permissionType: 3 
 const ACL_TOPIC = { resourceType: 2, resourceName: 'orders' }
 const LITERAL = 3
 
-for (const { version, commit } of RELEASES.slice(1))
-  describe(`a standalone upgrade of a secured broker from ${version}, after kill -9`, () => defineTests(commit))
+for (const { name, commit } of buildsSinceFormat(2))
+  describe(`a standalone upgrade of a secured broker from ${name}, after kill -9`, () => defineTests(commit))
 describe('a standalone upgrade of a secured broker from a build before 0.2.0, after kill -9', () => {
   defineTests(JOURNAL_BUILD)
 })
@@ -45,7 +45,7 @@ function defineTests(commit: string): void {
   before(async () => {
     const checkout = await releasedCheckout(commit)
     const tools = await KafkaTools.open()
-    const folder = cleanup.adopt(makeRunFolder('upgrade-latest'), (path) => rmSync(path, { recursive: true }))
+    const folder = cleanup.adopt(makeRunFolder('upgrade-secured'), (path) => rmSync(path, { recursive: true }))
     const port = await freePort(4)
     const file = join(folder, 'ottla.yaml')
     const listener = { name: 'SECURE', port: port + 2, tls: {}, authentication: ['SCRAM-SHA-256'] }
