@@ -6,11 +6,10 @@ import { connect } from 'node:net'
 import { pipeline } from 'node:stream'
 import { loopbackCertificate } from '../../common/testing/certificate.ts'
 import { MockCloud, sendJson, serviceAccountKey } from '../../broker/storage/remote/testing/mock-cloud.ts'
-import { describeOnce } from './hooks.ts'
 
 const TOKEN = { access_token: 'dummy-token', token_type: 'Bearer', expires_in: 3600 }
 
-describeOnce('access to a store', () => {
+describe('access to a store', () => {
   const container = { account: 'acme', container: 'kafka' }
   let saved: NodeJS.ProcessEnv
   let mock: MockCloud

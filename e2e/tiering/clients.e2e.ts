@@ -6,10 +6,10 @@ import { freePort } from '../../common/testing/net.ts'
 import { runProgram, runProgramOk } from '../../common/testing/process.ts'
 import type { WorkerClient } from '../interop/client.ts'
 import { OttlaBroker } from '../lib/ottla-broker.ts'
-import { describeOnce, world } from './hooks.ts'
+import { world } from './hooks.ts'
 import { BROKER_CONFIG, SMALL_SEGMENTS, TIERED, TieredTopic, timestampOf, until, VALUE_BYTES } from './tiered-topic.ts'
 
-describeOnce('a broker with --tiered-storage-dir', () => {
+describe('a broker with --tiered-storage-dir', () => {
   let broker: OttlaBroker
   let bucket: string
   let java: WorkerClient

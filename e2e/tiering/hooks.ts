@@ -21,11 +21,6 @@ const SERVERS: Record<string, (directory: string) => Promise<RunningServer>> = {
 
 export const SERVER_NAME = process.env['OTTLA_E2E_STORE'] ?? 'seaweedfs'
 
-/** For tests that do not use the server. */
-export function describeOnce(title: string, define: (this: Mocha.Suite) => void): void {
-  if (SERVER_NAME === 'seaweedfs') describe(title, define)
-}
-
 interface World {
   readonly directory: string
   readonly server: BucketServer
