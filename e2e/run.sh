@@ -7,7 +7,7 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 export PATH=$PWD/node_modules/.bin:$PATH
 
 # In the order of `all`.
-SUITES=(conformance chart simulation fresh-seeds fresh-codec allocation mutations install release upgrade securing bad-input
+SUITES=(conformance chart exhaustive simulation fresh-seeds fresh-codec allocation mutations install release upgrade securing bad-input
   security differential web schemas replication interop commands queues tiering mirroring migration crash robustness ecosystem examples kubernetes)
 
 mocha_in() { mocha --config "e2e/$1/.mocharc.json" "${@:2}"; }
@@ -31,6 +31,7 @@ run() {
   conformance) npm run -s test:conformance -- "$@" ;;
   simulation) node simulation/main.ts --seed 1 --runs 150 "$@" && node simulation/main.ts --mixed --seed 1 --runs 20 "$@" &&
     node simulation/main.ts --drills --runs 5 "$@" && node simulation/main.ts --backups --runs 10 "$@" ;;
+  exhaustive) OTTLA_EXHAUSTIVE=1 mocha --parallel --jobs 2 --timeout 300000 $(git grep -l testing/exhaustive.ts '*.test.ts') "$@" ;;
   fresh-seeds) node simulation/main.ts --seed "$(date +%s)" --runs 40 "$@" ;;
   fresh-codec) OTTLA_TEST_SEED=$RANDOM mocha broker/protocol/codec-property.test.ts "$@" ;;
   allocation) OTTLA_WIDE_FLEET=1 mocha e2e/allocation.test.ts "$@" ;;

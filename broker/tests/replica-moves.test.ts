@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { sleep } from '../../common/testing/wait.ts'
 import type { ReplicaLoad } from '../../crds/types/load-report.ts'
 import { partitionKey, type PartitionEntry } from '../../crds/types/partition-slice.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
@@ -20,7 +21,7 @@ describe('moves of replicas', function () {
     const end = performance.now() + 30_000
     while (!condition()) {
       assert.ok(performance.now() < end, `waited too long for: ${what}`)
-      await new Promise((resolve) => setImmediate(resolve))
+      await sleep(2)
     }
   }
 
@@ -38,7 +39,7 @@ describe('moves of replicas', function () {
       if (errorCode === ErrorCode.NONE) return
       assert.equal(errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
       assert.ok(performance.now() < end, 'nobody leads')
-      await new Promise((resolve) => setImmediate(resolve))
+      await sleep(2)
     }
   }
 

@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { sleep } from '../../common/testing/wait.ts'
 import { brokerObjectName, FENCED_CONDITION } from '../../crds/types/broker.ts'
 import { clientQuotaObjectName } from '../../crds/types/client-quota.ts'
 import { entryPointer, partitionKey, type PartitionEntry } from '../../crds/types/partition-slice.ts'
@@ -30,7 +31,7 @@ describe('the data path of replicated partitions', function () {
     const end = performance.now() + 30_000
     while (!condition()) {
       assert.ok(performance.now() < end, `waited too long for: ${what}`)
-      await new Promise((resolve) => setImmediate(resolve))
+      await sleep(2)
     }
   }
 

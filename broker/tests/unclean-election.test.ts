@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { sleep } from '../../common/testing/wait.ts'
 import { NO_LEADER, entryPointer, type PartitionEntry } from '../../crds/types/partition-slice.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import type { HealthProbe } from '../metadata/health-probe.ts'
@@ -63,7 +64,7 @@ describe('elections by the ends of logs', function () {
     const end = performance.now() + 30_000
     while (!condition()) {
       assert.ok(performance.now() < end, `waited too long for: ${what}; ${JSON.stringify(entry())}`)
-      await new Promise((resolve) => setImmediate(resolve))
+      await sleep(2)
     }
   }
 
@@ -92,7 +93,7 @@ describe('elections by the ends of logs', function () {
       if (errorCode === ErrorCode.NONE) return
       assert.equal(errorCode, ErrorCode.NOT_LEADER_OR_FOLLOWER)
       assert.ok(performance.now() < end, 'nobody leads')
-      await new Promise((resolve) => setImmediate(resolve))
+      await sleep(2)
     }
   }
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { InlineKernel } from '../testing/inline-kernel.ts'
 import { randomInt, SeededRandom, type Random } from '../../../common/random.ts'
+import { SWEEP_STEP } from '../../../common/testing/exhaustive.ts'
 import { MemoryDisk, type DiskFault } from '../../../common/testing/memory-disk.ts'
 import { encodeBatch, type RecordToEncode } from '../../protocol/records/encode-batch.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
@@ -214,7 +215,7 @@ describe('a crash of compaction at every disk operation', function () {
   for (const fault of ['crash-before', 'crash-after', 'crash-torn'] as const) {
     it(`keeps the newest value of each key when the process is killed (${fault})`, async () => {
       const count = await operationCount(11)
-      for (let index = 0; index < count; index++) {
+      for (let index = 0; index < count; index += SWEEP_STEP) {
         const [disk, history] = await crashAt(index, fault, 11)
         await inContext(`operation ${index} of ${count}`, () =>
           checkAfter(disk.kill(), history, history.writtenOffset, index),
@@ -227,7 +228,7 @@ describe('a crash of compaction at every disk operation', function () {
     it(`keeps it when the machine loses power and ${survival} of what was not synced survives`, async () => {
       const seed = survival === 'nothing' ? 13 : 12
       const count = await operationCount(seed)
-      for (let index = 0; index < count; index++) {
+      for (let index = 0; index < count; index += SWEEP_STEP) {
         const [disk, history] = await crashAt(index, 'crash-after', seed)
         const survivor = disk.powerLoss(survival === 'nothing' ? undefined : new SeededRandom(index))
         await inContext(`operation ${index} of ${count}`, () =>
@@ -240,7 +241,7 @@ describe('a crash of compaction at every disk operation', function () {
   it('survives a second crash at every operation of the start that follows', async () => {
     const count = await operationCount(14)
     const random = new SeededRandom(14)
-    for (let round = 0; round < 16; round++) {
+    for (let round = 0; round < 16; round += SWEEP_STEP) {
       const index = randomInt(random, 30, count - 1)
       for (let second = 0; ; second++) {
         const [disk, history] = await crashAt(index, 'crash-after', 14)
@@ -262,7 +263,7 @@ describe('a crash of compaction at every disk operation', function () {
   })
 
   it('keeps all of it through random work, of many seeds', async () => {
-    for (let seed = 100; seed < 140; seed++) {
+    for (let seed = 100; seed < 140; seed += SWEEP_STEP) {
       const random = new SeededRandom(seed)
       const history = new History()
       let disk = new MemoryDisk()

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { releaseAll } from '../../../common/block-pool.ts'
 import { randomInt, SeededRandom, type Random } from '../../../common/random.ts'
+import { SWEEP_STEP } from '../../../common/testing/exhaustive.ts'
 import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
@@ -132,7 +133,7 @@ describe('a log under concurrent appends, reads, retention, checkpoints and trun
   this.timeout(60_000)
 
   it('keeps its order, whatever the order of the disk is', async () => {
-    for (let seed = 1; seed <= 300; seed++) {
+    for (let seed = 1; seed <= 300; seed += SWEEP_STEP) {
       try {
         await run(seed)
       } catch (error) {

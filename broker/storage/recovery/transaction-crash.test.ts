@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { InlineKernel } from '../testing/inline-kernel.ts'
 import { randomInt, SeededRandom } from '../../../common/random.ts'
+import { SWEEP_STEP } from '../../../common/testing/exhaustive.ts'
 import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
 import { openLog, openManager } from '../testing/log-fixture.ts'
 import { consume, replicate, write } from '../testing/transaction-fixture.ts'
@@ -62,7 +63,7 @@ describe('a transactional log that is truncated and compacted', function () {
   this.timeout(120_000)
   for (const seed of [1, 2]) {
     it(`shows only committed records after a crash at any disk operation (seed ${seed})`, async () => {
-      for (let index = 0, hasCrashed = true; hasCrashed; index++) {
+      for (let index = 0, hasCrashed = true; hasCrashed; index += SWEEP_STEP) {
         const history: History = []
         const disk = new MemoryDisk({ fault: (call) => (call.index === index ? 'crash-after' : undefined) })
         hasCrashed = await Promise.race([

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { randomInt, SeededRandom, type Random } from '../../../../common/random.ts'
+import { SWEEP_STEP } from '../../../../common/testing/exhaustive.ts'
 import { ErrorCode, KafkaError } from '../../../protocol/error-codes.ts'
 import { assignedPartitions } from '../classic/consumer-protocol.ts'
 import { ConsumerHarness, GROUP, REBALANCE_MS, subscription } from './testing/consumer-harness.ts'
@@ -340,7 +341,7 @@ class World {
 describe('consumer groups, with members that come, go and miss answers', () => {
   it('never give a partition to two, reach their target, and are the same after a reload', function () {
     this.timeout(60_000)
-    for (let seed = 1; seed <= SEEDS; seed++) {
+    for (let seed = 1; seed <= SEEDS; seed += SWEEP_STEP) {
       try {
         const world = new World(seed)
         world.run()
