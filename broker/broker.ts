@@ -399,7 +399,7 @@ export class Broker {
   #logManager(): LogManager {
     const { config, brokerId, clusterId, folder } = this.#options
     const { disk, clock, timers, random, logger, cleanerKernel } = this.#dependencies
-    const { tailCacheBytes, maxTailCacheBytes, indexCacheBytes } = budgetSizesOf(config)
+    const { tailCacheBytes, maxTailCacheBytes, indexCacheBytes, producerStateBytes } = budgetSizesOf(config)
     return new LogManager(
       { disk, clock, timers, random, logger },
       {
@@ -413,6 +413,7 @@ export class Broker {
         tailCacheBytes,
         maxTailCacheBytes,
         indexCacheBytes,
+        producerStateBytes,
         journalBytes: config.get('ottla.journal.bytes'),
         markVolume: (levels) => this.features.markVolume(levels),
         freeSpaceFloorBytes: config.get('ottla.disk.free.bytes.min'),

@@ -171,6 +171,18 @@ function addLogMetrics(registry: Registry, { broker: { logs } }: MetricsSources)
   )
   gauge(registry, 'ottla_data_volume_size_bytes', 'Size of the data volume', () => logs.volume.totalBytes)
   gauge(registry, 'ottla_data_volume_free_bytes', 'Bytes free on the data volume', () => logs.volume.freeBytes)
+  gauge(
+    registry,
+    'ottla_producer_states',
+    'Remembered producers, summed over partitions',
+    () => logs.producerLimit.count,
+  )
+  counter(
+    registry,
+    'ottla_producer_states_evicted_total',
+    'Producers forgotten early, for lack of memory',
+    () => logs.producerLimit.evictedCount,
+  )
   labelledCounter(
     registry,
     'ottla_journal_bypasses_total',

@@ -15,6 +15,8 @@ export interface BudgetSizes {
   readonly tailCacheBytes: number
   readonly maxTailCacheBytes: number
   readonly indexCacheBytes: number
+  /** What partitions remember of idempotent producers. */
+  readonly producerStateBytes: number
   /** Downloads from tiered storage. */
   readonly remoteCacheBytes: number
   /** Of each batch that is being validated. */
@@ -40,6 +42,7 @@ export function budgetSizesOf(config: BrokerConfig): BudgetSizes {
     tailCacheBytes: share(1 / 32, DEFAULT_SETTINGS.tailCacheBytes),
     maxTailCacheBytes: share(1 / 16, 128 * 1024 * 1024),
     indexCacheBytes: share(1 / 32, DEFAULT_SETTINGS.indexCacheBytes),
+    producerStateBytes: share(1 / 8, Infinity),
     remoteCacheBytes: share(1 / 16, 128 * 1024 * 1024),
     decoderHeapBytes: Math.max(16 * 1024 * 1024, share(1 / 16, 64 * 1024 * 1024)),
     transactionStateBytes: config.get('ottla.transaction.state.bytes.max') || share(1 / 8, 256 * 1024 * 1024),

@@ -36,6 +36,8 @@ export interface LogManagerOptions {
   readonly flushCheckIntervalMs?: number
   /** `producer.id.expiration.ms` */
   readonly producerIdExpirationMs: number
+  /** Memory for the producer state of all logs. */
+  readonly producerStateBytes?: number
   /** Below so many free bytes, `isBelowFloor`. */
   readonly freeSpaceFloorBytes: number
   readonly freeSpaceCheckIntervalMs?: number

@@ -36,6 +36,7 @@ import {
 import type { UnifiedLogDependencies } from './log/unified-log.ts'
 import { LogCleaner, type CleanerStats } from './log-cleaner/log-cleaner.ts'
 import { WorkerKernel } from './log-cleaner/worker-kernel.ts'
+import { ProducerLimit } from './producer/producer-limit.ts'
 import { LogTasks } from './log-tasks.ts'
 import { LostLogs, type Losses } from './recovery/lost-logs.ts'
 import { VolumeSequence } from './recovery/volume-sequence.ts'
@@ -68,6 +69,7 @@ interface FailedLog extends CheckpointedOffsets {
 }
 
 export class LogManager {
+  readonly producerLimit: ProducerLimit
   readonly #dependencies: LogManagerDependencies
   readonly #options: LogManagerOptions
   readonly #settings: LogManagerSettings
@@ -161,7 +163,15 @@ export class LogManager {
       startAfterAppends: this.#settings.journalStartAfterAppends,
       onFailure: (error) => this.#goOffline(error),
     })
+    this.producerLimit = new ProducerLimit({
+      maxBytes: options.producerStateBytes ?? Infinity,
+      states: () => this.#logs.values().map((log) => log.evictableProducers),
+      clock,
+      timers,
+      logger: rateLimitedLogger(logger, timers),
+    })
     this.#logDependencies = {
+      producerCounter: this.producerLimit,
       journal: this.#journal,
       earlyWrites: new EarlyWrites(),
       pool: this.#pool,
@@ -490,7 +500,11 @@ export class LogManager {
       const isClean = this.#openDir.cleanShutdownEpoch !== undefined
       const config = logConfigOf(topicName)
       const input = { folder, topicName, partitionIndex, config, isClean, producerIdExpirationMs, ...offsets }
-      this.#logs.set(name, await loadLog(input, this.#logDependencies))
+      const log = await loadLog(input, this.#logDependencies)
+      this.#logs.set(name, log)
+      // Only now can its producers be evicted.
+      this.producerLimit.added(log.activeProducerCount)
+      await this.producerLimit.whenEnforced()
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error)
       // What has a recovery point was a log: it must not be taken for an unfinished one, and replaced.

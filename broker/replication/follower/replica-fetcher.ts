@@ -375,7 +375,9 @@ export class ReplicaFetcher {
       return
     }
     const { throttle, brokerId, hasSpaceFor } = this.#options
-    const outcome = hasSpaceFor(partition) ? log.appendAsFollower(records, state.leaderEpoch) : undefined
+    const outcome = hasSpaceFor(partition)
+      ? log.appendAsFollower(records, state.leaderEpoch, false, data.highWatermark)
+      : undefined
     const length = log.nextOffset - asked.fetchOffset
     throttle.charge(partition, brokerId, { sizeBytes: records.length, length, end: data.highWatermark })
     if (outcome === undefined) {

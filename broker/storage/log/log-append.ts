@@ -57,6 +57,7 @@ export function appendAsFollower(
   records: Buffer,
   leaderEpoch: number,
   areCrcsChecked: boolean,
+  committedOffset: number,
 ): AppendOutcome {
   const refusal = refusalOf(log)
   if (refusal !== undefined) return refusal
@@ -73,6 +74,7 @@ export function appendAsFollower(
     for (; position < end; position += recordBatch.sizeInBytes(records, position)) {
       log.parts.producers.check(records, position, 'replication')
       addBatch(log, records, position, nowMs)
+      if (log.nextOffset <= committedOffset) log.parts.producers.backdate(records, position)
     }
   } catch (error) {
     const failure = appendFailureOf(error)

@@ -11,7 +11,7 @@ import type { TailCache } from '../write/tail-cache.ts'
 import type { LeaderEpochFileCache } from './leader-epoch-cache.ts'
 import type { LogConfig } from './log-config.ts'
 import type { LogSegments } from '../segment/log-segments.ts'
-import type { ProducerStateManager } from '../producer/producer-state-manager.ts'
+import type { ProducerCounter, ProducerStateManager } from '../producer/producer-state-manager.ts'
 
 /** What a log asks of the keeper of its data dir. */
 export interface LogHost {
@@ -37,6 +37,7 @@ export interface LogDependencies {
   readonly tailCache: TailCache
   readonly blocks: BlockPool
   readonly indexCache: IndexCache
+  readonly producerCounter: ProducerCounter
   readonly clock: Clock
   readonly random: Random
   readonly logger: Logger

@@ -53,6 +53,7 @@ import type {
 import { LogWriter } from '../write/log-writer.ts'
 import { journalKey } from '../write/journal/journal-frame.ts'
 import { FIRST_MIRRORED_PRODUCER_ID, type ProducerStateEntry, type LastRecord } from '../producer/producer-state.ts'
+import type { EvictableProducers } from '../producer/producer-limit.ts'
 import type { ProducerStateManager } from '../producer/producer-state-manager.ts'
 import type { RemoteHistory, RemoteTier } from './remote-tier.ts'
 import { RollPolicy } from './roll-policy.ts'
@@ -264,6 +265,10 @@ export class UnifiedLog {
     return this.nextOffset > 0 ? (this.epochForOffset(this.nextOffset) ?? -1) : -1
   }
 
+  get evictableProducers(): EvictableProducers {
+    return this.#core.parts.producers
+  }
+
   get activeProducerCount(): number {
     return this.#core.parts.producers.producerIdCount
   }
@@ -324,9 +329,14 @@ export class UnifiedLog {
     return appendAsLeader(this.#core, records, options)
   }
 
-  /** Queues a copy of what the leader sent, offsets and epochs as they are. */
-  appendAsFollower(records: Buffer, leaderEpoch: number, areCrcsChecked = false): AppendOutcome {
-    return appendAsFollower(this.#core, records, leaderEpoch, areCrcsChecked)
+  /** Queues a copy of what the leader sent, offsets and epochs as they are. Batches below `committedOffset` may be old. */
+  appendAsFollower(
+    records: Buffer,
+    leaderEpoch: number,
+    areCrcsChecked = false,
+    committedOffset = Infinity,
+  ): AppendOutcome {
+    return appendAsFollower(this.#core, records, leaderEpoch, areCrcsChecked, committedOffset)
   }
 
   /**

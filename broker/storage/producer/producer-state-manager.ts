@@ -12,7 +12,8 @@
  *
  * Expiry counts from the last append as this process saw it, on the monotonic clock, and never takes a producer with an
  * open transaction: record timestamps are the client's words, and neither they nor a clock step may make a broker forget
- * a producer that is about to retry. After a restart the count starts anew.
+ * a producer that is about to retry. For appends from before a restart, or from before a replica caught up, the timestamps are all
+ * there is. Such a producer has the age that they show, but stays for a grace period.
  */
 import type { Clock } from '../../../common/clock.ts'
 import type { Disk } from '../../../common/disk.ts'
@@ -35,6 +36,10 @@ import { readEndTransactionMarker } from '../../protocol/records/control-record.
 
 /** A transaction counts as late when its timeout and this have passed since its last append. */
 const LATE_TRANSACTION_BUFFER_MS = 5 * 60 * 1000
+/** The grace period is a twelfth of the expiry, up to this: several times a client's default delivery timeout. */
+const MAX_GRACE_MS = 15 * 60 * 1000
+/** A write that awaits its coordinator's confirmation relies on the producer's last marker (T6). */
+const MIN_MARKER_AGE_SECONDS = 60
 
 /**
  * Takes the place of the last snapshot when that is deleted. Without any snapshot a load would take it that no producer had
@@ -44,6 +49,10 @@ const LOST_SNAPSHOT = 'producers-without-snapshot'
 
 /** What a producer's first batch is checked against. */
 const unknownProducer = new ProducerTable().getOrAdd(0)
+
+export interface ProducerCounter {
+  added(count: number): void
+}
 
 export interface ProducerStateManagerOptions {
   /** `topic-partition`, for messages. */
@@ -55,6 +64,7 @@ export interface ProducerStateManagerOptions {
   readonly logger: Logger
   /** `producer.id.expiration.ms` */
   readonly producerIdExpirationMs: number
+  readonly counter?: ProducerCounter
 }
 
 interface TxnMetadata {
@@ -168,7 +178,9 @@ export class ProducerStateManager {
     this.#lastMapOffset = lastOffset + 1
     const producerId = recordBatch.producerId(records, position)
     if (producerId <= recordBatch.NO_PRODUCER_ID) return undefined
+    const { size } = this.#producers
     const entry = this.#producers.getOrAdd(producerId)
+    if (this.#producers.size > size) this.#options.counter?.added(1)
     entry.lastAppendSeconds = this.#nowSeconds()
     if (recordBatch.isControlBatch(records, position)) return this.#applyMarker(entry, records, position)
     const offsetDelta = recordBatch.lastOffsetDelta(records, position)
@@ -185,6 +197,12 @@ export class ProducerStateManager {
       this.#ongoingTxns.set(firstOffset, { producerId, firstOffset, lastOffset: -1 })
     }
     return undefined
+  }
+
+  /** The batch that was just applied was first appended at some earlier time. */
+  backdate(records: Buffer, position: number): void {
+    const entry = this.#producers.get(recordBatch.producerId(records, position))
+    if (entry !== undefined) entry.lastAppendSeconds -= this.#ageSeconds(entry, this.#options.clock.wallMs())
   }
 
   /** No further producer has written before `offset`. */
@@ -250,6 +268,25 @@ export class ProducerStateManager {
     for (const entry of this.#producers.values()) {
       const hasOpenTxn = entry.currentTxnFirstOffset !== NO_TXN
       if (!hasOpenTxn && entry.lastAppendSeconds <= oldest) this.#producers.delete(entry.producerId)
+    }
+    this.#producers = this.#producers.compacted()
+    return before - this.#producers.size
+  }
+
+  /** Adds the producers that may be forgotten early to the counts, by the second of their last append. */
+  countEvictable(countsBySecond: Map<number, number>): void {
+    for (const { lastAppendSeconds } of this.#evictable())
+      countsBySecond.set(lastAppendSeconds, (countsBySecond.get(lastAppendSeconds) ?? 0) + 1)
+  }
+
+  /** Forgets such producers while the quota of their second lasts. Returns how many. */
+  evict(quotasBySecond: Map<number, number>): number {
+    const before = this.#producers.size
+    for (const { producerId, lastAppendSeconds } of this.#evictable()) {
+      const quota = quotasBySecond.get(lastAppendSeconds) ?? 0
+      if (quota === 0) continue
+      quotasBySecond.set(lastAppendSeconds, quota - 1)
+      this.#producers.delete(producerId)
     }
     this.#producers = this.#producers.compacted()
     return before - this.#producers.size
@@ -374,6 +411,24 @@ export class ProducerStateManager {
     await this.#deleteSnapshots((snapshotOffset) => snapshotOffset === offset)
   }
 
+  #evictable(): Iterable<ProducerStateEntry> {
+    const newest = this.#nowSeconds() - MIN_MARKER_AGE_SECONDS
+    return this.#producers
+      .values()
+      .filter(
+        (entry) =>
+          entry.currentTxnFirstOffset === NO_TXN && (entry.coordinatorEpoch < 0 || entry.lastAppendSeconds <= newest),
+      )
+  }
+
+  /** A timestamp in the future is as doubtful as one in the past, and must not keep a producer through every restart. */
+  #ageSeconds({ lastTimestamp, currentTxnFirstOffset }: ProducerStateEntry, wallMs: number): number {
+    if (currentTxnFirstOffset !== NO_TXN) return 0
+    const { producerIdExpirationMs } = this.#options
+    const graceMs = Math.min(producerIdExpirationMs / 12, MAX_GRACE_MS)
+    return Math.floor(Math.min(Math.abs(wallMs - lastTimestamp), producerIdExpirationMs - graceMs) / 1000)
+  }
+
   #applyMarker(entry: ProducerStateEntry, records: Buffer, position: number): CompletedTxn | undefined {
     const found = readEndTransactionMarker(records, position)
     if (found === undefined) return undefined
@@ -427,9 +482,11 @@ export class ProducerStateManager {
 
   #load(producers: ProducerTable): void {
     this.#producers = producers
+    this.#options.counter?.added(producers.size)
     const nowSeconds = this.#nowSeconds()
+    const wallMs = this.#options.clock.wallMs()
     for (const entry of producers.values()) {
-      entry.lastAppendSeconds = nowSeconds
+      entry.lastAppendSeconds = nowSeconds - this.#ageSeconds(entry, wallMs)
       if (entry.coordinatorEpoch >= 0) this.#hasMarkers = true
     }
     const open = [...producers.values().filter((entry) => entry.currentTxnFirstOffset !== NO_TXN)]

@@ -25,6 +25,7 @@ export async function replayProducers(
           if (recordBatch.nextOffset(buffer, position) <= producers.mapEndOffset) return true
           producers.check(buffer, position, 'replication')
           applyBatch(producers, segment, buffer, position)
+          producers.backdate(buffer, position)
           return true
         },
       }),

@@ -352,9 +352,9 @@ async function openProducers(
   logStartOffset: number,
   logEndOffset: number,
   trustedEnd: number,
-  { pool, clock, logger }: UnifiedLogDependencies,
+  dependencies: UnifiedLogDependencies,
 ): Promise<ProducerStateManager> {
-  const producers = await ProducerStateManager.open(producerStateOptions(input, { pool, clock, logger }), names)
+  const producers = await ProducerStateManager.open(producerStateOptions(input, dependencies), names)
   // Also one past what is trusted, which is about to be deleted: it tells that producers had written.
   const hadSnapshot = producers.lacksSnapshot || producers.snapshotOffsets().some((offset) => offset >= logStartOffset)
   await producers.truncateAndReload(logStartOffset, trustedEnd)
@@ -366,7 +366,7 @@ async function openProducers(
 
 function producerStateOptions(
   input: Pick<LoadInput, 'folder' | 'topicName' | 'partitionIndex' | 'producerIdExpirationMs'>,
-  { pool, clock, logger }: Pick<UnifiedLogDependencies, 'pool' | 'clock' | 'logger'>,
+  { pool, clock, logger, producerCounter }: UnifiedLogDependencies,
 ): ProducerStateManagerOptions {
   return {
     topicPartition: `${input.topicName}-${input.partitionIndex}`,
@@ -375,5 +375,6 @@ function producerStateOptions(
     clock,
     logger,
     producerIdExpirationMs: input.producerIdExpirationMs,
+    counter: producerCounter,
   }
 }
