@@ -33,6 +33,7 @@ import { LogConfigs } from './replication/log-configs.ts'
 import type { LogConfig } from './storage/log/log-config.ts'
 import type { CleanerConfig } from './storage/log-cleaner/cleaner-config.ts'
 import type { KernelHost } from './storage/log-cleaner/kernel-host.ts'
+import { higherProducerId } from './storage/producer/producer-state.ts'
 import { LogManager } from './storage/log-manager.ts'
 import type { ApiHandler } from './network/api-handler.ts'
 import { registerBroker } from './lifecycle/broker-lifecycle.ts'
@@ -530,7 +531,7 @@ export class Broker {
     let highest = this.logs.highestProducerId
     for (const shard of this.transactions.coordinator.shards) highest = Math.max(highest, shard.highestProducerId)
     for (const { brokerId } of this.metadata.brokers()) {
-      highest = Math.max(highest, this.metadata.brokerResource(brokerId)?.status?.highestProducerId ?? -1)
+      highest = higherProducerId(highest, this.metadata.brokerResource(brokerId)?.status?.highestProducerId ?? -1)
     }
     return highest
   }

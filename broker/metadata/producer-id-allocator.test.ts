@@ -64,8 +64,8 @@ describe('ProducerIdAllocator', () => {
   })
 
   it('gives ids on after a client has written with one that it made up, however large', async () => {
-    const id = await allocator(Number.MAX_SAFE_INTEGER - 1_000_000).next()
-    assert.ok(id < Number.MAX_SAFE_INTEGER / 2)
+    for (const madeUp of [Number.MAX_SAFE_INTEGER - 1_000_000, 2 ** 52 - 1, 2 ** 51 - 1])
+      assert.ok((await allocator(madeUp).next()) < 2 ** 52 - 1e15)
   })
 
   it('has producers try again while the store is away, but for those that it was prepared for', async () => {

@@ -8,14 +8,13 @@ import type { Logger } from '../../common/logger.ts'
 import type { ObjectRef } from '../../crds/types/resource.ts'
 import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
+import { higherProducerId } from '../storage/producer/producer-state.ts'
 
 const BLOCK_SIZE = 100_000
 /** The next block is prefetched when this many ids are left, so that they last through a store outage. */
 const PREFETCH_REMAINING_IDS = 50_000
 /** More than may have been given since a backup, and a tiny part of all ids. */
 const RESTORE_GAP = 100_000_000_000
-/** Half of all ids. None above was given: a client has made it up, and is not to use up those that are left. */
-const MAX_KNOWN_ID = 2 ** 52
 const MAX_ATTEMPTS = 20
 
 /** Whether the counter has skipped since the id was given, as it does in a recovery and after a restore (V11, R34). */
@@ -86,8 +85,7 @@ export class ProducerIdAllocator {
         const cluster = await this.#store.get('ClusterState', this.#cluster)
         if (cluster === undefined) break
         const { nextProducerId } = cluster.spec
-        const highestKnownId = this.#highestKnownId()
-        const highestGivenId = Math.max(highestKnownId > MAX_KNOWN_ID ? -1 : highestKnownId, this.#end - 1)
+        const highestGivenId = higherProducerId(this.#end - 1, this.#highestKnownId())
         const first = highestGivenId < nextProducerId ? nextProducerId : highestGivenId + 1 + RESTORE_GAP
         await this.#store.patch('ClusterState', this.#cluster, [
           { op: 'test', path: '/spec/nextProducerId', value: nextProducerId },

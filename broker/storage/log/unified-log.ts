@@ -52,7 +52,7 @@ import type {
 } from './log-types.ts'
 import { LogWriter } from '../write/log-writer.ts'
 import { journalKey } from '../write/journal/journal-frame.ts'
-import { FIRST_MIRRORED_PRODUCER_ID, type ProducerStateEntry, type LastRecord } from '../producer/producer-state.ts'
+import { higherProducerId, type ProducerStateEntry, type LastRecord } from '../producer/producer-state.ts'
 import type { EvictableProducers } from '../producer/producer-limit.ts'
 import type { ProducerStateManager } from '../producer/producer-state-manager.ts'
 import type { RemoteHistory, RemoteTier } from './remote-tier.ts'
@@ -277,7 +277,7 @@ export class UnifiedLog {
   get highestProducerId(): number {
     let highest = -1
     for (const { producerId } of this.#core.parts.producers.activeProducers()) {
-      if (producerId < FIRST_MIRRORED_PRODUCER_ID) highest = Math.max(highest, producerId)
+      highest = higherProducerId(highest, producerId)
     }
     return highest
   }
