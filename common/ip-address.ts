@@ -2,3 +2,8 @@
 export function withoutIpv4Mapping(address: string): string {
   return /^::ffff:(\d+\.\d+\.\d+\.\d+)$/i.exec(address)?.[1] ?? address
 }
+
+/** `[::1]`, as URLs and Kafka's listeners write an IPv6 address, becomes `::1`. Other hosts stay as they are. */
+export function withoutBrackets(host: string): string {
+  return /^\[(.*:.*)\]$/.exec(host)?.[1] ?? host
+}

@@ -1,4 +1,5 @@
 /** The source of one Mirror: its brokers, its metadata, and requests to it. Everything here fails with a SourceError. */
+import { withoutBrackets } from '../../common/ip-address.ts'
 import { sleep } from '../../common/timers.ts'
 import { authority } from '../../crds/rules/authority.ts'
 import type { Endpoint } from '../../crds/types/broker.ts'
@@ -171,5 +172,5 @@ export function throttleMsOf(response: object): number {
 
 function endpointOf(address: string): Endpoint {
   const colon = address.lastIndexOf(':')
-  return { host: address.slice(0, colon).replace(/^\[(.*)\]$/, '$1'), port: Number(address.slice(colon + 1)) }
+  return { host: withoutBrackets(address.slice(0, colon)), port: Number(address.slice(colon + 1)) }
 }

@@ -1,5 +1,6 @@
 /** The ACLs that the flags name: each combination to add, or a filter to list and delete by. Pure. */
 import { FIRST_ACL_CODE } from '../../broker/security/authorization/acl.ts'
+import { withoutBrackets } from '../../common/ip-address.ts'
 import { ACL_OPERATIONS, ACL_RESOURCE_TYPES, CLUSTER_RESOURCE_NAME, WILDCARD } from '../../crds/types/user.ts'
 import type { Arguments } from '../shared/arguments.ts'
 
@@ -67,7 +68,7 @@ function aspects(args: Arguments): Partial<Binding>[][] {
     args
       .choices('resource-pattern-type', ['Literal', 'Prefixed'])
       .map((name) => ({ patternType: codeOf(PATTERN_TYPES, name) })),
-    args.all('host').map((host) => ({ host })),
+    args.all('host').map((host) => ({ host: withoutBrackets(host) })),
   ].filter((alternatives) => alternatives.length > 0)
 }
 
@@ -84,12 +85,14 @@ export function aclsToAdd(args: Arguments): Binding[] {
 
 export function aclFilter(args: Arguments): (acl: Binding) => boolean {
   const wanted = aspects(args)
-  return (acl) =>
-    wanted.every((alternatives) =>
+  return (stored) => {
+    const acl = { ...stored, host: withoutBrackets(stored.host) }
+    return wanted.every((alternatives) =>
       alternatives.some((each) =>
         Object.entries(each).every(([field, value]) => acl[field as keyof Binding] === value),
       ),
     )
+  }
 }
 
 export function requireFilter(args: Arguments): void {

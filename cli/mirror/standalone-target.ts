@@ -8,7 +8,7 @@ import { authority } from '../../crds/rules/authority.ts'
 import { UsageError } from '../shared/errors.ts'
 import type { WebClient } from '../shared/web-client.ts'
 import { isMap as isRecord } from '../shared/yaml-file.ts'
-import { DEFAULT_HTTP_PORT, isWildcard, LOOPBACK } from '../start/addresses.ts'
+import { DEFAULT_HTTP_PORT, hostOption, isWildcard, LOOPBACK } from '../start/addresses.ts'
 import { MAX_FILE_BYTES, readConfigFile } from '../start/config-file.ts'
 import { DEFAULTS } from '../start/security/options.ts'
 import { MAX_PORT, Settings } from '../start/settings.ts'
@@ -18,7 +18,7 @@ import type { MirrorTarget, PromotionChanges } from './mirror-target.ts'
 export async function webAddressIn(configPath: string): Promise<string> {
   const settings = new Settings()
   await readConfigFile(configPath, settings)
-  const host = settings.text('host') ?? LOOPBACK
+  const host = hostOption(settings) ?? LOOPBACK
   const security = settings.securityKeys?.security
   const isHttps = isRecord(security) && security['plaintext'] === 'Disabled'
   const port = isHttps

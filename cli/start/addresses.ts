@@ -2,6 +2,7 @@
  * Decides what `ottla start` binds and advertises. `host`, `port` and `advertisedHost` fill in what Kafka's listener configs
  * leave open, and override them from a source of higher precedence: `host` for all listeners, the others for the first.
  */
+import { isIPv6 } from 'node:net'
 import { hostname } from 'node:os'
 import { INTERNAL_LISTENER } from '../../broker/broker-server.ts'
 import type { Endpoint } from '../../crds/types/broker.ts'
@@ -43,7 +44,7 @@ interface AddressOptions {
 export function resolveAddresses(settings: Settings, brokers: number, isContainer: boolean): Addresses {
   const maxPort = MAX_PORT - brokers + 1
   const options: AddressOptions = {
-    host: settings.text('host') ?? (isContainer ? anyAddress() : undefined),
+    host: hostOption(settings) ?? (isContainer ? anyAddress() : undefined),
     port: settings.integer('port', 0, maxPort),
     advertised: advertisedOption(settings, maxPort) ?? legacyAdvertised(settings, maxPort),
     isContainer,
@@ -98,6 +99,16 @@ export function withoutTakenPorts(
   )
 }
 
+/** Undefined if unset or invalid. */
+export function hostOption(settings: Settings): string | undefined {
+  const setting = settings.options.host
+  if (setting === undefined || settings.text('host') === undefined) return undefined
+  const address = parseAddress(setting.value)
+  if (address !== undefined && address.port === undefined) return address.host
+  settings.refuse(setting, `must be a host name or an IP address without a port, not '${setting.value}'`)
+  return undefined
+}
+
 function advertisedOption(settings: Settings, maxPort: number): Partial<Endpoint> | undefined {
   const setting = settings.options.advertisedHost
   if (setting === undefined) return undefined
@@ -112,7 +123,7 @@ function legacyAdvertised(settings: Settings, maxPort: number): Partial<Endpoint
   const [host = '', port] = ['advertised.host.name', 'advertised.port'].map((name) =>
     settings.configs.get(name)?.value.trim(),
   )
-  const address = parseAddress(port ? `${host}:${port}` : host)
+  const address = parseAddress(port ? `${isIPv6(host) ? `[${host}]` : host}:${port}` : host)
   if (
     settings.configs.has('advertised.listeners') ||
     !address?.host ||

@@ -92,6 +92,8 @@ describe("Kafka's settings in ottla start", () => {
 
   for (const [line, ...expected] of [
     ['--advertised-host k:19092', 'PLAINTEXT 127.0.0.1 9092 k:19092'],
+    ['--host [::1]', 'PLAINTEXT ::1 9092 [::1]:9092'],
+    ['--set advertised.host.name=fd00::1 --set advertised.port=5', 'PLAINTEXT 127.0.0.1 9092 [fd00::1]:5'],
     ['--advertised-host [::1]:5', 'PLAINTEXT 127.0.0.1 9092 [::1]:5'],
     ['--advertised-host fd00::1:5', 'PLAINTEXT 127.0.0.1 9092 [fd00::1:5]:9092'],
     ['--port 5 --set advertised.listeners=PLAINTEXT://k:9092', 'PLAINTEXT 127.0.0.1 5 k:9092'],
@@ -103,6 +105,8 @@ describe("Kafka's settings in ottla start", () => {
   }
 
   for (const [line, message] of [
+    ['--host [::]', /would advertise ::,/],
+    ['--host localhost:9092', /--host must be .* without a port/],
     ['--advertised-host k:99999', /HOST:PORT to connect to/],
     ['--set listeners=localhost:9092', /takes NAME:\/\/HOST:PORT/],
     ['--set listeners=SASL_SSL://:1', /leaves listener SASL_SSL no mechanism/],

@@ -84,7 +84,10 @@ const listener = object<SecureListener>(
     name: text(undefined, { pattern: /^[A-Z][A-Z0-9_]*$/, maxSize: 63 }),
     port,
     advertisedHost: optional(
-      text(undefined, { pattern: /^([\w.-]+|[\da-fA-F]*:[\da-fA-F]*:[\da-fA-F:]*)$/, maxSize: 253 }),
+      text(undefined, {
+        pattern: /^([\w.-]+|[\da-fA-F]*:[\da-fA-F]*:[\da-fA-F:]*|\[[\da-fA-F]*:[\da-fA-F:]+\])$/,
+        maxSize: 253,
+      }),
     ),
     advertisedPort: optional(port),
     tls: optional(

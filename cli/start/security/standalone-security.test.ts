@@ -54,6 +54,15 @@ describe('security in ottla start', () => {
     }
   })
 
+  it('advertises an IPv6 address without its brackets', async () => {
+    const security = await start(
+      "security: {}\nlisteners: [{ name: A, port: 9093, tls: {}, advertisedHost: '[::1]' }]",
+      '',
+    )
+    await security.close()
+    assert.equal(security.listeners.find(({ name }) => name === 'A')?.advertised.host, '::1')
+  })
+
   it('refuses settings that would protect less than they seem to', async () => {
     const listener = (fields: string): string => `security: {}\nlisteners: [{ name: A, port: 9093, ${fields} }]`
     for (const [yaml, message] of [

@@ -2,6 +2,7 @@
 import { join, resolve } from 'node:path'
 import { replicationListener, type ServerSecurity } from '../../../broker/broker-server.ts'
 import type { Clock } from '../../../common/clock.ts'
+import { withoutBrackets } from '../../../common/ip-address.ts'
 import type { Logger } from '../../../common/logger.ts'
 import { PeriodicTask } from '../../../common/periodic-task.ts'
 import type { Timers } from '../../../common/timers.ts'
@@ -54,7 +55,7 @@ export async function startSecurity(
   const secure = listeners.map(({ advertisedHost = options.advertisedHost, advertisedPort = 0, tls, ...rest }) => ({
     ...rest,
     host: options.host,
-    advertised: { host: advertisedHost, port: advertisedPort },
+    advertised: { host: withoutBrackets(advertisedHost), port: advertisedPort },
     ...(tls && { tls: { ...server, ...tls } }),
   }))
   const hosts = [
