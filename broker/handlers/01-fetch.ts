@@ -63,6 +63,11 @@ export function fetchHandler(broker: BrokerContext): ApiHandler {
     broker.replicas.fetch(plan.source, params, (pass) => {
       const { quotas } = broker
       if (plan.sessionId === NO_SESSION_ID) plan.source.close()
+      if (!isFollower && broker.fetchSessions.isOvertaken(request)) {
+        releaseAll(pass.held)
+        context.respond({ errorCode: ErrorCode.INVALID_FETCH_SESSION_EPOCH, sessionId: plan.sessionId })
+        return
+      }
       const throttleTimeMs = quotas.isActive && !isFollower ? quotas.chargeFetch(context, responseBytes(pass)) : 0
       if (throttleTimeMs > 0) {
         // The client gets nothing now, and asks again after that time.

@@ -50,6 +50,24 @@ class World {
 }
 
 describe('FetchSessionCache', () => {
+  it("ends a client's session with its last partition", () => {
+    const world = new World()
+    const { sessionId } = world.plan(head(0, 0, [partition('a')]))
+    assert.equal(world.plan(head(sessionId, 1, [], ['a'])).sessionId, 0)
+    assert.deepEqual([world.cache.size, world.cache.partitionCount], [0, 0])
+  })
+
+  it('knows which incremental request a later one has overtaken', () => {
+    const world = new World()
+    const { sessionId } = world.plan(head(0, 0, [partition('a')]))
+    const requests = [1, 2].map((epoch) => head(sessionId, epoch, []))
+    for (const request of requests) world.plan(request)
+    assert.deepEqual(
+      requests.map((request) => world.cache.isOvertaken(request)),
+      [true, false],
+    )
+  })
+
   it('remembers partitions and tells only what is new', () => {
     const world = new World()
     const first = world.plan(head(0, 0, [partition('a'), partition('b')]))

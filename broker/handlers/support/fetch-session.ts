@@ -77,7 +77,7 @@ export class FetchSessionCache {
     const { source } = session
     if (session.epoch !== sessionEpoch) return ErrorCode.INVALID_FETCH_SESSION_EPOCH
     if (source.usesTopicIds !== usesTopicIds) return ErrorCode.FETCH_SESSION_TOPIC_ID_ERROR
-    session.epoch = session.epoch === MAX_INT32 ? 1 : session.epoch + 1
+    session.epoch = nextEpoch(sessionEpoch)
     session.lastUsedMs = this.#clock.monotonicMs()
     // The most recently used is last, so that eviction looks at the first.
     this.#sessions.delete(sessionId)
@@ -87,12 +87,22 @@ export class FetchSessionCache {
     for (const { topic, topicId, partitions } of request.forgottenTopicsData)
       for (const partition of partitions) source.forget(usesTopicIds ? topicId : topic, partition)
     this.#partitionCount += source.size - partitionsBefore
+    if (source.size === 0 && !isFollower) {
+      this.#remove(sessionId)
+      return { sessionId: NO_SESSION_ID, source: new FetchSource(usesTopicIds) }
+    }
     if (source.size > partitionsBefore && !this.#makeRoom({ sessions: 0, partitions: 0 }, isFollower)) {
       // The client starts anew, and may have to go without a session.
       this.#remove(sessionId)
       return ErrorCode.FETCH_SESSION_ID_NOT_FOUND
     }
     return session
+  }
+
+  /** Whether the session has taken a later request while this incremental one waited. */
+  isOvertaken({ sessionId, sessionEpoch }: SessionRequest): boolean {
+    const session = sessionEpoch > INITIAL_EPOCH ? this.#sessions.get(sessionId) : undefined
+    return session !== undefined && session.epoch !== nextEpoch(sessionEpoch)
   }
 
   /** For a client that is not told of the session that was made for it. */
@@ -131,6 +141,10 @@ export class FetchSessionCache {
     }
     return !isFull()
   }
+}
+
+function nextEpoch(epoch: number): number {
+  return epoch === MAX_INT32 ? 1 : epoch + 1
 }
 
 /** Of a partition that is named twice the last mention counts, as in Kafka. */
