@@ -156,7 +156,7 @@ export class TopicAdmin {
       }
       await this.#change(name, isValidateOnly, decide, count)
       if (isValidateOnly) return
-      const isThere = await metadata.waitFor(() => (metadata.topic(name)?.partitions.size ?? 0) >= count, {
+      const isThere = await metadata.waitFor(() => (metadata.listedTopic(name)?.partitions.size ?? 0) >= count, {
         timers,
         timeoutMs,
       })
@@ -228,7 +228,7 @@ export class TopicAdmin {
     )
     const isThere = await metadata.waitFor(
       () => {
-        const image = metadata.topic(topic.name)
+        const image = metadata.listedTopic(topic.name)
         if (image === undefined || image.partitions.size < spec.partitions) return false
         return metadata.topicResource(topic.name)?.status?.topicId === image.topicId
       },

@@ -107,8 +107,7 @@ function* describeTopics(
   const listenerError =
     apiVersion >= FIRST_VERSION_WITH_LISTENER_ERROR ? ErrorCode.LISTENER_NOT_FOUND : ErrorCode.LEADER_NOT_AVAILABLE
   const describe = (name: string | undefined): TopicResponse | undefined => {
-    // A client that hears of a part of the partitions keeps to them for minutes: it writes keys elsewhere, and reads no others.
-    const topic = name === undefined || metadata.isBeingMade(name) ? undefined : metadata.topic(name)
+    const topic = name === undefined ? undefined : metadata.listedTopic(name)
     return (
       topic && {
         errorCode: ErrorCode.NONE,
@@ -129,7 +128,9 @@ function* describeTopics(
     if (topic !== undefined) yield topic
   }
   for (const topicId of wanted?.topicIds ?? []) {
-    yield describe(metadata.topicNameById(topicId)) ?? { errorCode: ErrorCode.UNKNOWN_TOPIC_ID, name: null, topicId }
+    const topic = describe(metadata.topicNameById(topicId))
+    // A successor may have the name already.
+    yield topic?.topicId === topicId ? topic : { errorCode: ErrorCode.UNKNOWN_TOPIC_ID, name: null, topicId }
   }
   for (const name of wanted?.names ?? []) {
     yield (

@@ -67,7 +67,9 @@ export function electLeadersHandler(broker: BrokerContext): ApiHandler {
       }
       const wanted =
         topicPartitions ??
-        broker.metadata.topics().map(({ name, partitions }) => ({ topic: name, partitions: [...partitions.keys()] }))
+        broker.metadata
+          .listedTopics()
+          .map(({ name, partitions }) => ({ topic: name, partitions: [...partitions.keys()] }))
       const results = await Promise.all(
         wanted.map(async ({ topic, partitions }) => ({
           topic,

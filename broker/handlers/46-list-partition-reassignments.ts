@@ -15,7 +15,7 @@ export function listPartitionReassignmentsHandler(broker: BrokerContext): ApiHan
     handle: ({ topics }) => {
       const wanted = topics === null ? undefined : mergeBy(topics, (topic) => [topic.name, topic.partitionIndexes])
       const listed: Topic[] = []
-      for (const image of broker.metadata.topics()) {
+      for (const image of broker.metadata.listedTopics()) {
         const indexes = wanted === undefined ? [...image.partitions.keys()] : (wanted.get(image.name) ?? [])
         const partitions = reassignments(image, new Set(indexes))
         if (partitions.length > 0) listed.push({ name: image.name, partitions })

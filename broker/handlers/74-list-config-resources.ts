@@ -17,7 +17,7 @@ export function listConfigResourcesHandler(broker: BrokerContext): ApiHandler {
     const { metadata } = broker
     switch (resourceType) {
       case ConfigResourceType.Topic:
-        return metadata.topics().map(({ name }) => name)
+        return metadata.listedTopics().map(({ name }) => name)
       case ConfigResourceType.Broker:
         return metadata
           .brokers()

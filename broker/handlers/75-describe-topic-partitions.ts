@@ -29,10 +29,7 @@ function describe(
   const { metadata } = broker
   const isAll = request.topics.length === 0
   const names = isAll
-    ? metadata
-        .topics()
-        .map(({ name }) => name)
-        .filter((name) => !metadata.isBeingMade(name))
+    ? metadata.listedTopics().map(({ name }) => name)
     : [...new Set(request.topics.map(({ name }) => name))].sort()
   if (cursor !== null && (cursor.partitionIndex < 0 || (!isAll && !names.includes(cursor.topicName))))
     throw new KafkaError(ErrorCode.INVALID_REQUEST)
@@ -45,8 +42,7 @@ function describe(
     if (cursor !== null && name < cursor.topicName) continue
     const firstPartition = cursor !== null && name === cursor.topicName ? cursor.partitionIndex : 0
     if (left === 0) return { topics, nextCursor: { topicName: name, partitionIndex: firstPartition } }
-    // As in Metadata. Kafka Streams gives up when it hears of a part of the partitions.
-    const topic = metadata.isBeingMade(name) ? undefined : metadata.topic(name)
+    const topic = metadata.listedTopic(name)
     if (topic === undefined) {
       const errorCode =
         topicNameProblem(name) === undefined ? ErrorCode.UNKNOWN_TOPIC_OR_PARTITION : ErrorCode.INVALID_TOPIC_EXCEPTION

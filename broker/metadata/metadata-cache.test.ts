@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { silentLogger } from '../../common/logger.ts'
+import { randomInt, SeededRandom } from '../../common/random.ts'
 import type { Broker } from '../../crds/types/broker.ts'
 import type { PartitionEntry, PartitionSlice } from '../../crds/types/partition-slice.ts'
 import type { Kind, ResourceStore, WatchEvent } from '../../store/resource-store.ts'
@@ -71,11 +72,14 @@ function topic(
 
 async function started(
   slices: PartitionSlice[] = [],
+  topics: Topic[] = [],
 ): Promise<{ fed: FedStore; cache: MetadataCache; deltas: MetadataDelta[] }> {
   const fed = new FedStore()
   const cache = new MetadataCache(silentLogger)
   const isStarted = cache.start(fed.store)
-  for (const kind of ['Broker', 'Topic', 'ClusterState', 'ClientQuota', 'GroupConfig'] as const) {
+  fed.send('Topic', { type: 'sync', items: topics })
+  fed.send('ClusterState', { type: 'sync', items: [{ metadata: metadata('state'), spec: {} } as ClusterState] })
+  for (const kind of ['Broker', 'ClientQuota', 'GroupConfig'] as const) {
     fed.send(kind, { type: 'sync', items: [] })
   }
   fed.send('PartitionSlice', { type: 'sync', items: slices })
@@ -86,19 +90,6 @@ async function started(
 }
 
 describe('MetadataCache', () => {
-  it("awaits a new topic's own Topic, but not one that is lost", async () => {
-    const { fed, cache } = await started([slice('a', { 'orphan-0': entry('orphan', 0) })])
-    const awaited = () => ['orphan', 'new'].filter((name) => cache.awaitsOwner(name))
-    fed.send('PartitionSlice', { type: 'put', object: slice('b', { 'new-0': entry('id', 0) }) })
-    fed.send('Topic', { type: 'put', object: topic('new', { topicId: 'predecessor' }) })
-    assert.deepEqual(awaited(), ['new'])
-    const owner = topic('new', { topicId: 'id', resourceVersion: '2' })
-    for (const type of ['put', 'delete'] as const) {
-      fed.send('Topic', { type, object: owner })
-      assert.deepEqual(awaited(), [])
-    }
-  })
-
   it('shows topics by name and id once their entries are seen', async () => {
     const { cache } = await started([slice('s1', { 'a-b-0': entry('X', 0), 'a-b-1': entry('X', 0) })])
     assert.equal(cache.topic('a-b')?.partitions.size, 2)
@@ -251,5 +242,134 @@ describe('MetadataCache', () => {
     assert.equal(cache.brokers()[0]?.isShuttingDown, true)
     fed.send('Broker', { type: 'put', object: broker('False', 'an earlier one') })
     assert.equal(cache.brokers()[0]?.isShuttingDown, false)
+  })
+})
+
+describe('the partitions that MetadataCache lists', () => {
+  const range = (count: number): number[] => Array.from({ length: count }, (_, index) => index)
+  let version = 0
+
+  function owner(topicId: string, wanted: number, placed: number): Topic {
+    const status = { topicId, slices: { any: range(wanted) }, placed: { timeline: 'uid-state', partitions: placed } }
+    const spec = { partitions: wanted, replicas: 1, config: {} }
+    return { ...topic('t', { resourceVersion: String(++version) }), spec, status }
+  }
+
+  function part(name: string, partitions: readonly number[], change: Partial<PartitionEntry> = {}): PartitionSlice {
+    return slice(name, Object.fromEntries(partitions.map((index) => [`t-${index}`, entry('id', 0, change)])))
+  }
+
+  function leaders(cache: MetadataCache): (number | undefined)[] | undefined {
+    const partitions = cache.listedTopic('t')?.partitions
+    return partitions && range(partitions.size).map((index) => partitions.get(index)?.leader)
+  }
+
+  /** What the store holds after each write, while a topic is created, grown, retained, adopted, deleted and created again. */
+  function history(random: SeededRandom) {
+    let slices = range(4).map((index) => slice(`s${index}`, {}))
+    const states = { slices: [slices], topics: [[]] as Topic[][], counts: new Set<string>(), last: '', deletedAt: 0 }
+    const write = (index: number, change: (old: PartitionSlice['spec']['entries']) => typeof old): void => {
+      slices = slices.map((old, at) => (at === index ? slice(old.metadata.name, change(old.spec.entries)) : old))
+      states.slices.push(slices)
+    }
+    for (const topicId of ['first', 'second']) {
+      states.deletedAt = states.slices.length
+      for (const index of range(4)) write(index, () => ({}))
+      let count = 0
+      for (let steps = randomInt(random, 1, 3); steps > 0; steps--) {
+        const partitionCount = count + randomInt(random, 1, 8)
+        states.topics.push([owner(topicId, partitionCount, count)], [owner(topicId, partitionCount, partitionCount)])
+        const places = Map.groupBy(range(partitionCount).slice(count), () => randomInt(random, 0, 3))
+        for (const index of range(4))
+          write(index, (old) => ({
+            ...old,
+            ...part('', places.get(index) ?? [], { topicId, partitionCount }).spec.entries,
+          }))
+        count = partitionCount
+        states.counts.add((states.last = `${topicId} ${count}`))
+        if (random.next() < 0.3) states.topics.push([], [topic('t')], [owner(topicId, 1, count)])
+      }
+      states.topics.push([])
+    }
+    return states
+  }
+
+  it('are a state that the topic had, whatever the order of watches, relists and the start', async () => {
+    for (let seed = 0; seed < 300; seed++) {
+      const random = new SeededRandom(seed)
+      const { slices, topics, counts, last, deletedAt } = history(random)
+      const startOf = ({ length }: unknown[]): number => (seed % 2 === 0 ? 0 : randomInt(random, 0, length - 1))
+      let [slicesAt, topicsAt] = [startOf(slices), startOf(topics)]
+      const { fed, cache } = await started(slices[slicesAt], topics[topicsAt])
+      const shown = new Map<string, number>()
+      let state = ''
+      const check = (): void => {
+        const topicId = cache.topic('t')?.topicId ?? ''
+        const listed = leaders(cache) ?? []
+        state = `${topicId} ${listed.length}`
+        assert.ok(listed.length === 0 || counts.has(state), `seed ${seed}: ${state} never existed`)
+        assert.ok(!listed.includes(undefined), `seed ${seed}: a gap`)
+        if (state === 'first 0' && slicesAt >= deletedAt) return
+        assert.ok(listed.length >= (shown.get(topicId) ?? 0), `seed ${seed}: shrunk to ${state}`)
+        shown.set(topicId, listed.length)
+      }
+      check()
+      cache.subscribe(check)
+      const topicPace = random.next() * 0.9
+      while (slicesAt < slices.length - 1) {
+        while (random.next() < topicPace) fed.send('Topic', { type: 'sync', items: topics[++topicsAt] ?? [] })
+        // A relist skips states, and reports the slices in any order.
+        slicesAt = Math.min(slices.length - 1, slicesAt + (random.next() < 0.7 ? 1 : randomInt(random, 2, 12)))
+        for (const object of slices[slicesAt]?.toSorted(() => random.next() - 0.5) ?? [])
+          fed.send('PartitionSlice', { type: 'put', object })
+      }
+      assert.equal(state, last, `seed ${seed}`)
+      assert.ok(
+        leaders(cache)?.every((leader) => leader === 0),
+        `seed ${seed}`,
+      )
+    }
+  })
+
+  it('include those whose entries were lost, without a leader, also after a restart', async () => {
+    const [kept, lost] = [part('a', [0, 1]), part('b', [2])]
+    const { fed, cache } = await started([kept, lost])
+    fed.send('PartitionSlice', { type: 'delete', object: lost })
+    assert.deepEqual(leaders(cache), [0, 0, -1])
+    assert.deepEqual(leaders((await started([kept], [owner('id', 3, 3)])).cache), [0, 0, -1])
+    fed.send('PartitionSlice', { type: 'put', object: lost })
+    assert.deepEqual(leaders(cache), [0, 0, 0])
+  })
+
+  it('go back with a restore of etcd, once both watches show it', async () => {
+    const added = part('b', [1, 2], { partitionCount: 3 })
+    const events = [
+      (fed: FedStore) => fed.send('PartitionSlice', { type: 'delete', object: added }),
+      (fed: FedStore) => fed.send('Topic', { type: 'put', object: owner('id', 1, 1) }),
+    ]
+    for (const order of [events, events.toReversed()]) {
+      const { fed, cache } = await started([part('a', [0], { partitionCount: 1 }), added], [owner('id', 3, 3)])
+      for (const send of order) {
+        assert.equal(leaders(cache)?.length, 3)
+        send(fed)
+      }
+      assert.deepEqual(leaders(cache), [0])
+    }
+  })
+
+  it('follow elections while the topic grows, also under an operator of an earlier release', async () => {
+    const { fed, cache } = await started([part('a', [0]), part('b', [1])], [owner('id', 3, 1)])
+    assert.deepEqual(leaders(cache), [0])
+    cache.learnEntries(part('a', [0], { leader: 5, partitionEpoch: 1 }))
+    assert.deepEqual(leaders(cache), [5])
+    fed.send('PartitionSlice', { type: 'put', object: part('c', [2]) })
+    assert.deepEqual(leaders(cache), [5, 0, 0])
+  })
+
+  it('are not replaced by a late change of a deleted predecessor', async () => {
+    const { fed, cache } = await started([part('a', [1], { topicId: 'old' })])
+    fed.send('PartitionSlice', { type: 'put', object: part('b', [0], { partitionCount: 1 }) })
+    cache.learnEntries(part('a', [1], { topicId: 'old', partitionEpoch: 1 }))
+    assert.deepEqual([cache.listedTopic('t')?.topicId, leaders(cache)], ['id', [0]])
   })
 })

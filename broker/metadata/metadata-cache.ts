@@ -20,8 +20,10 @@ import type { Topic } from '../../crds/types/topic.ts'
 import { runningConfig } from '../../crds/rules/running-config.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { Timers } from '../../common/timers.ts'
+import { placedCount } from '../../crds/rules/recovery.ts'
 import { TopicResources } from './topic-resources.ts'
 import { DeletedTopics } from './deleted-topics.ts'
+import { KnownTopic, type TopicImage } from './known-topic.ts'
 
 export interface BrokerImage {
   readonly brokerId: number
@@ -33,12 +35,7 @@ export interface BrokerImage {
   readonly brokerEpoch: number
 }
 
-export interface TopicImage {
-  readonly name: string
-  readonly topicId: string
-  /** By partition index; sparse while the topic's slices have not all been seen. */
-  readonly partitions: ReadonlyMap<number, PartitionEntry>
-}
+export type { TopicImage }
 
 export interface MetadataDelta {
   /** Keys of entries that appeared, changed or vanished. */
@@ -60,22 +57,17 @@ interface KnownEntry {
   readonly partition: number
 }
 
-interface MutableTopic {
-  name: string
-  topicId: string
-  partitions: Map<number, PartitionEntry>
-}
-
 export class MetadataCache {
   readonly #logger: Logger
   readonly #entries = new Map<string, KnownEntry>()
   readonly #sliceKeys = new Map<string, Set<string>>()
   /** By key: the last entry that was ignored since another slice has the key. */
   readonly #ignored = new Map<string, { readonly slice: string; readonly entry: PartitionEntry }>()
-  readonly #topics = new Map<string, MutableTopic>()
+  readonly #topics = new Map<string, KnownTopic>()
   readonly #topicNamesById = new Map<string, string>()
   readonly #resources = new TopicResources()
-  readonly #awaitingOwner = new WeakSet<TopicImage>()
+  /** Names of the topics that gained or lost entries in the current event. */
+  readonly #resized = new Set<string>()
   readonly #topicsByMetricName = new Map<string, string>()
   readonly #deleted = new DeletedTopics()
   readonly #brokers = new Map<number, Broker>()
@@ -141,6 +133,17 @@ export class MetadataCache {
     }
   }
 
+  /** A topic as clients may see it: with a partition count that it was given, and no gaps. */
+  listedTopic(name: string): TopicImage | undefined {
+    return this.#topics.get(name)?.listed
+  }
+
+  /** Every {@link listedTopic}, sorted by name. */
+  listedTopics(): TopicImage[] {
+    return this.topics().flatMap(({ name }) => this.listedTopic(name) ?? [])
+  }
+
+  /** The entries that are known, which may be any part of the topic's. Clients get {@link listedTopic} instead. */
   topic(name: string): TopicImage | undefined {
     return this.#topics.get(name)
   }
@@ -218,23 +221,6 @@ export class MetadataCache {
   isOwnerKnown(name: string): boolean {
     const topicId = this.#resources.get(name)?.status?.topicId
     return topicId !== undefined && topicId === this.#topics.get(name)?.topicId
-  }
-
-  /** Whether a new topic's entries have overtaken its Topic. False for one that has lost its Topic, or had none at the start. */
-  awaitsOwner(name: string): boolean {
-    const topic = this.#topics.get(name)
-    return topic !== undefined && this.#awaitingOwner.has(topic)
-  }
-
-  /**
-   * Whether a new topic still lacks partitions: they come in several slices. False for one that grows, and where nothing says how
-   * many there are to be.
-   */
-  isBeingMade(name: string): boolean {
-    const { spec, status } = this.#resources.get(name) ?? {}
-    const topic = this.#topics.get(name)
-    if (spec === undefined || topic === undefined || status?.topicId !== topic.topicId) return false
-    return topic.partitions.size < spec.partitions && (status.summary?.partitions ?? 0) === 0
   }
 
   /** Whether a deletion record for this topic id was seen, now or earlier. */
@@ -387,8 +373,6 @@ export class MetadataCache {
       const { metadata, status } = this.#resources.get(name) ?? {}
       if (status?.topicId !== undefined && metadata?.deletionTimestamp === undefined)
         this.#deleted.forget(status.topicId)
-      const topic = this.#topics.get(name)
-      if (topic !== undefined && this.isOwnerKnown(name)) this.#awaitingOwner.delete(topic)
     }
     this.#changed('Topic', event.type === 'sync', { topics: names })
   }
@@ -449,18 +433,19 @@ export class MetadataCache {
     let keys = this.#sliceKeys.get(slice)
     if (keys === undefined) this.#sliceKeys.set(slice, (keys = new Set()))
     keys.add(key)
+    changed.add(key)
     let topic = this.#topics.get(parsed.topicName)
     if (topic?.topicId !== entry.topicId) {
       // Entries of a deleted predecessor may still be in another slice; the newest topic id seen names the topic.
-      topic = { name: parsed.topicName, topicId: entry.topicId, partitions: new Map() }
+      if (topic !== undefined && known?.entry.topicId === entry.topicId) return
+      topic = new KnownTopic(parsed.topicName, entry.topicId)
       this.#topics.set(parsed.topicName, topic)
-      if (this.#unsynced.size === 0 && !this.isOwnerKnown(topic.name)) this.#awaitingOwner.add(topic)
       this.#sortedTopics = undefined
       this.#topicsByMetricName.set(metricName(parsed.topicName), parsed.topicName)
       this.#topicNamesById.set(entry.topicId, parsed.topicName)
     }
-    topic.partitions.set(parsed.partition, entry)
-    changed.add(key)
+    if (!topic.partitions.has(parsed.partition)) this.#resized.add(topic.name)
+    topic.set(parsed.partition, entry)
   }
 
   /** A slice has the key no more: another one may. */
@@ -482,7 +467,8 @@ export class MetadataCache {
     changed.add(key)
     const topic = this.#topics.get(known.topicName)
     if (topic?.topicId === known.entry.topicId) {
-      topic.partitions.delete(known.partition)
+      topic.delete(known.partition)
+      this.#resized.add(topic.name)
       if (topic.partitions.size === 0) {
         this.#topics.delete(known.topicName)
         this.#sortedTopics = undefined
@@ -494,8 +480,21 @@ export class MetadataCache {
     }
   }
 
+  #updateListing(name: string, isStart: boolean): void {
+    const topic = this.#topics.get(name)
+    const owner = this.isOwnerKnown(name) ? this.#resources.get(name) : undefined
+    if (owner !== undefined && this.#cluster !== undefined)
+      topic?.notePlaced(placedCount(owner, this.#cluster), isStart)
+    topic?.listComplete(owner?.status)
+  }
+
   #changed(kind: Kind, isSync: boolean, delta: Partial<MetadataDelta>): void {
-    if (isSync && this.#unsynced.delete(kind) && this.#unsynced.size === 0) this.#synced.resolve(undefined)
+    const isStart = isSync && this.#unsynced.delete(kind) && this.#unsynced.size === 0
+    if (isStart) this.#synced.resolve(undefined)
+    if (this.#unsynced.size === 0) {
+      for (const name of [...this.#resized, ...(delta.topics ?? [])]) this.#updateListing(name, isStart)
+      this.#resized.clear()
+    }
     const none = new Set<string>()
     const whole: MetadataDelta = {
       partitions: delta.partitions ?? none,

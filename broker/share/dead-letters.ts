@@ -139,7 +139,7 @@ export class DeadLetters {
     const mayCreate =
       metadata.topic(topicName) === undefined && config().get('errors.deadletterqueue.auto.create.topics.enable')
     const failure = mayCreate ? await createTopic(topicName, { [OPT_IN_CONFIG]: 'true' }) : undefined
-    const count = metadata.topic(topicName)?.partitions.size ?? 0
+    const count = metadata.listedTopic(topicName)?.partitions.size ?? 0
     if (count === 0 && failure !== undefined)
       throw new Error(`could not create dead-letter topic ${topicName}: ${failure}`)
     if (count === 0)

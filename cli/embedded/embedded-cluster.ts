@@ -203,7 +203,7 @@ export class EmbeddedCluster {
   #find(topic: unknown, partition: unknown): FoundPartition {
     if (typeof topic !== 'string') throw invalid('the topic', 'a string', topic)
     const broker = this.#anyBroker()
-    const partitions = broker.metadata.topic(topic)?.partitions
+    const partitions = broker.metadata.listedTopic(topic)?.partitions
     if (partitions === undefined) throw new UsageError(`there is no topic '${topic}'`)
     const entry = typeof partition === 'number' ? partitions.get(partition) : undefined
     if (typeof partition !== 'number' || entry === undefined)

@@ -1,5 +1,6 @@
 /** The state of a metadata recovery, as the ClusterState records it. See docs/design/recovery.md. */
 import type { ClusterState } from '../types/cluster-state.ts'
+import type { Topic } from '../types/topic.ts'
 
 /** The id of the recovery in progress, once the operator has assigned one. An id that came with a backup does not count. */
 export function recoveryIdOf(state: ClusterState): string | undefined {
@@ -22,4 +23,9 @@ export function timelineOf(state: ClusterState): string {
 
 function ownId({ metadata }: ClusterState, id: string | undefined): string | undefined {
   return id?.startsWith(`${metadata.uid}/`) === true ? id : undefined
+}
+
+/** How many of a topic's partitions have had an entry on the current timeline. */
+export function placedCount({ status }: Topic, state: ClusterState): number {
+  return status?.placed?.timeline === timelineOf(state) ? status.placed.partitions : 0
 }

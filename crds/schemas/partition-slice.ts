@@ -17,6 +17,9 @@ const entry = object<PartitionEntry>(
   'The state of one partition. Each update compares the whole entry and increments partitionEpoch.',
   {
     topicId: text(undefined, { pattern: /^[A-Za-z0-9_-]{22}$/, maxSize: 22 }),
+    partitionCount: optional(
+      integer('The partition count of the topic when this partition was added.', { min: 1, max: MAX_INT }),
+    ),
     replicas: brokerIds('The assigned broker ids. The first is the preferred leader.', {
       min: 1,
       max: MAX_REPLICAS_WHILE_MOVING,

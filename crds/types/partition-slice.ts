@@ -7,6 +7,8 @@ import type { Resource } from './resource.ts'
  */
 export interface PartitionEntry {
   readonly topicId: string
+  /** How many partitions the topic was to have when this one was added. Absent in entries from before 0.9.0. */
+  readonly partitionCount?: number
   /** Broker ids in assignment order; the first is the preferred leader. */
   readonly replicas: readonly number[]
   /** The acknowledged epoch of `replicas[i]`; -1 while it is fenced or shutting down. Only the operator writes it. */

@@ -16,6 +16,7 @@ import { TOPIC_FINALIZER } from '../../crds/types/topic.ts'
 import { REASSIGN_ANNOTATION } from '../../crds/rules/topic-commands.ts'
 import { ManualTime } from '../../common/testing/manual-time.ts'
 import { BrokerConfig } from '../../config/resolve.ts'
+import { entry as storedEntry } from '../../store/testing/store-contract.ts'
 import { startControllers, type StandbyControllers } from './controller-manager.ts'
 import { readyReason, ref, untilAsync, World, wrapped } from './testing/world.ts'
 
@@ -50,9 +51,23 @@ describe('controllers', () => {
         isr: [broker],
         elr: [],
         minIsr: 2,
+        partitionCount: 4,
         partitionEpoch: 0,
       })
     }
+  })
+
+  it('get the partitions that an earlier Topic had begun to add', async () => {
+    world.startControllers()
+    await world.startBroker(0)
+    const entries = { 't-1': storedEntry({ partitionCount: 3 }) }
+    await world.store.create({ kind: 'PartitionSlice', metadata: ref('begun'), spec: { allocationEpoch: 0, entries } })
+    await world.createTopic('t', { partitions: 1 })
+    await world.condition('t', ({ status }) => status?.summary !== undefined)
+    assert.deepEqual(
+      [...(await world.entries()).values()].map(({ partitionCount }) => partitionCount),
+      [3, 3, 3],
+    )
   })
 
   it('wait until assigned brokers have been accepted, so that a lost disk leaves a replica to elect (R9)', async () => {

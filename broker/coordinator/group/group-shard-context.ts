@@ -18,8 +18,6 @@ export interface TopicDescription {
 /** The topics of the cluster, as they are now. */
 export interface TopicDirectory {
   topic(name: string): TopicDescription | undefined
-  /** Whether some of its partitions are still to arrive: they come in several slices. */
-  isPartial(name: string): boolean
   topicNameById(topicId: string): string | undefined
   /** Whether its deletion was seen. That a topic is absent proves nothing: what we know of topics may be late. */
   wasDeleted(topicId: string): boolean

@@ -11,16 +11,9 @@ export function topicDirectory(
 ): TopicDirectory {
   return {
     topic(name) {
-      const topic = metadata.topic(name)
+      const topic = metadata.listedTopic(name)
       if (topic === undefined || isSuperseded(name, topic.topicId)) return undefined
       return { topicId: topic.topicId, partitionCount: topic.partitions.size }
-    },
-    // Stricter than `isBeingMade`: the Topic and its status may arrive before or after its slices.
-    isPartial(name) {
-      if (metadata.awaitsOwner(name)) return true
-      const { spec, status } = metadata.topicResource(name) ?? {}
-      const placedCount = status?.summary?.partitions ?? 0
-      return (metadata.topic(name)?.partitions.size ?? 0) < (placedCount > 0 ? placedCount : (spec?.partitions ?? 0))
     },
     topicNameById: (topicId) => metadata.topicNameById(topicId),
     topicNames: () => metadata.topicNames(),

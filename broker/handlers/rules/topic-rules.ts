@@ -53,7 +53,7 @@ export const metadata = defineRule(metadataApi, (request, call) => {
 export const describeTopicPartitions = defineRule(describeTopicPartitionsApi, (request, call) => {
   const { access, broker } = call
   const isVisible = (name: string): boolean =>
-    access.sees('Describe', 'Topic', name) && !broker.metadata.isBeingMade(name)
+    access.sees('Describe', 'Topic', name) && broker.metadata.listedTopic(name) !== undefined
   const isAll = request.topics.length === 0
   const topics = isAll ? [...broker.metadata.topicNames()].filter(isVisible).map((name) => ({ name })) : request.topics
   const handle: typeof call.handle = ({ cursor, ...allowed }) => {

@@ -14,7 +14,7 @@ const CREATION_WAIT_MS = 5000
 /** Makes an internal topic if it isn't there. Errors: COORDINATOR_NOT_AVAILABLE while it can't be had. */
 export async function ensureInternalTopic(broker: BrokerContext, name: string): Promise<void> {
   const { metadata, timers } = broker
-  const isThere = (): boolean => metadata.topic(name) !== undefined
+  const isThere = (): boolean => metadata.listedTopic(name) !== undefined
   if (isThere()) return
   const deadline = { timers, timeoutMs: CREATION_WAIT_MS }
   const topic = topicToCreate(broker, name)

@@ -19,7 +19,7 @@ export function authorize(
 
 export function visibleTopicNames({ broker, access }: ApiSources): string[] {
   return broker.metadata
-    .topics()
+    .listedTopics()
     .map(({ name }) => name)
     .filter((name) => access?.sees('Describe', 'Topic', name) ?? true)
 }

@@ -64,7 +64,7 @@ export function overview(sources: ApiSources, startedMs: number): OverviewView {
   let underReplicatedPartitionCount = 0
   const topicNames = visibleTopicNames(sources)
   for (const name of topicNames) {
-    for (const entry of metadata.topic(name)?.partitions.values() ?? []) {
+    for (const entry of metadata.listedTopic(name)?.partitions.values() ?? []) {
       partitionCount++
       if (entry.leader === NO_LEADER) offlinePartitionCount++
       if (isUnderReplicated(entry)) underReplicatedPartitionCount++

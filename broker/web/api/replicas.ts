@@ -18,7 +18,7 @@ export function replicaMap(sources: ApiSources, query: URLSearchParams): Replica
   const { total, next, names } = namePage(visibleTopicNames(sources), query)
   const topics = names.map((name) => {
     const byBroker: Record<number, Placement> = {}
-    for (const [index, { leader, replicas, isr }] of metadata.topic(name)?.partitions ?? []) {
+    for (const [index, { leader, replicas, isr }] of metadata.listedTopic(name)?.partitions ?? []) {
       for (const id of replicas) {
         const placement = (byBroker[id] ??= { leader: [], follower: [], outOfSync: [] })
         placement[id === leader ? 'leader' : isr.includes(id) ? 'follower' : 'outOfSync'].push(index)

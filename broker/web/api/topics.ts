@@ -124,7 +124,7 @@ export function listTopics(sources: ApiSources, query: URLSearchParams): TopicsV
   const { total, names, next } = namePage(visibleTopicNames(sources), query)
   const topics: TopicSummary[] = []
   for (const name of names) {
-    const topic = metadata.topic(name)
+    const topic = metadata.listedTopic(name)
     if (topic !== undefined) topics.push(summaryOf(sources, topic))
   }
   return { total, next, topics, monotonicMs: sources.clock.monotonicMs() }
@@ -166,7 +166,7 @@ export function describeTopic(sources: ApiSources, name: string, query: URLSearc
 
 /** Throws ApiError for a topic that does not exist. */
 export function findTopic({ broker }: ApiSources, name: string): TopicImage {
-  const topic = broker.metadata.topic(name)
+  const topic = broker.metadata.listedTopic(name)
   if (topic === undefined) throw notFound(`There is no topic '${name.slice(0, 300)}'.`)
   return topic
 }

@@ -40,9 +40,10 @@ export async function rebuildEntries(
       const key = partitionKey(topic.name, index)
       const stored = located.get(index)
       const entry = rebuiltEntry(topic, index, stored?.entry, facts)
-      if (stored === undefined) births.push([key, entry])
+      const to = { ...entry, partitionCount: count }
+      if (stored === undefined) births.push([key, to])
       else if (entry !== stored.entry)
-        edits.change(stored.slice, { key, from: stored.entry, to: entry, reason: 'the metadata is being recovered' })
+        edits.change(stored.slice, { key, from: stored.entry, to, reason: 'the metadata is being recovered' })
     }
   }
   const isEmpty = (name: string): boolean => Object.keys(view.slice(name)?.spec.entries ?? {}).length === 0

@@ -3,7 +3,7 @@ import type { BrokerStorage } from '../../../crds/types/broker-storage.ts'
 import type { ClusterState } from '../../../crds/types/cluster-state.ts'
 import { recordedDeletions } from '../../../crds/types/deletions.ts'
 import { NO_LEADER } from '../../../crds/types/partition-slice.ts'
-import { timelineOf } from '../../../crds/rules/recovery.ts'
+import { placedCount, timelineOf } from '../../../crds/rules/recovery.ts'
 import { topicNameOf, type Topic, type TopicStatus } from '../../../crds/types/topic.ts'
 import type { BrokerFacts } from '../broker-facts.ts'
 import type { LocatedEntry } from '../slice-view.ts'
@@ -92,8 +92,4 @@ function mayOmit({ stray, strayCount }: BrokerStorage, topicName: string): boole
 function remedyOf(state: ClusterState): string {
   const { name, namespace } = state.metadata
   return `To recover from the volumes, which restarts all brokers, run: kubectl patch clusterstate ${name} -n ${namespace} --type merge -p '{"spec":{"recovery":{}}}'`
-}
-
-function placedCount({ status }: Topic, state: ClusterState): number {
-  return status?.placed?.timeline === timelineOf(state) ? status.placed.partitions : 0
 }

@@ -10,7 +10,14 @@ import { ConfigError } from '../../../config/config-def.ts'
 import type { LiveConfig } from '../../../config/live-config.ts'
 import { effectiveMinIsr, withInSyncReplicas } from '../../../crds/rules/in-sync-replicas.ts'
 import { FENCED_EPOCH, NO_LEADER, partitionKey, type PartitionEntry } from '../../../crds/types/partition-slice.ts'
-import { isValidClaim, TOPIC_FINALIZER, topicNameOf, topicObjectName, type Topic } from '../../../crds/types/topic.ts'
+import {
+  isValidClaim,
+  MAX_PARTITIONS_PER_TOPIC,
+  TOPIC_FINALIZER,
+  topicNameOf,
+  topicObjectName,
+  type Topic,
+} from '../../../crds/types/topic.ts'
 import { newPartitionMirror } from '../../planner/mirroring/partition-states.ts'
 import { Placer, type Place, type Placement } from '../../planner/placer.ts'
 import { electUncleanly } from '../../planner/recovery.ts'
@@ -214,7 +221,10 @@ export class TopicPlanner {
     const { spec } = topic
     const entries = ownEntries(located, plan.topicId, topic.status)
     const present = new Set(entries.map(({ partition }) => partition))
-    const missing = Array.from({ length: spec.partitions }, (_, index) => index).filter((index) => !present.has(index))
+    // An earlier Topic may have begun to add more, and clients see none of those until all exist.
+    const begunCount = entries.reduce((most, { entry }) => Math.max(most, entry.partitionCount ?? 0), 0)
+    const partitionCount = Math.max(spec.partitions, Math.min(begunCount, MAX_PARTITIONS_PER_TOPIC))
+    const missing = Array.from({ length: partitionCount }, (_, index) => index).filter((index) => !present.has(index))
     const refusal =
       placementProblem(topic, missing, this.#options.state?.(), shared.brokers) ??
       supersededProblem(topic, entries, this.#options.state?.(), shared.brokers)
@@ -243,7 +253,7 @@ export class TopicPlanner {
         partition,
         key: partitionKey(topicName, partition),
         slice,
-        entry: { ...entry, ...(isTiered && { tiered: true }), ...(mirror && { mirror }) },
+        entry: { ...entry, partitionCount, ...(isTiered && { tiered: true }), ...(mirror && { mirror }) },
       })
     }
     return { ...moving, topicId, births, slices: recordOf([...entries, ...births]) }

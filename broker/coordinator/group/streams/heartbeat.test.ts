@@ -120,15 +120,12 @@ describe('a streams group', () => {
     assert.deepEqual(join('c').codes, [])
   })
 
-  it('assigns nothing until the topics fit, and takes a partial topic for a missing one (G3, G4)', () => {
+  it('assigns nothing until the topics fit (G3, G4)', () => {
     putTopics(0, 'in', 'log')
     assert.deepEqual(join('a').codes, [StreamsStatus.MISSING_SOURCE_TOPICS])
     putTopics(4, 'in')
     assert.partialDeepStrictEqual(beat('a').topicsToCreate, [{ name: 'log', partitions: 4 }])
-    world.topics.partial.add('log')
-    putTopics(2, 'log')
     assert.deepEqual(beat('a').codes, [StreamsStatus.MISSING_INTERNAL_TOPICS])
-    world.topics.partial.clear()
     putTopics(2, 'log')
     assert.deepEqual(beat('a').codes, [StreamsStatus.INCORRECTLY_PARTITIONED_TOPICS])
     assert.deepEqual([group().stateName, group().taskCount], ['NotReady', 0])

@@ -18,11 +18,7 @@ const INTERVAL = 'streams.assignment.interval.ms'
 /** The group's topology, applied to the topics as they are now. */
 export function configurationOf(group: StreamsGroup): Configuration {
   if (group.configuration !== undefined && !group.isMetadataStale) return group.configuration
-  // A running application keeps a source topic that is growing.
-  const isRunning = group.isReady && group.memberCount > 0
-  const topics = existingTopics(group.topics, group.topicNames).filter(
-    ({ topicName }) => isRunning || !group.topics.isPartial(topicName),
-  )
+  const topics = existingTopics(group.topics, group.topicNames)
   const hash = metadataHash(topics)
   if (group.configuration?.metadataHash !== hash) {
     const counts = new Map(topics.map(({ topicName, partitionCount }) => [topicName, partitionCount]))

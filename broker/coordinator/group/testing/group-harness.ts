@@ -14,7 +14,6 @@ import { newGroupStats } from '../group-stats.ts'
 import type { GroupRecord } from '../records/group-record.ts'
 
 export class FakeTopics implements TopicDirectory {
-  readonly partial = new Set<string>()
   readonly #topics = new Map<string, TopicDescription>()
   readonly #deleted = new Set<string>()
   #created = 0
@@ -39,10 +38,6 @@ export class FakeTopics implements TopicDirectory {
 
   topic(name: string): TopicDescription | undefined {
     return this.#topics.get(name)
-  }
-
-  isPartial(name: string): boolean {
-    return this.partial.has(name)
   }
 
   topicNameById(topicId: string): string | undefined {
