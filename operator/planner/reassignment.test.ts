@@ -50,6 +50,17 @@ describe('reassignment', () => {
     assert.deepEqual(complete(moving, anyone), entryOf([0, 1], { leaderEpoch: 4 }))
   })
 
+  it('waits for a replica that stays only if the ISR would be too small, or replicas become fewer', () => {
+    const ends = (origin: number[], target: number[], isr: number[], minIsr = 2): boolean =>
+      !isReassigned(complete({ ...retarget(entryOf(origin, { minIsr }), target, epochOf, anyone), isr }, anyone))
+    assert.equal(ends([0, 1, 2], [0, 3, 2], [0, 3, 1]), true)
+    assert.equal(ends([0, 1, 2], [0, 1, 2, 3], [0, 1, 3]), true)
+    assert.equal(ends([0, 1, 2], [0, 3, 2], [0, 2, 1]), false)
+    assert.equal(ends([0, 1, 2], [0, 3, 2], [0, 3, 1], 3), false)
+    assert.equal(ends([0, 1], [0, 1, 2], [0, 2], 3), false)
+    assert.equal(ends([0, 1, 2, 3], [0, 1, 2], [0, 1, 3]), false)
+  })
+
   it('changes the order alone at once', () => {
     assert.deepEqual(retarget(entryOf([0, 1, 2]), [2, 0, 1], epochOf, anyone), entryOf([2, 0, 1], { leader: 0 }))
   })

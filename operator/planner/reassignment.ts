@@ -9,7 +9,7 @@ import { replaceLeader, type CanLead } from './election.ts'
  *
  *  1. {@link retarget}: `replicas` becomes what is wanted, followed by what is to go; nothing that holds data leaves yet.
  *  2. The leader takes what was added into the ISR, once it has caught up.
- *  3. {@link complete}: once all that is wanted is in the ISR, the others leave, in one change with a new leader epoch.
+ *  3. {@link complete}: once what was added is in the ISR, the others leave, in one change with a new leader epoch.
  * What was on its way and is not wanted any more leaves with step 1, so that a cancellation is a {@link retarget} too.
  */
 
@@ -32,16 +32,17 @@ export function retarget(
   return settled(withReplicas(entry, [...target, ...leaving], epochOf, moves(coming, leaving)), entry, canLead)
 }
 
-/** Ends a move whose target is in the ISR. */
+/**
+ * Ends a move whose new replicas are in the ISR. It waits for a replica that stays only if the replication factor is lowered, or
+ * the ISR would be too small to commit without it.
+ */
 export function complete(entry: PartitionEntry, canLead: CanLead): PartitionEntry {
   if (!isReassigned(entry)) return entry
-  const target = targetOf(entry)
-  if (!target.every((brokerId) => entry.isr.includes(brokerId))) return entry
-  return settled(
-    withReplicas(entry, target, () => FENCED_EPOCH),
-    entry,
-    canLead,
-  )
+  const { addingReplicas = [], removingReplicas = [], isr } = entry
+  if (!addingReplicas.every((brokerId) => isr.includes(brokerId))) return entry
+  const next = withReplicas(entry, targetOf(entry), () => FENCED_EPOCH)
+  const neededInSync = addingReplicas.length < removingReplicas.length ? next.replicas.length : effectiveMinIsr(next)
+  return next.isr.length < neededInSync ? entry : settled(next, entry, canLead)
 }
 
 /** An entry with other replicas, whose epochs, ISR and eligible leaders are those of the replicas that stay. */
