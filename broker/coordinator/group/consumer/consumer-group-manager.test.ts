@@ -245,6 +245,21 @@ describe('groups of the consumer protocol', () => {
     assert.equal(harness.manager.describe(GROUP).assignorName, 'uniform')
   })
 
+  it('assign again when static members return with another assignor, or with none', () => {
+    harness.topics.put('u', 4)
+    for (const id of ['a', 'b']) harness.join(id, ['t', 'u'], { instanceId: id, serverAssignor: 'uniform' })
+    const redeploy = (serverAssignor: string | null): unknown[] =>
+      ['a', 'b'].map((instanceId) => {
+        harness.leave(harness.group().staticMember(instanceId)?.memberId ?? '', { instanceId, memberEpoch: -2 })
+        harness.join(`${instanceId}-${String(serverAssignor)}`, ['t', 'u'], { instanceId, serverAssignor })
+        return harness.group().groupEpoch
+      })
+    assert.deepEqual(redeploy('range'), [2, 3])
+    assert.deepEqual([...harness.group().targetOf('a-range').values()].map(String), ['0,1', '0,1'])
+    assert.deepEqual(redeploy(null), [3, 4])
+    assert.equal(harness.manager.describe(GROUP).assignorName, 'uniform')
+  })
+
   it('fence members that are not heard of, and those that give up nothing', () => {
     harness.join('a', ['t'])
     harness.base.advance(SESSION_MS - 1)

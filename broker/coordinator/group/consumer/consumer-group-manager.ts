@@ -273,7 +273,8 @@ export class ConsumerGroupManager {
       instanceId: request.instanceId ?? member.instanceId,
       rackId: request.rackId ?? member.rackId,
       rebalanceTimeoutMs: request.rebalanceTimeoutMs === -1 ? member.rebalanceTimeoutMs : request.rebalanceTimeoutMs,
-      serverAssignor: request.serverAssignor ?? member.serverAssignor,
+      // A join has all fields, so a static member that returns without an assignor no longer asks for one.
+      serverAssignor: request.serverAssignor ?? (request.memberEpoch === JOIN_EPOCH ? null : member.serverAssignor),
       subscription,
       clientId,
       clientHost,

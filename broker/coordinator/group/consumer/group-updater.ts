@@ -1,11 +1,11 @@
 /**
  * What changes consumer groups, whoever asks for it: a member that came or changed, members that go.
  *
- * A member's update: 1. its metadata is kept; where subscriptions or topics changed, a new group epoch begins. 2. A new epoch
+ * A member's update: 1. its metadata is kept; where subscriptions, topics or the assignor changed, a new group epoch begins. 2. A new epoch
  * gets a target. 3. The member makes its next step towards its target.
  */
 import type { CoordinatorResult } from '../../runtime/coordinator-shard.ts'
-import { configuredAssignors } from '../assignor/assignors.ts'
+import { configuredAssignors, preferredAssignor } from '../assignor/assignors.ts'
 import type { ClassicGroupManager } from '../classic/classic-group-manager.ts'
 import { ClassicGroup } from '../classic/classic-group.ts'
 import type { GroupShardContext } from '../group-shard-context.ts'
@@ -49,7 +49,8 @@ export class GroupUpdater {
     if (isNew || !hasSameMetadata(before, after)) change.putMember(after)
     const hasOtherSubscription = isNew || before.subscription.key !== after.subscription.key
     if (hasOtherSubscription) change.dropUnwantedRegexes()
-    this.#refresh(change, hasOtherSubscription)
+    const hasOtherVote = before.serverAssignor !== after.serverAssignor
+    this.#refresh(change, hasOtherSubscription || (hasOtherVote && this.#changesAssignor(change)))
     if (change.groupEpoch > change.targetEpoch) this.#assign(change)
 
     const reconciled = reconcile(change, after, reported)
@@ -95,6 +96,13 @@ export class GroupUpdater {
     if (!change.refreshMetadata(isNeeded)) return
     const { groupEpoch } = change
     this.#context.logger.debug({ groupId: group.groupId, groupEpoch }, 'bumped the epoch of a consumer group')
+  }
+
+  #changesAssignor(change: GroupChange): boolean {
+    const assignors = configuredAssignors(this.#context.config().consumerAssignors)
+    return (
+      preferredAssignor(assignors, change.currentMembers()) !== preferredAssignor(assignors, change.group.allMembers)
+    )
   }
 
   #assign(change: GroupChange): void {
