@@ -124,6 +124,13 @@ describe('TransactionShard', () => {
     assert.equal(current().state, 'Ongoing')
   })
 
+  it('fences a commit that comes after the timeout, and still lets its producer abort', async () => {
+    await time.advance(current().timeoutMs)
+    assert.deepEqual([current().state, ask(end(at(0), true))], ['PrepareAbort', 'PRODUCER_FENCED'])
+    deliver()
+    assert.deepEqual([ask(end(at(0), true)), ask(end(at(0), false))], ['PRODUCER_FENCED', '0:1'])
+  })
+
   it('bumps the epoch once for a retried InitProducerId, until a new instance comes', () => {
     assert.equal(ask(init(at(0))), 'CONCURRENT_TRANSACTIONS')
     deliver()

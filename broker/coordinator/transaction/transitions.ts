@@ -105,7 +105,8 @@ export function endTransaction(
   if (isPrevious(current, request)) {
     // Before version 5 the response can't carry the new epoch, but a commit that happened must not be reported as failed.
     if (isSameOutcome && (bumpsEpoch || committed)) return moveTo(current)
-    return bumpsEpoch && current.state !== 'Empty' ? INVALID_STATE : FENCED
+    // A commit after a timeout is fenced: Kafka Streams recovers from that, while INVALID_TXN_STATE ends its thread.
+    return bumpsEpoch && !committed && current.state !== 'Empty' ? INVALID_STATE : FENCED
   }
   if (!isOwner(current, request)) return rejectProducer(current, request)
   if (current.state === 'Ongoing') {
