@@ -4,6 +4,7 @@ import { silentLogger } from '../../common/logger.ts'
 import { SeededRandom } from '../../common/random.ts'
 import { ManualTime, settle } from '../../common/testing/manual-time.ts'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
+import { recordingLogger } from '../../common/testing/recording-logger.ts'
 import { brokerObjectName } from '../../crds/types/broker.ts'
 import { leaseName, type Lease } from '../../crds/types/lease.ts'
 import { openLocalStore, type LocalStore } from '../../store/local/local-store.ts'
@@ -55,7 +56,7 @@ describe('LeaseKeeper', () => {
     store = await openLocalStore({ disk: new MemoryDisk(), folder: '/m', clock: time, random, logger: silentLogger })
   })
 
-  const keeper = (incarnation: string, clock: Clock = time): LeaseKeeper => {
+  const keeper = (incarnation: string, clock: Clock = time, logger = silentLogger): LeaseKeeper => {
     const failing: ResourceStore = {
       namespace: store.namespace,
       get: (...args) => (outage === undefined ? store.get(...args) : Promise.reject(new StoreError(outage, 'away'))),
@@ -73,7 +74,7 @@ describe('LeaseKeeper', () => {
       incarnation,
       clock,
       timers: time,
-      logger: silentLogger,
+      logger,
       probe,
       heartbeatIntervalMs: 2000,
       sessionTimeoutMs: 6000,
@@ -165,6 +166,24 @@ describe('LeaseKeeper', () => {
       assert.equal(Date.parse((await lease())?.renewTime ?? '') > time.wallMs() - 2500, true)
     }
     assert.equal(lost.length, 0)
+  })
+
+  it('logs once why it reports a failed disk, and when that ends', async () => {
+    const { logger, lines } = recordingLogger()
+    await keeper('a', time, logger).acquire()
+    for (const [answer, line] of [
+      ['failing', 'the disk check failed'],
+      ['hanging', 'the disk check is slow'],
+    ] as const) {
+      probe.answer = answer
+      await time.advance(9000)
+      probe.goOn()
+      await time.advance(2500)
+      assert.deepEqual(
+        lines.splice(0).map(({ msg }) => msg.split(',')[0]),
+        [line, "the broker's Lease is renewed again"],
+      )
+    }
   })
 
   it('ends also while its probe hangs', async () => {

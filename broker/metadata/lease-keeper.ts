@@ -61,7 +61,8 @@ export class LeaseKeeper {
   #contactMs: number
   #isHeld = false
   #isStopped = false
-  #isFailing = false
+  /** Why the Lease is not renewed, as logged since the last renewal. */
+  readonly #problems = new Set<string>()
   /** The annotation may be there. */
   #isMarked = false
 
@@ -147,23 +148,30 @@ export class LeaseKeeper {
     const startMs = clock.monotonicMs()
     let isRenewed = false
     try {
-      await this.#checkHealth()
+      const isHealthy = await this.#checkHealth()
       // A close may have come meanwhile.
       if (this.#isStopped) return
-      await this.#renew()
-      isRenewed = true
+      if (isHealthy) await this.#renew()
+      isRenewed = isHealthy
     } catch (error) {
       if (error instanceof LeaseLostError) {
         this.#end(error)
         return
       }
-      if (!this.#isFailing) logger.warn({ err: error }, "could not renew the broker's Lease; check the Kubernetes API")
+      this.#warnOnce({ err: error }, "could not renew the broker's Lease; check the Kubernetes API")
     }
-    if (isRenewed && this.#isFailing) logger.info({}, "the broker's Lease is renewed again")
-    this.#isFailing = !isRenewed
+    if (isRenewed && this.#problems.size > 0) {
+      logger.info({}, "the broker's Lease is renewed again")
+      this.#problems.clear()
+    }
     const elapsedMs = clock.monotonicMs() - startMs
     const intervalMs = isRenewed ? heartbeatIntervalMs : heartbeatIntervalMs / RETRY_FRACTION
     this.#scheduleNext(Math.max(0, intervalMs - elapsedMs))
+  }
+
+  #warnOnce(fields: object, problem: string): void {
+    if (!this.#problems.has(problem)) this.#options.logger.warn(fields, problem)
+    this.#problems.add(problem)
   }
 
   #end(reason: LeaseLostError): void {
@@ -174,14 +182,18 @@ export class LeaseKeeper {
     this.#options.onLost(reason)
   }
 
-  /** Says so for as long as the probe takes too long. Errors: the probe's, {@link LeaseLostError}. */
-  async #checkHealth(): Promise<void> {
+  /** Says so for as long as the probe takes too long. Returns whether it passed. */
+  async #checkHealth(): Promise<boolean> {
     const { probe, timers, heartbeatIntervalMs } = this.#options
     let timer: TimerHandle | undefined
     let saying: Promise<void> | undefined
     const sayLater = (): void => {
       timer = timers.schedule(heartbeatIntervalMs, () => {
         if (this.#isStopped) return
+        this.#warnOnce(
+          { waitedMs: heartbeatIntervalMs },
+          'the disk check is slow, so the broker reports DiskFailed; check its volume, and whether it gets enough CPU',
+        )
         saying = this.#sayUnhealthy()
         sayLater()
       })
@@ -189,10 +201,13 @@ export class LeaseKeeper {
     sayLater()
     try {
       await probe.check()
+      return true
     } catch (error) {
+      if (!this.#isStopped)
+        this.#warnOnce({ err: error }, 'the disk check failed, so the broker reports DiskFailed; check its volume')
       await saying
       await this.#sayUnhealthy()
-      throw error
+      return false
     } finally {
       timer?.cancel()
       await saying

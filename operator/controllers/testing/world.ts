@@ -4,6 +4,7 @@ import { silentLogger } from '../../../common/logger.ts'
 import { SeededRandom } from '../../../common/random.ts'
 import type { Timers } from '../../../common/timers.ts'
 import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
+import { recordingLogger } from '../../../common/testing/recording-logger.ts'
 import { brokerObjectName, type BrokerStatus } from '../../../crds/types/broker.ts'
 import { BrokerConfig } from '../../../config/resolve.ts'
 import { openLocalStore, type LocalStore } from '../../../store/local/local-store.ts'
@@ -27,6 +28,8 @@ export const ref = (name: string): { namespace: string; name: string } => ({ nam
 /** Controllers on a store in memory, and the brokers that register there. */
 export class World {
   readonly store: LocalStore
+  /** Of the controllers. */
+  readonly log = recordingLogger()
   readonly #controllers: Controllers[] = []
   #seed = 1
 
@@ -42,7 +45,7 @@ export class World {
 
   startControllers(store: ResourceStore = this.store, config = new BrokerConfig()): Controllers {
     const random = new SeededRandom(this.#seed++)
-    const controllers = startControllers({ store, clock: systemClock, timers, logger: silentLogger, random, config })
+    const controllers = startControllers({ store, clock: systemClock, timers, logger: this.log.logger, random, config })
     this.#controllers.push(controllers)
     return controllers
   }

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { brokerObjectName } from '../../../crds/types/broker.ts'
 import { BrokerConfig } from '../../../config/resolve.ts'
 import { GROUP_METADATA_TOPIC as OFFSETS, INTERNAL_LABEL, topicObjectName } from '../../../crds/types/topic.ts'
+import { StoreError } from '../../../store/resource-store.ts'
 import { SIZED_FOR_ANNOTATION } from './internal-topic-controller.ts'
 import { ref, untilAsync, World } from '../testing/world.ts'
 
@@ -56,6 +57,23 @@ describe('internal topics in a growing cluster', () => {
     assert.equal(await replicasWhenSizedFor(OFFSETS, 1), 1)
     await world.startBroker(1)
     assert.equal(await replicasWhenSizedFor(OFFSETS, 2), 2)
+  })
+
+  it('warn of a refused resize, but not of a version conflict', async () => {
+    const patch = world.store.patch.bind(world.store)
+    const disturbed = new Set<string>()
+    world.store.patch = async (kind, target, operations, options) => {
+      if (operations.some(({ path }) => path === '/spec/replicas') && !disturbed.has(target.name)) {
+        disturbed.add(target.name)
+        if (target.name !== topicObjectName(OFFSETS)) throw new StoreError('Invalid', 'denied by a webhook')
+        await set(OFFSETS, '/metadata/labels/other', 'writer')
+      }
+      return await patch(kind, target, operations, options)
+    }
+    await world.startBroker(1)
+    for (const name of [OFFSETS, TRANSACTIONS]) assert.equal(await replicasWhenSizedFor(name, 2), 2)
+    const warned = world.log.lines.filter(({ msg }) => msg.includes('could not resize')).map(({ topic }) => topic)
+    assert.deepEqual(warned, [TRANSACTIONS])
   })
 
   it('stay as a user declared them', async () => {

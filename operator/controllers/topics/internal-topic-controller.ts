@@ -26,6 +26,7 @@ import { setReplicas } from '../../../store/topic-patches.ts'
 import type { BrokerFacts } from '../broker-facts.ts'
 import { periodicController } from '../periodic-controller.ts'
 import type { SliceCache } from '../slice-cache.ts'
+import { outcomeOf } from '../slice-edits.ts'
 import type { TopicView } from './topic-view.ts'
 
 export const SIZED_FOR_ANNOTATION = 'ottla.dev/sized-for-brokers'
@@ -49,7 +50,15 @@ export function internalTopicControllers(options: InternalTopicOptions): Periodi
   return [...INTERNAL_TOPICS].map((name) => {
     const tick = async (): Promise<void> => {
       const topic = topics.get(`${store.namespace}/${topicObjectName(name)}`)
-      if (isActing() && topic !== undefined && isManaged(topic)) await reconcile(options, topic)
+      if (!isActing() || topic === undefined || !isManaged(topic)) return
+      try {
+        await reconcile(options, topic)
+      } catch (error) {
+        if (outcomeOf(error) === 'retry') throw error
+        // If another writer came first, the next tick decides on its version.
+        const current = await store.get('Topic', refOf(topic))
+        if (current?.metadata.resourceVersion === topic.metadata.resourceVersion) throw error
+      }
     }
     const warn = (err: Error): void => logger.warn({ err, topic: name }, 'could not resize an internal topic; retrying')
     return periodicController(timers, TICK_MS, tick, warn)
