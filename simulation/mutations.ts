@@ -5,6 +5,7 @@ import { DELETION_MUTATIONS } from './deletion-mutations.ts'
 import { JOURNAL_MUTATIONS } from './journal-mutations.ts'
 import { LIVENESS_MUTATIONS } from './liveness-mutations.ts'
 import { MIRRORING_MUTATIONS } from './mirroring/mutations.ts'
+import { PRODUCER_MUTATIONS } from './producers/mutations.ts'
 import { BUCKET_MUTATIONS } from './recovery/bucket-mutations.ts'
 import { SHARE_MUTATIONS } from './share/mutations.ts'
 import { STREAMS_MUTATIONS } from './streams/mutations.ts'
@@ -20,6 +21,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...JOURNAL_MUTATIONS,
   ...LIVENESS_MUTATIONS,
   ...MIRRORING_MUTATIONS,
+  ...PRODUCER_MUTATIONS,
   ...BUCKET_MUTATIONS,
   ...SHARE_MUTATIONS,
   ...STREAMS_MUTATIONS,

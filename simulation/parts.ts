@@ -4,6 +4,7 @@ import { BalancingRun, drawBalancingConfigs } from './balancing-run.ts'
 import type { PartRun, SimCluster } from './cluster.ts'
 import { MirroringRun } from './mirroring/mirroring-run.ts'
 import { Mixing } from './mixing.ts'
+import { ProducersRun } from './producers/producers-run.ts'
 import { SHARE_BROKER_CONFIGS } from './share/context.ts'
 import { ShareRun } from './share/share-run.ts'
 import { STREAMS_BROKER_CONFIGS } from './streams/application.ts'
@@ -26,6 +27,7 @@ export interface Part {
 /** In the order in which they finish: writers, then readers, then what waits for quiet. */
 const PARTS = {
   transactions: { Run: TransactionRun, isDrawn: (seed) => seed % 3 === 0 },
+  sequences: { Run: ProducersRun, isDrawn: (seed) => seed % 5 === 1 },
   mirrored: { Run: MirroringRun, isDrawn: (seed) => Math.floor(seed / 4) % 4 === 2 },
   mixed: { Run: Mixing, isDrawn: (seed) => seed % 27 === 0, needs: ['transactions', 'mirrored', 'shares', 'tiered'] },
   shares: { Run: ShareRun, isDrawn: (seed) => seed % 16 >= 13, brokerConfigs: () => SHARE_BROKER_CONFIGS },

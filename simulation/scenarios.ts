@@ -8,6 +8,7 @@ import { MIRRORING_DRILLS } from './mirroring/drills.ts'
 import { MirroringRun } from './mirroring/mirroring-run.ts'
 import { OUTAGES, runOutageDrill } from './outage-drill.ts'
 import type { PartName } from './parts.ts'
+import { PRODUCER_DRILL_CONFIGS, PRODUCER_DRILLS, ProducersRun } from './producers/producers-run.ts'
 import { BUCKET_DRILLS, runBucketDrill } from './recovery/bucket-drills.ts'
 import { simulateCopy } from './recovery/copy-run.ts'
 import type { RunOptions, SimulationResult } from './result.ts'
@@ -31,6 +32,7 @@ export const DRILLS: ReadonlyMap<string, Scenario> = new Map([
   ...family('deletion', DELETION_DRILLS, runDeletionDrill),
   ...family('watch', WATCH_DRILLS, runWatchDrill),
   ...family('recovery', BUCKET_DRILLS, runBucketDrill),
+  ...family('producers', PRODUCER_DRILLS, ofPart('sequences', ProducersRun, PRODUCER_DRILL_CONFIGS)),
   ...family('transactions', TRANSACTION_DRILLS, ofPart('transactions', TransactionRun)),
   ...family('share', SHARE_DRILLS, ofPart('shares', ShareRun)),
   ...family('tiering', TIERING_DRILLS, ofPart('tiered', TieringRun, TIERING_DRILL_CONFIGS)),

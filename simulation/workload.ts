@@ -67,7 +67,7 @@ export class Workload {
     partition: number,
     isIdempotent: boolean,
   ): Promise<void> {
-    let id = isIdempotent ? await this.#producerId(client) : { producerId: -1, producerEpoch: -1 }
+    let id = isIdempotent ? await this.producerId(client) : { producerId: -1, producerEpoch: -1 }
     let topic = await this.#find(client, plan)
     let next = 0
     let sequence = 0
@@ -86,7 +86,7 @@ export class Workload {
       for (;;) {
         const leader = topic.leaders.get(partition)
         const outcome =
-          leader === undefined ? undefined : await this.#append(client, leader, plan.name, partition, records)
+          leader === undefined ? undefined : await this.append(client, leader, plan.name, partition, records)
         if (outcome?.errorCode === ErrorCode.NONE) {
           const { topicId, baseOffset } = outcome
           for (const [i, value] of values.entries()) {
@@ -256,7 +256,7 @@ export class Workload {
     return false
   }
 
-  async #append(
+  async append(
     client: SimClient,
     leader: number,
     name: string,
@@ -274,7 +274,7 @@ export class Workload {
     })
   }
 
-  async #producerId(client: SimClient): Promise<{ producerId: number; producerEpoch: number }> {
+  async producerId(client: SimClient): Promise<{ producerId: number; producerEpoch: number }> {
     for (;;) {
       const body = { transactionalId: null, transactionTimeoutMs: 60_000 }
       const id = await client.call(

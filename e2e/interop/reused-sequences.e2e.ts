@@ -25,6 +25,11 @@ const numbered = (prefix: string, length: number) => Array.from({ length }, (_, 
 const onKafka = (count: number) => (world().broker.kind === 'kafka' ? count : 0)
 
 describe('reused sequences', () => {
+  before(function () {
+    this.timeout(600_000)
+    return goProgram()
+  })
+
   it('franz-go stores all records after it purges a topic', async () => {
     const ledger = await franzGo(...numbered('old', 100), 'purge', ...numbered('new', 50))
     assert.deepEqual(ledger, { acknowledged: 150, stored: 150, missing: 0 })

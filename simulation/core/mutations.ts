@@ -35,7 +35,7 @@ export const CORE_MUTATIONS: readonly Mutation[] = [
   {
     name: 'what an idempotent producer sends again is not recognized',
     file: 'broker/storage/producer/check-batch.ts',
-    find: 'if (duplicate !== undefined) return duplicate',
+    find: "if (typeof retry === 'object') return retry",
     replace: '',
     scenario: 'random/oneBroker',
     seeds: 60,

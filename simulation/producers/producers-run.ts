@@ -45,8 +45,10 @@ export class ProducersRun implements PartRun {
   }
 
   async runDrill(name: (typeof PRODUCER_DRILLS)[number]): Promise<void> {
-    await this.#createTopic()
-    await this[name]()
+    await this.#cluster.steps.complete(
+      'the drill ends',
+      this.#createTopic().then(() => this[name]()),
+    )
   }
 
   async reusedSequences(): Promise<void> {
@@ -72,7 +74,7 @@ export class ProducersRun implements PartRun {
   }
 
   async #restartBrokers(): Promise<void> {
-    for (const node of this.#cluster.brokers) await node.stop()
+    for (const node of this.#cluster.brokers) await new Promise<void>((resolve) => node.stop(resolve))
     for (const node of this.#cluster.brokers) node.start()
     await this.#client.untilSeen(() => this.#cluster.probe.leader(TOPIC, 0) !== undefined)
   }

@@ -23,6 +23,8 @@ const DRILLS = {
   timeout,
   lateEndTxn,
   lateProduce,
+  repeatedAfterAbort,
+  evictedProducers,
   lateConfirmation,
   overtakingBatch,
   lateMarker,
@@ -139,6 +141,34 @@ async function lateProduce(cluster: DrillCluster): Promise<void> {
   await succeeds(producer.abort())
   await cluster.sleep()
   await request.deliver()
+}
+
+/** KafkaJS repeats an unanswered batch in its next transaction, under the same sequence. */
+async function repeatedAfterAbort(cluster: DrillCluster): Promise<void> {
+  const producer = await cluster.begin(1)
+  const sent = producer.send(INPUT)
+  const request = await cluster.intercept('ProduceRequest')
+  await request.deliver()
+  await succeeds(producer.abort())
+  producer.begin()
+  await succeeds(producer.add(INPUT))
+  const respond = await request.deliver()
+  respond()
+  assert.ok(!(await sent), 'an aborted batch is not acknowledged again')
+  await producer.abort()
+}
+
+/** The leader runs out of memory for producer state during a transaction. */
+async function evictedProducers(cluster: DrillCluster): Promise<void> {
+  const producer = await cluster.begin(2)
+  await succeeds(producer.send(INPUT))
+  const log = cluster.leader.broker?.replicas.partition(INPUT, 0)?.log ?? assert.fail('no leader')
+  const all = new Map<number, number>()
+  log.evictableProducers.countEvictable(all)
+  log.evictableProducers.evict(all)
+  await succeeds(producer.commit())
+  await cluster.sleep(3000)
+  assert.equal(log.lastStableOffset, log.nextOffset, 'an eviction leaves no transaction open')
 }
 
 /** T6: the abort marker overtakes the coordinator's confirmation. */
