@@ -28,6 +28,12 @@ import { writePrivateFile } from './private-file.ts'
 
 export const CONFIG_FILE = 'ottla.yaml'
 export const DATA_DIRECTORY = 'data'
+const PARKED_FILE = `${CONFIG_FILE}.import-incomplete`
+
+/** That of an earlier import, complete or not. */
+export function keptConfigFile(directory: string): string | undefined {
+  return [CONFIG_FILE, PARKED_FILE].map((name) => join(directory, name)).find((each) => existsSync(each))
+}
 
 /**
  * `directory` is absolute. An existing config file is kept: it has the user's edits and promotions. Resolves with the principals
@@ -36,11 +42,11 @@ export const DATA_DIRECTORY = 'data'
 export async function applyStandalone(plan: Plan, directory: string): Promise<string[]> {
   const dataDir = join(directory, DATA_DIRECTORY)
   const file = join(directory, CONFIG_FILE)
-  const parked = `${file}.import-incomplete`
+  const parked = join(directory, PARKED_FILE)
   const [disk, logger] = [new NodeDisk(), createLogger('warn')]
   const lock = await takeDataDir(disk, dataDir)
   try {
-    const kept = [file, parked].find((each) => existsSync(each))
+    const kept = keptConfigFile(directory)
     if (kept !== undefined) await checkConfig(plan, kept, dataDir)
     const folder = join(dataDir, 'metadata')
     const store = await openLocalStore({

@@ -11,11 +11,16 @@ import { aclText } from '../../acl/list-acls.ts'
 import { printable } from '../../client/output.ts'
 import { UsageError } from '../../shared/errors.ts'
 import { AUTHORIZERS } from '../../start/security/kafka/kafka-security.ts'
-import { brokerSetting, itemsOf, type Conversion } from './conversion.ts'
+import { HOST_RULES } from '../verdict.ts'
+import { brokerSetting, superUsersOf, type Conversion } from './conversion.ts'
+import { kafkaListeners } from './kafka-listeners.ts'
 
 /** Kafka compares hosts as text, with a client's IPv6 address in this form. Ottla compares addresses. */
 const JAVA_IPV6 = /^(?!0:0:0:0:0:ffff:)((0|[1-9a-f][\da-f]{0,3})(:|$)){8}$/
-const DEFAULT_PRINCIPAL_BUILDER = 'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder'
+/** A certificate's subject as Java spells it. Ottla also matches OpenSSL's spelling. */
+const JAVA_SUBJECT =
+  /^(((CN|C|L|ST|STREET|O|OU|UID|DC)=([^,=+<>#;"\\]|\\[,=+<>#;"\\ \r]|\\00)*|[\w.]+=#[\da-f]+)([,+]|$))+$/
+const OTHER_SPELLING = "Kafka never spells a certificate's subject like this, but Ottla could match it."
 const ALLOW_EVERYONE = 'allow.everyone.if.no.acl.found'
 
 /** By principal, with its Deny rules first. Errors: UsageError if a Deny cannot be expressed. */
@@ -29,7 +34,7 @@ export function convertAcls(conversion: Conversion): Map<string, AclRule[]> {
     } catch (error) {
       if (!(error instanceof KafkaError)) throw error
       if (aclView(binding)['permission'] === 'Allow')
-        report.add('Access', `Left out: ${error.message}`, aclText(binding))
+        report.addGap('Access', `Left out: ${error.message}`, aclText(binding))
       else lostDenials.push(printable(`${aclText(binding)}: ${error.message}`))
     }
   }
@@ -42,11 +47,21 @@ export function convertAcls(conversion: Conversion): Map<string, AclRule[]> {
   return new Map([...Map.groupBy(acls, ({ principal }) => principal)].map(([name, own]) => [name, rulesOf(own)]))
 }
 
-function convertAcl(binding: Binding, { target, report }: Conversion): Acl {
+function isOtherSpelling(conversion: Conversion, principal: string): boolean {
+  return (
+    /^[\w.]+=/.test(principal) &&
+    !JAVA_SUBJECT.test(principal) &&
+    kafkaListeners(conversion).some(({ securityProtocol }) => securityProtocol === 'SSL')
+  )
+}
+
+function convertAcl(binding: Binding, conversion: Conversion): Acl {
+  const { target, report } = conversion
   const acl = parseBinding(binding)
   const refusal = (message: string): KafkaError => new KafkaError(ErrorCode.INVALID_REQUEST, message)
   if (acl.host.includes('/')) throw refusal('The host must be one address, not a range.')
   const widenings = {
+    [OTHER_SPELLING]: isOtherSpelling(conversion, acl.principal),
     'Kafka matches this spelling of the host more narrowly than Ottla.':
       acl.host.includes(':') && !JAVA_IPV6.test(acl.host),
     'A principal of this form belongs to a Kubernetes namespace.':
@@ -56,6 +71,10 @@ function convertAcl(binding: Binding, { target, report }: Conversion): Acl {
     if (acl.permission === 'Allow') throw refusal(reason)
     report.add('Access', `May deny more: ${reason}`, aclText(binding))
   }
+  if (acl.host === WILDCARD) return acl
+  if (target.isStandalone)
+    report.add('Access', "A host is the address that Ottla sees: behind a proxy, the proxy's.", aclText(binding))
+  else report.addWiderAccess(`${HOST_RULES}.`, aclText(binding))
   return acl
 }
 
@@ -86,25 +105,22 @@ export function convertAuthorizer(
   if (kafka.acls === undefined && !authorizer) return undefined
   if (authorizer && !AUTHORIZERS.includes(authorizer))
     report.addWiderAccess('only the ACLs that this plugin lists are enforced, and none of its other rules.', authorizer)
-  for (const name of kafka.brokers[0].config.keys()) {
-    if (name.endsWith('principal.builder.class') && brokerSetting(conversion, name) !== DEFAULT_PRINCIPAL_BUILDER)
-      report.addWiderAccess('without this plugin, ACLs may apply to other clients.', name)
-  }
   for (const name of ['super.users', ALLOW_EVERYONE]) {
     if (kafka.brokers[0].config.has(name) && brokerSetting(conversion, name) === undefined)
-      report.add(
+      report.addGap(
         'Access',
         'Left out: Kafka hides the value. Pass a server.properties that has it as --server-config.',
         name,
       )
   }
   if (brokerSetting(conversion, ALLOW_EVERYONE)?.toLowerCase() === 'true') {
-    const reason = `WARNING: ${ALLOW_EVERYONE} has no equivalent, so these are closed. Add ACLs, or find them with authorization: Audit.`
+    const reason = `${ALLOW_EVERYONE} has no equivalent, so these are closed. Add ACLs, or find them with authorization: Audit.`
     const index = new AclIndex(rules)
-    report.add('Access', reason, 'every resource without an ACL')
-    for (const { name } of kafka.topics) if (!index.covers('Topic', name)) report.add('Access', reason, `topic ${name}`)
+    report.addGap('Access', reason, 'every resource without an ACL')
+    for (const { name } of kafka.topics)
+      if (!index.covers('Topic', name)) report.addGap('Access', reason, `topic ${name}`)
   }
-  const superUsers = [...new Set(itemsOf(brokerSetting(conversion, 'super.users'), ';'))].filter((each) => {
+  const superUsers = [...superUsersOf(conversion)].filter((each) => {
     if (each === PRINCIPAL_TYPE + ANONYMOUS && !hasOpenListener) {
       report.add(
         'Access',
@@ -113,9 +129,14 @@ export function convertAuthorizer(
       )
       return false
     }
+    if (isOtherSpelling(conversion, each.slice(PRINCIPAL_TYPE.length))) {
+      report.addGap('Access', `Left out: ${OTHER_SPELLING}`, each)
+      return false
+    }
     const isValid =
       /^User:.+$/.test(each) && (target.isStandalone || !isNamespacedPrincipal(each.slice(PRINCIPAL_TYPE.length)))
-    if (!isValid) report.add('Access', 'Left out: this principal cannot be a super user.', each)
+    if (!isValid) report.addGap('Access', 'Left out: this principal cannot be a super user.', each)
+    else report.add('Access', 'These super users may do anything, on every listener.', each)
     return isValid
   })
   return { authorization: 'Enforce', ...(superUsers.length > 0 && { superUsers }) }

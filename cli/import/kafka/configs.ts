@@ -8,12 +8,16 @@ import { unsupportedConfig } from '../../../config/unsupported-configs.ts'
 import type { ClientQuotaSpec } from '../../../crds/types/client-quota.ts'
 import type { GroupConfigSpec } from '../../../crds/types/group-config.ts'
 import { sortedBy } from '../../client/output.ts'
-import type { Conversion } from './conversion.ts'
+import { isLostGuard } from '../verdict.ts'
+import { replicasFor, type Conversion } from './conversion.ts'
 
 const SECTION = 'Configs and quotas'
 /** Converted with the listeners and ACLs. */
 const SECURITY =
   /^((advertised\.)?listeners$|listener\.security\.|security\.inter\.|super\.users$|allow\.everyone\.|authorizer\.class\.)|(^|\.)(sasl\.(enabled\.mechanisms|jaas\.config)|ssl\.(key|truststore|client\.auth|principal).*)$/
+/** They decide who may do what, and the first broker's values are converted. */
+const ACCESS =
+  /(security\.protocol\.map|authorizer\.class\.name|sasl\.enabled\.mechanisms|ssl\.client\.auth|mapping\.rules|handler\.class|topics?\.enable)$/
 const PLUGIN = /(\.class(\.name)?|\.reporters|\.providers)$/
 /** Ottla has these too, but Kafka's values would do harm. */
 const LOCAL_CONFIGS = [
@@ -27,10 +31,12 @@ const LOCAL_CONFIGS = [
 const REPLICA_COUNT = /(replication\.factor|min\.isr|min\.insync\.replicas)$/
 const MAX_GROUP_ID_LENGTH = 1000
 
-export function convertBrokerConfig({ kafka, target, report }: Conversion): Readonly<Record<string, string>> {
+export function convertBrokerConfig(conversion: Conversion): Readonly<Record<string, string>> {
+  const { kafka, target, report } = conversion
   const [first] = kafka.brokers
   const given = new Map<string, string>()
   for (const name of new Set(kafka.brokers.flatMap(({ config }) => [...config.keys()]))) {
+    reportGuard(conversion, name)
     if (SECURITY.test(name)) continue
     const values = kafka.brokers.map(({ config }) => config.get(name))
     const value = values.find((each) => typeof each === 'string')
@@ -40,9 +46,12 @@ export function convertBrokerConfig({ kafka, target, report }: Conversion): Read
       continue
     }
     if (new Set(values).size > 1) report.add(SECTION, 'The brokers differ. All get this value.', `${name}=${value}`)
-    const isTooMany = REPLICA_COUNT.test(name) && Number(value) > target.brokers
-    if (isTooMany) report.add(SECTION, `Lowered to the number of brokers, ${target.brokers}.`, name)
-    given.set(name, isTooMany ? String(target.brokers) : value)
+    const count = name.endsWith('.factor')
+      ? replicasFor(conversion, Number(value))
+      : Math.min(Number(value), target.brokers)
+    const isResized = REPLICA_COUNT.test(name) && count !== Number(value)
+    if (isResized) report.add(SECTION, `Changed to ${count}, to suit the number of brokers.`, name)
+    given.set(name, isResized ? String(count) : value)
   }
   for (const [name, value] of first.defaults) {
     if (!value || !isBrokerConfigName(name) || given.has(name) || reasonToSkip(name, value)) continue
@@ -63,9 +72,20 @@ export function convertBrokerConfig({ kafka, target, report }: Conversion): Read
       ? problem.configName
       : given.keys().find((each) => problem.message.includes(each))
     if (name === undefined) throw problem
-    report.add(SECTION, `Left out: ${problem.message}`, name)
+    if (isBrokerConfigName(name)) report.addGap(SECTION, `Left out: ${problem.message}`, name)
+    else report.add(SECTION, `Left out: ${problem.message}`, name)
     given.delete(name)
   }
+}
+
+function reportGuard({ kafka, files, report }: Conversion, name: string): void {
+  const values = kafka.brokers.map(({ config, defaults }) =>
+    config.has(name) ? (config.get(name) ?? files.serverConfig.get(name) ?? null) : (defaults.get(name) ?? ''),
+  )
+  if (values.some((value) => isLostGuard(name, value)))
+    report.addWiderAccess('Kafka refuses clients or requests with this config, which does not carry over.', name)
+  else if (ACCESS.test(name) && (new Set(values).size > 1 || values.includes(null)))
+    report.addWiderAccess('the brokers differ in this config, or hide a value that --server-config lacks.', name)
 }
 
 function reasonToSkip(name: string, value: string | undefined): string | undefined {
@@ -92,7 +112,7 @@ export function convertGroupConfigs({ kafka, report }: Conversion, broker: Broke
     )
       return []
     if (groupId.length <= MAX_GROUP_ID_LENGTH) return { groupId, config }
-    report.add(SECTION, `Left out: the id has more than ${MAX_GROUP_ID_LENGTH} characters.`, subject)
+    report.addGap(SECTION, `Left out: the id has more than ${MAX_GROUP_ID_LENGTH} characters.`, subject)
     return []
   })
 }

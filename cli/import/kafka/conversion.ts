@@ -1,4 +1,5 @@
 /** What the converters share. */
+import { DEFAULT_REPLICAS } from '../../../crds/types/topic.ts'
 import type { ClientSettings } from '../../client/client-settings.ts'
 import type { Kafka } from './describe-kafka.ts'
 import type { KafkaFiles } from './kafka-files.ts'
@@ -27,6 +28,16 @@ export function brokerSetting(
   name: string,
 ): string | undefined {
   return (broker.config.get(name) ?? broker.defaults.get(name) ?? files.serverConfig.get(name))?.trim()
+}
+
+export function superUsersOf(conversion: Conversion): Set<string> {
+  return new Set(itemsOf(brokerSetting(conversion, 'super.users'), ';'))
+}
+
+/** As many as on Kafka, but more where a small cluster grows, and at most one on each broker. */
+export function replicasFor({ kafka, target }: Conversion, onKafka: number): number {
+  const isGrowing = kafka.brokers.length < Math.min(DEFAULT_REPLICAS, target.brokers)
+  return Math.min(target.brokers, isGrowing ? Math.max(DEFAULT_REPLICAS, onKafka) : onKafka)
 }
 
 export function itemsOf(list = '', separator = ','): string[] {

@@ -41,12 +41,17 @@ type Source = Partial<Kafka> & {
   config?: Record<string, string | null>
   files?: Partial<KafkaFiles>
   isStandalone?: boolean
+  dynamic?: string[]
+  /** The config of a second broker. */
+  other?: Record<string, string>
 }
 
 async function convert({
   config = {},
   files,
   isStandalone = false,
+  dynamic,
+  other,
   ...kafka
 }: Source): Promise<Plan & { report: string }> {
   const broker = {
@@ -54,12 +59,14 @@ async function convert({
     port: 9093,
     config: new Map(Object.entries(config)),
     defaults: new Map(),
+    dynamic: new Set(dynamic),
     sizeBytes: 0,
   }
   const report = new Report()
   const plan = await convertKafka({
     kafka: {
-      brokers: [broker],
+      brokers: [broker, ...(other ? [{ ...broker, config: new Map(Object.entries(other)) }] : [])],
+      hiddenTopics: [],
       topics: [],
       groupConfigs: new Map(),
       acls: [],
@@ -228,6 +235,7 @@ describe('ottla import kafka', () => {
       ['ANONYMOUS', 'hunter2'],
     ] as const
     const plan = await convert({
+      config: { listeners: 'SASL_SSL://:9093', 'sasl.enabled.mechanisms': `PLAIN,${mechanism}` },
       scramUsers: [kept, absent, slow],
       files: { credentials: [kept, deleted, slow], plainUsers: new Map([['KafkaServer', plainUsers]]) },
     })
@@ -359,7 +367,144 @@ async function logIn(world: SecureWorld, password: string): Promise<Record<strin
   return { reason: conditions?.[0]?.reason, isAccepted, verifiers: stored.size }
 }
 
+describe('the result of an import', () => {
+  it('has three replicas where one broker becomes three', async () => {
+    const { config, mirrors } = await convert({
+      config: { 'default.replication.factor': '1', 'offsets.topic.replication.factor': '1' },
+      topics: [{ ...topic('t'), replicas: 1 }],
+    })
+    assert.deepEqual([mirrors.specs.get('old')?.replicas, ...Object.values(config)], [3, '3', '3'])
+  })
+
+  it('is incomplete without a topic, password, ACL or login', async () => {
+    const isIncomplete = async (source: Source): Promise<boolean> =>
+      (await convert({ scramUsers: [], ...source })).report.includes('INCOMPLETE')
+    assert.equal(await isIncomplete({ topics: [topic('t')], config: { 'num.io.threads': '8' } }), false)
+    const sources: Source[] = [
+      { hiddenTopics: ['t'] },
+      { topics: [topic('__t')] },
+      { scramUsers: [{ name: 'a', mechanism, iterations: 4096 }] },
+      { scramUsers: undefined },
+      { acls: [acl({ principal: 'Group:a' })] },
+      { config: { 'super.users': null } },
+      { config: { listeners: 'SASL_SSL://:9093', 'sasl.enabled.mechanisms': `GSSAPI,${mechanism}` } },
+      { config: { listeners: 'SSL://:9093', 'ssl.client.auth': 'required' } },
+    ]
+    for (const source of sources) assert.ok(await isIncomplete(source), JSON.stringify(source))
+  })
+})
+
 describe('access that an import may widen', () => {
+  const two = {
+    listeners: 'A://:9093,B://:9094',
+    'listener.security.protocol.map': 'A:SASL_SSL,B:SASL_SSL',
+    'sasl.enabled.mechanisms': 'PLAIN',
+  }
+  const flagged = async (source: Source): Promise<string[]> =>
+    (await convert(source)).report
+      .match(/MAY ALLOW MORE.*(\n +- .*)+/g)
+      ?.join('\n')
+      .match(/(?<= - ).*/g) ?? []
+
+  it('is flagged for a password that Kafka refuses on one listener', async () => {
+    const plainUsers = new Map<string, [string, string][]>([
+      [
+        'KafkaServer',
+        [
+          ['both', '1'],
+          ['differs', '1'],
+        ],
+      ],
+      [
+        'b.KafkaServer',
+        [
+          ['both', '1'],
+          ['differs', '2'],
+          ['root', '1'],
+        ],
+      ],
+    ])
+    assert.deepEqual(await flagged({ config: { ...two, 'super.users': 'User:root' }, files: { plainUsers } }), [
+      'root (a super user) on A',
+      'differs on B',
+    ])
+    assert.deepEqual(
+      await flagged({
+        config: { ...two, 'listener.name.b.sasl.enabled.mechanisms': mechanism },
+        files: { plainUsers, credentials: [await scram('scram')] },
+      }),
+      ['scram on A', 'both on B', 'differs on B'],
+    )
+  })
+
+  it("leaves out the logins of the brokers' listener, and of one on localhost", async () => {
+    const plainUsers = new Map<string, [string, string][]>([
+      ['KafkaServer', [['app', '1']]],
+      ['b.KafkaServer', [['broker', '1']]],
+    ])
+    for (const more of [
+      { 'inter.broker.listener.name': 'B' },
+      { listeners: 'A://:9093,B://[::1]:9094' },
+    ] as Source['config'][]) {
+      const { resources, report } = await convert({
+        config: { ...two, 'super.users': 'User:broker', ...more },
+        files: { plainUsers },
+      })
+      assert.deepEqual([resources.map(({ name }) => name), report.includes('MAY ALLOW')], [['app'], false])
+    }
+  })
+
+  it('does not open a listener without a login to more clients', async () => {
+    const open = (host: string, superUsers = 'User:ANONYMOUS'): Source => ({
+      config: { ...two, listeners: `A://:9093,PLAINTEXT://${host}:9092`, 'super.users': superUsers },
+    })
+    assert.deepEqual((await convert(open('localhost'))).security, { plaintext: 'Disabled', authorization: 'Enforce' })
+    assert.deepEqual(await Promise.all([open(''), open('10.0.0.1', ''), open('0.0.0.0', '')].map(flagged)), [
+      ['PLAINTEXT'],
+      ['PLAINTEXT'],
+      [],
+    ])
+    const [cluster] = kubernetesManifests(
+      await convert({ config: { listeners: 'PLAINTEXT://127.0.0.1:9093' } }),
+      'kafka',
+    ).manifests as Cluster[]
+    assert.deepEqual(cluster?.spec.networkPolicy, { kafkaPeers: [], httpPeers: [] })
+  })
+
+  it('grants nothing to a subject that Java spells otherwise', async () => {
+    const java = ['1.2.840.113549.1.9.1=#1603614062,CN=a', 'CN=a\\=b,O=c\\, d']
+    const names = [...java, 'emailAddress=a@b,CN=a', 'CN=a,street=b', 'CN=a=b'].map((name) => `User:${name}`)
+    const { resources, security } = await convert({
+      config: { listeners: 'SSL://:9093', 'super.users': names.join(';') },
+      acls: names.map((principal) => acl({ principal })),
+    })
+    assert.deepEqual(
+      [resources.map(({ spec }) => 'principal' in spec && spec.principal), security?.superUsers],
+      [java, names.slice(0, 2)],
+    )
+  })
+
+  it('is flagged for hosts, trust stores, outdated files and brokers that differ', async () => {
+    const denial = acl({ host: '10.0.0.1', ...DENY })
+    assert.deepEqual(await flagged({ acls: [denial] }), [aclText(denial)])
+    const mutual = {
+      ...two,
+      'listener.security.protocol.map': 'A:SSL,B:SSL',
+      'listener.name.b.ssl.truststore.location': 'b.jks',
+    }
+    assert.deepEqual(await flagged({ config: mutual, files: { clientCa: 'PEM' } }), ['A', 'B'])
+    const inline = 'listener.name.a.plain.sasl.jaas.config'
+    assert.deepEqual(
+      await flagged({
+        config: { ...two, [inline]: null },
+        dynamic: [inline],
+        files: { plainUsers: new Map([[inline, []]]) },
+      }),
+      [inline],
+    )
+    assert.deepEqual(await flagged({ other: { 'ssl.client.auth': 'required' } }), ['ssl.client.auth'])
+  })
+
   it('is flagged for plugins and for a certificate beside a password', async () => {
     const sasl = { listeners: 'SASL_SSL://:9093', 'sasl.enabled.mechanisms': mechanism }
     const builder = 'org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder'
@@ -367,7 +512,13 @@ describe('access that an import may widen', () => {
       ['principal.builder.class', builder, false],
       ['listener.name.sasl_ssl.principal.builder.class', 'com.example.Builder', true],
       ['authorizer.class.name', 'com.example.Authorizer', true],
-      ['listener.name.sasl_ssl.ssl.client.auth', 'required', true],
+      ['listener.name.sasl_ssl.ssl.client.auth', 'REQUIRED', true],
+      ['listener.name.sasl_ssl.ssl.client.auth', null, true],
+      ['create.topic.policy.class.name', 'com.example.Policy', true],
+      ['max.connections.per.ip.overrides', '192.0.2.1:0', true],
+      ['ssl.enabled.protocols', 'TLSv1.3', true],
+      ['ssl.enabled.protocols', 'TLSv1.2,TLSv1.3', false],
+      ['ssl.cipher.suites', '', false],
     ] as const) {
       const { report } = await convert({ config: { ...sasl, [name]: value } })
       assert.equal(report.includes('MAY ALLOW MORE'), isWider, name)

@@ -30,6 +30,8 @@ export interface Plan {
   readonly config: Readonly<Record<string, string>>
   readonly security: ClusterSecurity | undefined
   readonly listeners: readonly Listener[]
+  /** Kafka is reachable only from its own machine. */
+  readonly isLocal: boolean
   readonly clientCa: string | undefined
   readonly resources: readonly PlannedResource[]
   readonly mirrors: Mirrors
@@ -45,8 +47,15 @@ export async function convertKafka(conversion: Conversion): Promise<Plan> {
     if (listed === undefined)
       report.add('Access', 'This Kafka cannot list these, so only those in --metadata are imported.', what)
   const rules = convertAcls(conversion)
-  const users = planUsers(rules, await convertPasswords(conversion))
-  const { listeners, hasPlaintext } = convertListeners(conversion)
+  const { listeners, hasPlaintext, sources } = convertListeners(conversion)
+  const users = planUsers(rules, await convertPasswords(conversion, sources))
+  const isLocal = sources.every(({ binding }) => binding === 'loopback')
+  if (isLocal && !target.isStandalone)
+    report.add(
+      'Listeners',
+      'WARNING: Kafka listens only on localhost, so no pod is admitted until you list it here.',
+      'spec.networkPolicy',
+    )
   const isOpen = hasPlaintext || listeners.some(({ authentication }) => authentication === undefined)
   const authorizer = convertAuthorizer(conversion, rules, isOpen)
   const config = convertBrokerConfig(conversion)
@@ -64,6 +73,7 @@ export async function convertKafka(conversion: Conversion): Promise<Plan> {
     config,
     security: isSecured ? { plaintext: hasPlaintext ? 'Enabled' : 'Disabled', ...authorizer } : undefined,
     listeners,
+    isLocal,
     clientCa: files.clientCa,
     resources: [
       ...users,

@@ -24,6 +24,8 @@ export interface KafkaBroker extends Endpoint {
   readonly config: Configs
   /** Of the configs that are not set. */
   readonly defaults: Configs
+  /** The configs that were set through the API, and so override its files. */
+  readonly dynamic: ReadonlySet<string>
   readonly sizeBytes: number
 }
 
@@ -50,6 +52,8 @@ export interface Kafka {
   readonly brokers: readonly [KafkaBroker, ...KafkaBroker[]]
   /** Without the internal ones. */
   readonly topics: readonly KafkaTopic[]
+  /** Those in the log directories that this user may not describe. */
+  readonly hiddenTopics: readonly string[]
   readonly groupConfigs: ReadonlyMap<string, Configs>
   /** Undefined without an authorizer. */
   readonly acls: readonly Binding[] | undefined
@@ -98,6 +102,7 @@ export async function describeKafka(client: Client): Promise<Kafka> {
   const groupIds = hasGroupConfigs
     ? ((await ifSupported(listConfiguredGroups(client))) ?? groups.map(({ groupId }) => groupId))
     : []
+  const stored = new Set([first, ...others].flatMap(({ storedTopics }) => storedTopics))
   return {
     brokers: [first, ...others],
     topics: topics.map(({ name, partitions }) => ({
@@ -110,6 +115,7 @@ export async function describeKafka(client: Client): Promise<Kafka> {
       ),
       config: topicConfigs.get(name) ?? new Map(),
     })),
+    hiddenTopics: await deniedTopics(client, stored.difference(new Set(metadata.topics.map(({ name }) => name)))),
     groupConfigs: await describeConfigs(client, 'group', groupIds.filter(Boolean).sort()),
     acls: await listAcls(client).catch((error: unknown) => {
       if (error instanceof KafkaError && error.code === ErrorCode.SECURITY_DISABLED) return undefined
@@ -123,24 +129,33 @@ export async function describeKafka(client: Client): Promise<Kafka> {
 async function describeBroker(
   client: Client,
   { nodeId, host, port }: Endpoint & { nodeId: number },
-): Promise<KafkaBroker> {
+): Promise<KafkaBroker & { storedTopics: string[] }> {
+  const dynamic = new Set<string>()
   const defaults = new Map<string, string | null>()
   const [config = new Map<string, string>()] = (
-    await describeConfigs(client, 'broker', [String(nodeId)], defaults)
+    await describeConfigs(client, 'broker', [String(nodeId)], { defaults, dynamic })
   ).values()
   const directories = await client.send(nodeId, [describeLogDirsApi, 1, 4], { topics: null })
-  const sizeBytes = checked(directories, `the log directories of broker ${nodeId}`)
-    .results.flatMap(({ topics }) => topics.flatMap(({ partitions }) => partitions))
+  const stored = checked(directories, `the log directories of broker ${nodeId}`).results.flatMap(({ topics }) => topics)
+  const sizeBytes = stored
+    .flatMap(({ partitions }) => partitions)
     .reduce((sum, { partitionSize }) => sum + partitionSize, 0)
-  return { host, port, config, defaults, sizeBytes }
+  return { host, port, config, defaults, dynamic, sizeBytes, storedTopics: stored.map(({ name }) => name) }
 }
 
-/** What is set on each resource. The other values are added to `defaults`. */
+async function deniedTopics(client: Client, names: ReadonlySet<string>): Promise<string[]> {
+  const { topics } = await client.metadata([...names].filter((name) => !name.startsWith('__')).sort())
+  return topics.flatMap(({ name, errorCode }) =>
+    errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED ? (name ?? []) : [],
+  )
+}
+
+/** What is set on each resource. It also fills `broker`. */
 async function describeConfigs(
   client: Client,
   kind: keyof typeof CONFIG_RESOURCES,
   names: readonly string[],
-  defaults?: Map<string, string | null>,
+  broker?: { readonly defaults: Map<string, string | null>; readonly dynamic: Set<string> },
 ): Promise<Map<string, Configs>> {
   const { resourceType, sources } = CONFIG_RESOURCES[kind]
   const described = new Map<string, Configs>()
@@ -153,8 +168,11 @@ async function describeConfigs(
       if (result?.errorCode === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) continue
       const { configs } = checked(result, `the configs of ${kind} ${resource}`)
       const own = new Map<string, string | null>()
-      for (const { name, value, configSource } of sortedBy(configs, (each) => each.name))
-        (sources.includes(configSource) ? own : defaults)?.set(name, value)
+      for (const { name, value, configSource } of sortedBy(configs, (each) => each.name)) {
+        const values = sources.includes(configSource) ? own : broker?.defaults
+        values?.set(name, value)
+        if (values === own && configSource !== CONFIG_SOURCE_CODES.STATIC_BROKER_CONFIG) broker?.dynamic.add(name)
+      }
       described.set(resource, own)
     }
   }

@@ -1,5 +1,5 @@
 /** `ottla import kafka`: reads, converts, reports, and only then writes. */
-import { existsSync } from 'node:fs'
+import { existsSync, statSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { counted } from '../../../broker/web/health/problems.ts'
 import { StoreError } from '../../../store/resource-store.ts'
@@ -7,11 +7,13 @@ import type { ClientAction, Invocation } from '../../client/actions.ts'
 import type { Result } from '../../shared/command.ts'
 import type { Arguments } from '../../shared/arguments.ts'
 import { line, warn } from '../../client/output.ts'
-import { CommandFailure, UsageError } from '../../shared/errors.ts'
+import { CommandFailure } from '../../shared/errors.ts'
 import { yamlText } from '../manifests.ts'
-import { applyStandalone, CONFIG_FILE, DATA_DIRECTORY } from './apply-standalone.ts'
+import { exitCodeOf, VERDICT_OPTIONS } from '../verdict.ts'
+import { applyStandalone, CONFIG_FILE, DATA_DIRECTORY, keptConfigFile } from './apply-standalone.ts'
 import { convertKafka, PLANNED_KINDS, type Plan } from './convert.ts'
 import { describeKafka } from './describe-kafka.ts'
+import { compareConfigFile, userListText, withRevokedUsers } from './earlier-import.ts'
 import { readKafkaFiles } from './kafka-files.ts'
 import { kubernetesManifests } from './kubernetes-manifests.ts'
 import { MAX_STANDALONE_BROKERS } from './listeners.ts'
@@ -31,7 +33,7 @@ export const IMPORT_KAFKA: ClientAction = {
     '--standalone DIRECTORY': "print no manifests, but create ottla.yaml and a data directory for 'ottla start' here",
     '--brokers COUNT': 'default: as many as Kafka has running; 1 with --standalone',
     '--overwrite': 'replace the Secrets file, or the Users, quotas and group configs of an earlier import',
-    '--allow-wider-access': 'import although Ottla may allow what Kafka denies, as with an authorizer plugin',
+    ...VERDICT_OPTIONS,
     '--dry-run': 'only report',
     '--verbose': 'list every name in the report, not just ten for each reason',
   },
@@ -47,7 +49,25 @@ async function importKafka({ args, client, settings }: Invocation): Promise<Resu
   const kafka = await client.retrying(() => describeKafka(client))
   const report = new Report()
   const target = { isStandalone, brokers: brokers ?? (isStandalone ? 1 : kafka.brokers.length) }
-  const plan = await convertKafka({ kafka, files, settings, target, report })
+  let plan = await convertKafka({ kafka, files, settings, target, report })
+  const secretsFile = args.text('secrets-file')
+  const earlier = isStandalone ? keptConfigFile(directory) : secretsFile
+  const isReplacing = earlier !== undefined && statSync(earlier, { throwIfNoEntry: false })?.isFile() === true
+  if (isReplacing && isStandalone) await compareConfigFile(plan, earlier, report)
+  else if (isReplacing) plan = await withRevokedUsers(plan, earlier, report)
+  else if (!isStandalone && args.has('overwrite'))
+    report.addWiderAccess(
+      'without the earlier file, no User is revoked. Delete those that the new manifests lack.',
+      '--secrets-file',
+    )
+  // A dry run checks the manifests too.
+  const { manifests = [], secrets = [] } = isStandalone ? {} : kubernetesManifests(plan, args.text('namespace'))
+  if (secrets.length > 0 && secretsFile === undefined && !args.has('dry-run'))
+    report.addGap(
+      'Access',
+      'The manifests need Secrets, which only --secrets-file writes.',
+      counted(secrets.length, 'Secret'),
+    )
   process.stderr.write(report.text(args.has('verbose')))
   const counts = [
     counted(kafka.topics.length, 'topic'),
@@ -55,10 +75,11 @@ async function importKafka({ args, client, settings }: Invocation): Promise<Resu
     counted(plan.resources.filter(({ verifier }) => verifier).length, 'password'),
   ]
   warn(`to import: ${counts.join(', ')}`)
-  if (report.widensAccess && !args.has('allow-wider-access'))
-    throw new UsageError('nothing was imported: see MAY ALLOW MORE above. To accept that, add --allow-wider-access')
-  if (args.has('dry-run')) return {}
-  return await (isStandalone ? toStandalone(plan, resolve(directory)) : toKubernetes(plan, args))
+  const exitCode = exitCodeOf(report, args, isReplacing)
+  if (args.has('dry-run')) return { exitCode }
+  if (isStandalone) return { ...(await toStandalone(plan, resolve(directory))), exitCode }
+  if (secretsFile !== undefined) await writePrivateFile(secretsFile, yamlText(secrets) + userListText(plan))
+  return { json: { apiVersion: 'v1', kind: 'List', items: manifests }, text: yamlText(manifests), exitCode }
 }
 
 function checkDestination(args: Arguments): void {
@@ -70,15 +91,6 @@ function checkDestination(args: Arguments): void {
   const existing = paths.find((path) => path !== undefined && existsSync(path))
   if (existing && !args.has('overwrite') && !args.has('dry-run'))
     throw args.error(`${existing} exists; to import again, add --overwrite`)
-}
-
-async function toKubernetes(plan: Plan, args: Arguments): Promise<Result> {
-  const { manifests, secrets } = kubernetesManifests(plan, args.text('namespace'))
-  const path = args.text('secrets-file')
-  if (path !== undefined) await writePrivateFile(path, yamlText(secrets))
-  else if (secrets.length > 0)
-    warn(`the manifests need ${counted(secrets.length, 'Secret')}, which only --secrets-file writes`)
-  return { json: { apiVersion: 'v1', kind: 'List', items: manifests }, text: yamlText(manifests) }
 }
 
 async function toStandalone(plan: Plan, directory: string): Promise<Result> {

@@ -53,12 +53,13 @@ export function kubernetesManifests(
   return { manifests, secrets }
 }
 
-function clusterSpec({ brokers, sizeBytes, config, security, listeners, mirrors }: Plan): ClusterSpec {
+function clusterSpec({ brokers, sizeBytes, config, security, listeners, isLocal, mirrors }: Plan): ClusterSpec {
   return {
     brokers,
     storage: { size: `${Math.max(MIN_VOLUME_GIB, Math.ceil((HEADROOM * sizeBytes) / brokers / 2 ** 30))}Gi` },
     config,
     ...(security && { security, listeners: listeners.map((each) => ({ ...each, type: 'Internal' })) }),
+    ...(isLocal && { networkPolicy: { kafkaPeers: [], httpPeers: [] } }),
     mirrorHosts: mirrors.hosts,
   }
 }

@@ -4,20 +4,21 @@ import type { ExternalListener } from '../../../crds/types/cluster.ts'
 import { FIRST_EXTERNAL_PORT, KAFKA_PORT } from '../../../operator/resources/names.ts'
 import { SCRAM_MECHANISMS } from '../../../store/verifiers/scram-verifier.ts'
 import { UsageError } from '../../shared/errors.ts'
-import { DEFAULT_HANDLER } from '../../start/security/kafka/sasl-configs.ts'
-import { brokerSetting, itemsOf, type Conversion } from './conversion.ts'
+import { brokerSetting, superUsersOf, type Conversion } from './conversion.ts'
+import { checksPasswords, kafkaListeners, mechanismsOf, plainPasswords, type KafkaListener } from './kafka-listeners.ts'
 
 /** Empty for plaintext. */
 type Protocol = Pick<ExternalListener, 'tls' | 'authentication' | 'allowSaslWithoutTls'>
 export type Listener = Protocol & { readonly name: string; readonly port: number }
 
-interface KafkaListener {
-  readonly name: string
-  readonly securityProtocol: string
-  /** Whether the brokers replicate over it, and this command came through another. */
-  readonly isForBrokers: boolean
-  readonly setting: (name: string) => string | undefined
+interface Listeners {
+  readonly listeners: readonly Listener[]
+  readonly hasPlaintext: boolean
+  /** Those of Kafka that they stand for. */
+  readonly sources: readonly KafkaListener[]
 }
+
+type Converted = KafkaListener & { readonly protocol: Protocol }
 
 export const CLIENT_CA_SECRET = 'imported-client-ca'
 const MECHANISMS = [...SCRAM_MECHANISMS, 'PLAIN'] as const
@@ -25,24 +26,13 @@ const MECHANISMS = [...SCRAM_MECHANISMS, 'PLAIN'] as const
 export const MAX_STANDALONE_BROKERS = 100
 
 /** Errors: UsageError. */
-export function convertListeners(conversion: Conversion): { listeners: Listener[]; hasPlaintext: boolean } {
+export function convertListeners(conversion: Conversion): Listeners {
   const { target, report } = conversion
-  const sources = (kafkaListeners(conversion) ?? [ownListener(conversion)]).map((each) => ({
-    ...each,
-    protocol: convertProtocol(each, conversion),
-  }))
-  const hasLogins = sources.some(({ protocol }) => protocol === undefined || protocol.authentication !== undefined)
+  const sources = clientListeners(conversion)
+  reportTrust(conversion, sources)
   const listeners = new Map<string, Listener>()
   let hasPlaintext = false
-  for (const { name, securityProtocol, isForBrokers, protocol } of sources) {
-    if (protocol === undefined) continue
-    if (hasLogins && protocol.authentication === undefined) {
-      const reason = isForBrokers
-        ? "Left out: it needs no login, and is for Kafka's replication. Add one if clients use it too."
-        : 'WARNING: it needs no login, as on Kafka. Firewall rules do not carry over.'
-      report.add('Listeners', reason, name)
-      if (isForBrokers) continue
-    }
+  for (const { name, securityProtocol, protocol } of sources) {
     const key = JSON.stringify(protocol)
     const number = listeners.size + 1
     if (securityProtocol === 'PLAINTEXT') hasPlaintext = true
@@ -62,65 +52,82 @@ export function convertListeners(conversion: Conversion): { listeners: Listener[
     throw new UsageError(
       `nothing was imported: no listener of Kafka is open, or takes certificates, ${MECHANISMS.join(' or ')}. Add one, which a Mirror needs too`,
     )
-  return { listeners: [...listeners.values()], hasPlaintext }
+  return { listeners: [...listeners.values()], hasPlaintext, sources }
 }
 
-/** The listeners on which Kafka itself, and no plugin, checks such passwords; in lower case. Undefined if it shows no listeners. */
-export function passwordListeners(conversion: Conversion, mechanism: string): string[] | undefined {
-  return kafkaListeners(conversion)?.flatMap(({ name, securityProtocol, setting }) => {
-    const handler = brokerSetting(
-      conversion,
-      `listener.name.${name}.${mechanism}.sasl.server.callback.handler.class`.toLowerCase(),
-    )
-    const isEnabled =
-      securityProtocol.startsWith('SASL_') &&
-      itemsOf(setting('sasl.enabled.mechanisms')?.toUpperCase()).includes(mechanism)
-    return isEnabled && (!handler || DEFAULT_HANDLER.test(handler)) ? name.toLowerCase() : []
+/** Every client reaches all of Ottla's listeners, so those that Kafka keeps to its brokers or its machine are left out. */
+function clientListeners(conversion: Conversion): Converted[] {
+  const { kafka, report } = conversion
+  const all = kafkaListeners(conversion)
+  const isAnonymousAdmin = kafka.acls === undefined || superUsersOf(conversion).has('User:ANONYMOUS')
+  return all.flatMap((listener) => {
+    const { name, binding, isForBrokers } = listener
+    const bypassesLogins = isOpen(listener) && !all.every(isOpen)
+    const leaveOut = (reason: string): never[] => {
+      report.add('Listeners', `Left out: ${reason}. Add one if clients use it too.`, name)
+      return []
+    }
+    if (isForBrokers && bypassesLogins) return leaveOut("it needs no login, and is for Kafka's replication")
+    if (isForBrokers && all.length > 1 && admitsOnlySuperUsers(conversion, listener))
+      return leaveOut("it admits only super users, and is for Kafka's replication")
+    if (binding === 'loopback' && (bypassesLogins || all.some((each) => each.binding !== 'loopback')))
+      return leaveOut("only the broker's own machine reaches it")
+    if (bypassesLogins && (isAnonymousAdmin || binding === 'one')) {
+      const risk = isAnonymousAdmin ? 'User:ANONYMOUS may do anything' : 'Kafka binds it to one address'
+      report.addWiderAccess(
+        `it needs no login, and ${risk}. Firewall rules and bind addresses do not carry over.`,
+        name,
+      )
+    } else if (bypassesLogins)
+      report.add('Listeners', 'WARNING: it needs no login, as on Kafka. Firewall rules do not carry over.', name)
+    const protocol = convertProtocol(listener, conversion)
+    return protocol ? { ...listener, protocol } : []
   })
 }
 
-function kafkaListeners(conversion: Conversion): KafkaListener[] | undefined {
-  const get = (name: string): string | undefined => brokerSetting(conversion, name)
-  const split = (name: string): string[][] => itemsOf(get(name)?.toUpperCase()).map((each) => itemsOf(each, ':'))
-  const protocols = new Map(split('listener.security.protocol.map').map(([name, protocol]) => [name, protocol]))
-  const controllers = ['controller.listener.names', 'control.plane.listener.name'].flatMap(split).flat()
-  const interBroker = (get('inter.broker.listener.name') ?? get('security.inter.broker.protocol'))?.toUpperCase()
-  const addresses = split(get('advertised.listeners') ? 'advertised.listeners' : 'listeners')
-  if (addresses.length === 0) return undefined
-  return addresses
-    .filter(([name = '']) => !controllers.includes(name))
-    .map(([name = '', ...address]) => ({
-      name,
-      securityProtocol: protocols.get(name) ?? name,
-      isForBrokers: name === interBroker && Number(address.at(-1)) !== conversion.kafka.brokers[0].port,
-      setting: (key) => get(`listener.name.${name.toLowerCase()}.${key}`) ?? get(key),
-    }))
+function isOpen({ securityProtocol, setting }: KafkaListener): boolean {
+  return (
+    securityProtocol === 'PLAINTEXT' ||
+    (securityProtocol === 'SSL' && setting('ssl.client.auth')?.toLowerCase() === 'none')
+  )
 }
 
-/** For a Kafka that does not show its listeners. */
-function ownListener({ settings }: Conversion): KafkaListener {
-  const { tls, login, pem } = settings.security
-  const values = new Map([
-    ['sasl.enabled.mechanisms', login?.mechanism],
-    ['ssl.client.auth', pem?.cert ? 'required' : 'none'],
-  ])
-  const securityProtocol = (login ? 'SASL_' : '') + (tls ? 'SSL' : 'PLAINTEXT')
-  return {
-    name: 'the listener of --bootstrap-server',
-    securityProtocol,
-    isForBrokers: false,
-    setting: (key) => values.get(key),
+function admitsOnlySuperUsers(conversion: Conversion, listener: KafkaListener): boolean {
+  const users = new Set(
+    plainPasswords(conversion, listener)
+      .keys()
+      .map((name) => `User:${name}`),
+  )
+  return mechanismsOf(listener).join() === 'PLAIN' && users.size > 0 && users.isSubsetOf(superUsersOf(conversion))
+}
+
+function reportTrust(conversion: Conversion, sources: readonly Converted[]): void {
+  const { kafka, report } = conversion
+  const mutual = sources.filter(({ protocol }) => protocol.tls?.clientCaSecretName)
+  const stores = mutual.map(({ name, setting }) => {
+    const inline = `listener.name.${name.toLowerCase()}.ssl.truststore.certificates`
+    return kafka.brokers[0].config.has(inline)
+      ? (brokerSetting(conversion, inline) ?? inline)
+      : setting('ssl.truststore.location')
+  })
+  for (const { name } of mutual) {
+    report.add('Listeners', "Certificates are not checked for revocation, even if Kafka's JVM does that.", name)
+    if (new Set(stores).size > 1)
+      report.addWiderAccess(
+        'these listeners have different trust stores, but each will trust all of --client-ca.',
+        name,
+      )
   }
 }
 
 /** Undefined if there is no equivalent. */
 function convertProtocol(listener: KafkaListener, conversion: Conversion): Protocol | undefined {
-  const { name, securityProtocol, setting } = listener
+  const { name, securityProtocol } = listener
   const { files, report } = conversion
-  const note = (reason: string, subject = name): void => report.add('Listeners', reason, subject)
+  const note = (reason: string, subject = name): void => report.addGap('Listeners', reason, subject)
   if (securityProtocol === 'PLAINTEXT') return {}
   if (securityProtocol === 'SSL') return convertTls(listener, files.clientCa !== undefined, note)
-  const enabled = itemsOf(setting('sasl.enabled.mechanisms')?.toUpperCase())
+  const enabled = mechanismsOf(listener)
   const authentication = MECHANISMS.filter((each) => enabled.includes(each))
   for (const other of new Set(enabled).difference(new Set(MECHANISMS)))
     note(
@@ -128,10 +135,10 @@ function convertProtocol(listener: KafkaListener, conversion: Conversion): Proto
       `${other} on ${name}`,
     )
   if (authentication.length === 0) return undefined
-  if (authentication.includes('PLAIN') && files.plainUsers.size === 0)
-    note('No PLAIN users: pass the file that has them as --jaas or --server-config.')
+  for (const mechanism of authentication.filter((each) => !checksPasswords(conversion, listener, each)))
+    note('No passwords: a plugin checks them. Set them again.', `${mechanism} on ${name}`)
   if (securityProtocol === 'SASL_PLAINTEXT') return { authentication, allowSaslWithoutTls: true }
-  if (brokerSetting(conversion, `listener.name.${name.toLowerCase()}.ssl.client.auth`) === 'required')
+  if (brokerSetting(conversion, `listener.name.${name.toLowerCase()}.ssl.client.auth`)?.toLowerCase() === 'required')
     report.addWiderAccess('this listener needs only the password, and no client certificate beside it.', name)
   return { tls: {}, authentication }
 }

@@ -6,7 +6,7 @@ import { MAX_MIRRORED_TOPICS, type MirrorSpec } from '../../../crds/types/mirror
 import type { SourceCredentials } from '../../../crds/types/mirror-access.ts'
 import { MAX_PARTITIONS_PER_TOPIC } from '../../../crds/types/topic.ts'
 import { chunks } from './chunks.ts'
-import { brokerSetting, type Conversion } from './conversion.ts'
+import { brokerSetting, replicasFor, type Conversion } from './conversion.ts'
 
 export interface Mirrors {
   /** By name. */
@@ -32,7 +32,13 @@ export function convertMirrors(conversion: Conversion, config: BrokerConfig): Mi
     (max, each) => Math.max(max, each.replicas),
     config.get('default.replication.factor'),
   )
-  const replicas = Math.min(most, target.brokers)
+  const replicas = replicasFor(conversion, most)
+  if (replicas === 1 && target.brokers > 1)
+    report.add(
+      SECTION,
+      'WARNING: topics get one replica, as on Kafka, so a lost volume loses records. Raise:',
+      "the Mirror's replicas",
+    )
   reportTopics(conversion, replicas)
   reportSize(conversion, replicas, config)
   if (login?.mechanism === 'OAUTHBEARER' || (login?.mechanism === 'PLAIN' && !tls)) {
@@ -41,6 +47,7 @@ export function convertMirrors(conversion: Conversion, config: BrokerConfig): Mi
       'WARNING: there is no Mirror, as it needs SCRAM, a certificate, or PLAIN over TLS. Import with such a login.',
       login.mechanism,
     )
+    for (const { name } of kafka.topics) report.addGap(SECTION, 'Not copied: there is no Mirror.', name)
     return { specs: new Map(), hosts: [], credentials: {} }
   }
   const servers = settings.servers.slice(0, MAX_BOOTSTRAP_SERVERS).map(authority)
@@ -74,11 +81,13 @@ export function convertMirrors(conversion: Conversion, config: BrokerConfig): Mi
 
 function reportTopics(conversion: Conversion, replicas: number): void {
   const { kafka, report } = conversion
+  for (const name of kafka.hiddenTopics) report.addGap(SECTION, 'Not copied: this user may not describe it.', name)
   for (const topic of kafka.topics) {
     const note = (reason: string): void => report.add(SECTION, reason, topic.name)
-    if (topic.name.startsWith('__')) note("Not copied, unless you add the name to the Mirror's topics.")
+    if (topic.name.startsWith('__'))
+      report.addGap(SECTION, "Not copied, unless you add the name to the Mirror's topics.", topic.name)
     if (topic.partitions > MAX_PARTITIONS_PER_TOPIC)
-      note(`WARNING: not copied: it has more than ${MAX_PARTITIONS_PER_TOPIC} partitions.`)
+      report.addGap(SECTION, `Not copied: it has more than ${MAX_PARTITIONS_PER_TOPIC} partitions.`, topic.name)
     if (topic.replicas !== replicas) note(`The replication factor ${topic.replicas} becomes ${replicas}.`)
     if (
       Number(topic.config.get('max.message.bytes') ?? brokerSetting(conversion, 'message.max.bytes')) >
@@ -103,10 +112,6 @@ function reportSize({ kafka: { topics }, target, report }: Conversion, replicas:
     [Math.ceil((partitions * replicas) / target.brokers), MAX_REPLICAS_PER_BROKER, 'replicas per broker'],
   ] as const) {
     if (count > limit)
-      report.add(
-        SECTION,
-        'WARNING: above a limit; see docs/reference/limits.md.',
-        `${count} ${what}, of at most ${limit}`,
-      )
+      report.addGap(SECTION, 'Above a limit; see docs/reference/limits.md.', `${count} ${what}, of at most ${limit}`)
   }
 }

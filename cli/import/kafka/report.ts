@@ -1,6 +1,7 @@
 import { KafkaError } from '../../../broker/protocol/error-codes.ts'
 import { ConfigError } from '../../../config/config-def.ts'
 import { line } from '../../client/output.ts'
+import { INCOMPLETE, WIDER, type Verdict } from '../verdict.ts'
 
 const SECTIONS = ['Access', 'Listeners', 'Topics and groups', 'Configs and quotas', 'Mirror'] as const
 type Section = (typeof SECTIONS)[number]
@@ -8,14 +9,19 @@ type Section = (typeof SECTIONS)[number]
 const MAX_LISTED = 10
 
 /** What does not carry over. Subjects with the same reason are listed together. Nothing in it may be a secret. */
-export class Report {
+export class Report implements Verdict {
   readonly #sections = new Map(SECTIONS.map((section) => [section, new Map<string, Set<string>>()]))
-  /** Whether Ottla may allow what Kafka denies. */
   widensAccess = false
+  isIncomplete = false
 
   addWiderAccess(reason: string, subject: string): void {
     this.widensAccess = true
-    this.add('Access', `MAY ALLOW MORE: ${reason}`, subject)
+    this.add('Access', `${WIDER}: ${reason}`, subject)
+  }
+
+  addGap(section: Section, reason: string, subject: string): void {
+    this.isIncomplete = true
+    this.add(section, `${INCOMPLETE}: ${reason}`, subject)
   }
 
   add(section: Section, reason: string, subject: string): void {
@@ -30,7 +36,7 @@ export class Report {
       return true
     } catch (error) {
       if (!(error instanceof KafkaError || error instanceof ConfigError)) throw error
-      this.add(section, `Left out: ${error.message}`, subject)
+      this.addGap(section, `Left out: ${error.message}`, subject)
       return false
     }
   }
