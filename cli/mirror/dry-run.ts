@@ -2,7 +2,7 @@
 import type { MirroredTopicView, MirrorsView, MirrorView } from '../../broker/web/api/mirrors.ts'
 import { blockerMessage, QUIET_MS, TRANSACTION_REMEDY, type ConfigDifference } from '../../crds/types/mirror.ts'
 import { chosenTopics, findMirror } from './mirror-target.ts'
-import { hasNoGroups, NO_GROUPS, type PromoteRequest } from './promote.ts'
+import { hasNoGroups, lateWriteNotes, NO_GROUPS, type PromoteRequest } from './promote.ts'
 import { lossNotes, problemNotes, problemText, skippedGroupsText, uncopiedText } from './status-text.ts'
 import { noteLines, type Note } from './summary.ts'
 
@@ -35,9 +35,9 @@ export function dryRun(view: MirrorsView, request: PromoteRequest): { lines: str
       ...noteLines(blockers, isSummary),
       ...(hasTransactions ? [`For each open transaction on the source, ${TRANSACTION_REMEDY}.`] : []),
     ]),
-    `Topics: ${chosen.length - promoted.length - blockedCount} ready, ${blockedCount} blocked, ${promoted.length} already promoted. Nothing was changed.`,
+    `Topics: ${chosen.length - promoted.length - blockedCount} ready, ${blockedCount} blocked, ${promoted.length} already promoted${leftOut.length > 0 ? `, ${leftOut.length} not copied` : ''}. Nothing was changed.`,
   ]
-  return { lines, isBlocked: blockedCount > 0 }
+  return { lines, isBlocked: blockedCount + leftOut.length + promoted.flatMap(lateWriteNotes).length > 0 }
 }
 
 function section(title: string, lines: readonly string[]): string[] {

@@ -9,7 +9,7 @@ import { timers } from '../shared/polling.ts'
 import { linesText } from '../shared/text-table.ts'
 import { DEFAULT_HTTP, WebClient, webUrl } from '../shared/web-client.ts'
 import { dryRun } from './dry-run.ts'
-import { chosenTopics, findMirror, type MirrorTarget } from './mirror-target.ts'
+import { allTopics, chosenTopics, findMirror, type MirrorTarget } from './mirror-target.ts'
 import { cancelPromotion, promote, type PromoteRequest } from './promote.ts'
 import { orphansText, statusText } from './status-text.ts'
 import { waitForGroups } from './wait-for-groups.ts'
@@ -34,7 +34,7 @@ export const mirrorCommand: Command = {
     verify: {
       operands: 'MIRROR [TOPIC...]',
       summary:
-        'Reads the committed records of both clusters, and exits with 1 if they differ. Producers may keep running.',
+        'Reads the committed records of both clusters, and exits with 1 if they differ or the copy stays behind. Producers may keep running.',
       options: {
         ...CLIENT_OPTIONS,
         '--source-bootstrap-server HOST:PORT': 'the source; required',
@@ -50,13 +50,13 @@ export const mirrorCommand: Command = {
       summary: `Adds topics to the Mirror's 'promote' list, and waits until they accept writes and their group offsets are final.
       Stop the source's producers first. A promotion cannot be undone.`,
       options: {
-        '--all': 'every topic that the Mirror copies',
+        '--all': 'every topic of the Mirror; exit with 1 if one is not copied',
         '--dry-run':
           'change nothing: list the configs that will differ, and what blocks; exit with 1 if something does',
         '--quiet-time SECONDS': `how long the source has to stay unchanged (default ${QUIET_MS / 1000})`,
         '--force': 'do not wait for the source; records that are not copied yet are lost',
         '--offset-gap N': `with --force: offsets to skip before the first new record (default ${DEFAULT_OFFSET_GAP}, or twice the last known lag if that is more)`,
-        '--timeout SECONDS': `exit with 1 after this time (default ${DEFAULT_TIMEOUT_SECONDS}); the request stays. 0: only request, and exit with 0`,
+        '--timeout SECONDS': `exit with 1 after this time (default ${DEFAULT_TIMEOUT_SECONDS}); the request stays. 0: only request`,
         '--cancel': 'withdraw a request that is still waiting',
         ...DETAIL_OPTIONS,
       },
@@ -96,7 +96,7 @@ async function verifyCommand(args: Arguments): Promise<Result> {
   const { verify } = await import('./verify/verify.ts')
   return verify(args, maxListed, async () => {
     const mirror = findMirror(await withTarget(args, (target) => target.read()), name)
-    return topics.length === 0 ? mirror.topics : chosenTopics(mirror, topics)
+    return topics.length === 0 ? allTopics(mirror) : chosenTopics(mirror, topics)
   })
 }
 

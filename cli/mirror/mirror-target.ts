@@ -19,9 +19,19 @@ export function findMirror({ mirrors }: MirrorsView, name: string): MirrorView {
   throw new UsageError(`there is no Mirror '${name}'${others === '' ? '' : `, only ${others}`}`)
 }
 
-export function chosenTopics({ name, topics }: MirrorView, names: readonly string[] | 'all'): MirroredTopicView[] {
+/** Also those that are not copied. */
+export function allTopics({ name, topics, hasHiddenTopics }: MirrorView): readonly MirroredTopicView[] {
+  if (hasHiddenTopics)
+    throw new UsageError(
+      `the Mirror ${name} has topics that you may not describe: name the topics, or use another login`,
+    )
+  return topics
+}
+
+export function chosenTopics(mirror: MirrorView, names: readonly string[] | 'all'): MirroredTopicView[] {
+  const { name, topics } = mirror
   if (names === 'all') {
-    const copied = topics.filter(({ state }) => state !== 'NotCopied')
+    const copied = allTopics(mirror).filter(({ state }) => state !== 'NotCopied')
     if (copied.length === 0) throw new UsageError(`the Mirror ${name} has copied no topic (see ottla mirror status)`)
     return copied
   }

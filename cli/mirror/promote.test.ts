@@ -5,6 +5,7 @@ import type { Mirror, MirroredTopicStatus, OffsetCopyStatus, Promotion } from '.
 import { ApiError } from '../../store/kubernetes/api-error.ts'
 import type { PatchOperation } from '../../store/resource-store.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
+import { dryRun } from './dry-run.ts'
 import { kubernetesTarget } from './kubernetes-target.ts'
 import { runCommand } from '../program.ts'
 import { cancelPromotion, promote, type PromoteRequest } from './promote.ts'
@@ -128,7 +129,7 @@ describe('ottla mirror', () => {
       promotions = [{ topic: 'theirs' }]
       generation = 2
     }
-    await run({ topics: 'all' })
+    await assert.rejects(run({ topics: 'all' }), /not ready for clients.*: taken$/)
     assert.deepEqual(promotions, [{ topic: 'theirs' }, { topic: 'orders', mode: 'Planned' }])
   })
 
@@ -136,7 +137,10 @@ describe('ottla mirror', () => {
     const taken = topic({ name: 'taken', state: 'NotCopied', problem: { reason: 'NameConflict', message: '' } })
     const warning = 'taken: WARNING: left out, because it is not copied (NameConflict)'
     topics.push(taken)
-    const done = run({ topics: 'all', timeoutMs: 60_000 })
+    const done = assert.rejects(run({ topics: 'all', timeoutMs: 60_000 }), {
+      name: 'CommandFailure',
+      message: /taken, new$/,
+    })
     await time.advance(1000)
     topics = [topic({ state: 'Promoted' }), taken, topic({ name: 'new' })]
     await Promise.all([done, time.advance(1000)])
@@ -145,8 +149,37 @@ describe('ottla mirror', () => {
       'new: WARNING: left out, because its copy began meanwhile; run this command again',
     ])
     topics.pop()
-    await run({ topics: 'all' })
+    await assert.rejects(run({ topics: 'all' }), /not ready for clients.*: taken$/)
     assert.deepEqual(lines, ['orders: already promoted', warning])
+  })
+
+  it('fails, also in a dry run, for a topic that is not copied, hidden or written to afterwards', async () => {
+    const request = { mirror: 'old', topics: 'all', mode: 'Planned', timeoutMs: 0, maxListed: 9 } as const
+    const isBlocked = (access?: object): boolean =>
+      dryRun(mirrorsView([mirror()], 0, access as never), request).isBlocked
+    topics = [topic({ lag: 0 })]
+    assert.equal(isBlocked(), false)
+    topics.push(topic({ name: 'taken', state: 'NotCopied' }))
+    assert.equal(isBlocked(), true)
+    assert.throws(
+      () => isBlocked({ allows: () => true, sees: (...words: string[]) => !words.includes('taken') }),
+      /may not describe/,
+    )
+    topics = [topic({ state: 'Promoted', problem: { reason: 'SourceAdvanced', message: '' } })]
+    assert.equal(isBlocked(), true)
+    await assert.rejects(run(), /not ready for clients.*orders/)
+  })
+
+  it('cancels the requests of deleted copies, and fails if a promotion began first', async () => {
+    promotions = [{ topic: 'orders' }]
+    topics = [topic({ state: 'NotCopied' })]
+    await Promise.all([run({ topics: 'all', timeoutMs: 9000 }, cancelPromotion), time.advance(2000)])
+    assert.deepEqual(promotions, [])
+    beforePatch = () => void (topics = [topic({ state: 'Promoting' })])
+    await Promise.all([
+      assert.rejects(run({ timeoutMs: 9000 }, cancelPromotion), /cannot be undone: orders/),
+      time.advance(2000),
+    ])
   })
 
   it('turns a planned request into a forced one, and never back', async () => {

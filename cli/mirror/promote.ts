@@ -4,7 +4,7 @@ import { sleep } from '../../common/timers.ts'
 import type { Promotion } from '../../crds/types/mirror.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { POLL_INTERVAL_MS, StepPrinter } from '../shared/polling.ts'
-import { chosenTopics, findMirror } from './mirror-target.ts'
+import { allTopics, chosenTopics, findMirror } from './mirror-target.ts'
 import { lossNotes, problemNotes, problemText, skippedGroupsText, uncopiedText } from './status-text.ts'
 import { namesText, noteLines, type Note } from './summary.ts'
 import { readWhileWaiting, type CommandContext } from './waiting.ts'
@@ -37,12 +37,21 @@ export async function promote(context: CommandContext, request: PromoteRequest):
   const isSummary = chosen.length > request.maxListed
   const report = (notes: readonly Note[]): void => noteLines(notes, isSummary).forEach((line) => print(line))
   const done = chosen.filter(({ state }) => state === 'Promoted')
-  report([...done.map(({ name }): Note => [name, 'already promoted']), ...done.flatMap(lateWriteNotes)])
+  report(done.map(({ name }) => [name, 'already promoted']))
   const open = chosen.filter(({ state }) => state !== 'Promoted')
-  const reportLeftOut = (latest: MirrorView): void =>
-    report(request.topics === 'all' ? leftOutNotes(latest, chosen) : [])
+  const checkComplete = (latest: MirrorView): void => {
+    const own = new Set(chosen.map(({ name }) => name))
+    const notes = [
+      ...latest.topics.filter(({ name }) => own.has(name)).flatMap(lateWriteNotes),
+      ...(request.topics === 'all' ? leftOutNotes(latest, own) : []),
+    ]
+    report(notes)
+    const lacking = notes.map(([name]) => name)
+    if (lacking.length > 0)
+      throw new CommandFailure(`not ready for clients, as said above: ${namesText(lacking, isSummary)}`)
+  }
   if (open.length === 0) {
-    reportLeftOut(mirror)
+    checkComplete(mirror)
     return
   }
   const requested = open.filter(
@@ -62,13 +71,12 @@ export async function promote(context: CommandContext, request: PromoteRequest):
   report(open.flatMap(lossNotes))
   if (hasNoGroups(mirror)) print(NO_GROUPS)
   const names = open.map(({ name }) => name)
-  reportLeftOut(request.timeoutMs === 0 ? mirror : await awaitPromoted(context, request, names))
+  checkComplete(request.timeoutMs === 0 ? mirror : await awaitPromoted(context, request, names))
 }
 
 /** What `--all` does not cover, although its user is about to switch every client. */
-function leftOutNotes({ topics }: MirrorView, chosen: readonly MirroredTopicView[]): Note[] {
-  const names = new Set(chosen.map(({ name }) => name))
-  return topics
+function leftOutNotes(mirror: MirrorView, names: ReadonlySet<string>): Note[] {
+  return allTopics(mirror)
     .filter(({ name, state }) => !names.has(name) && state !== 'Promoted')
     .map(({ name, state, problem }): Note =>
       state === 'NotCopied'
@@ -82,15 +90,44 @@ function leftOutNotes({ topics }: MirrorView, chosen: readonly MirroredTopicView
 }
 
 /** Withdraws the requests of promotions that have not begun. Errors: UsageError, CommandFailure. */
-export async function cancelPromotion({ target, print }: CommandContext, request: PromoteRequest): Promise<void> {
-  const chosen = chosenTopics(findMirror(await target.read(), request.mirror), request.topics)
+export async function cancelPromotion(context: CommandContext, request: PromoteRequest): Promise<void> {
+  const { target, print } = context
+  const mirror = findMirror(await target.read(), request.mirror)
+  const chosen = request.topics === 'all' ? allTopics(mirror) : chosenTopics(mirror, request.topics)
   const hasBegun = ({ state }: MirroredTopicView): boolean => state === 'Promoting' || state === 'Promoted'
   const begun = chosen.find(hasBegun)
   if (begun !== undefined && request.topics !== 'all')
     throw new UsageError(`${begun.name} is ${begun.state}, which cannot be undone`)
   const names = chosen.filter((topic) => !hasBegun(topic)).map(({ name }) => name)
   await target.changePromotions(request.mirror, new Map(names.map((name) => [name, null])))
-  print("No promotion of these topics is requested now. 'ottla mirror status' shows whether one had just begun.")
+  const { topics } = request.timeoutMs === 0 ? mirror : await awaitWithdrawn(context, request, new Set(names))
+  const tooLate = topics
+    .filter((each) => hasBegun(each) && chosen.some(({ name }) => name === each.name))
+    .map(({ name }) => name)
+  if (tooLate.length > 0)
+    throw new CommandFailure(
+      `the waiting requests are withdrawn, but these promotions cannot be undone: ${namesText(tooLate, tooLate.length > request.maxListed)}`,
+    )
+  print('No promotion of these topics is requested now.')
+}
+
+/** Until the operator has read the change, a promotion can still begin. */
+async function awaitWithdrawn(
+  context: CommandContext,
+  request: PromoteRequest,
+  names: ReadonlySet<string>,
+): Promise<MirrorView> {
+  const { clock, timers } = context
+  const deadlineMs = clock.monotonicMs() + Math.min(request.timeoutMs, PICK_UP_MS)
+  const steps = new StepPrinter(context)
+  while (clock.monotonicMs() < deadlineMs) {
+    await sleep(timers, POLL_INTERVAL_MS)
+    const mirror = await readWhileWaiting(context, request.mirror, steps)
+    if (mirror?.isCurrent && !mirror.topics.some(({ name, promotion }) => promotion && names.has(name))) return mirror
+  }
+  throw new CommandFailure(
+    "the withdrawal is not confirmed: the operator is down, or 'ottla start' reads another file or logs a mistake in this one",
+  )
 }
 
 /** A count without a complete copy says nothing, as after a restart during the source's outage. */
@@ -137,8 +174,6 @@ async function awaitPromoted(
     }
     if (mirror !== undefined && waiting.size === 0) {
       if (isSummary) print(`${namesText(names, true)}: promoted`)
-      const late = mirror.topics.filter(({ name }) => names.includes(name)).flatMap(lateWriteNotes)
-      for (const line of noteLines(late, isSummary)) print(line)
       if (mirror.offsets?.skippedGroups) print(skippedGroupsText(mirror.offsets))
       if (request.quietSeconds !== undefined) print(LATE_WRITES)
       return mirror
@@ -160,7 +195,7 @@ async function awaitPromoted(
   }
 }
 
-function lateWriteNotes(topic: MirroredTopicView): Note[] {
+export function lateWriteNotes(topic: MirroredTopicView): Note[] {
   return topic.problem?.reason === 'SourceAdvanced' ? problemNotes(topic) : []
 }
 

@@ -12,6 +12,7 @@ export function statusText(mirror: MirrorView, nowMs: number, maxListed = Infini
     `Mirror ${name}, from ${bootstrapServers.join(', ')}: ${promoted} of ${topics.length} topics promoted`,
     ...(mirror.isCurrent ? [] : ['The status does not reflect the latest spec yet.']),
     ...(problem === undefined ? [] : [`Not ready: ${problemText(problem)}`]),
+    ...(mirror.hasHiddenTopics ? ['It has more topics, which you may not describe.'] : []),
     ...offsetLines(offsets, nowMs),
   ]
   const isSummary = topics.length > maxListed

@@ -54,5 +54,5 @@ function obstacleOf(group: string, mirror: MirrorView | undefined): string {
   if (skippedGroupNames.includes(group))
     return 'it has members or commits here, so it is left alone. To copy it again, stop them and delete its offsets here'
   if (problem !== undefined) return problemText(problem)
-  return "its offsets still change, lie beyond the end of the copy, or are not copied. If this lasts, check that its consumers have stopped, its name, and the Mirror's 'groups'"
+  return "its offsets still change, lie beyond the end of the copy, or are not copied. If this lasts, check that its consumers have stopped, its name, the Mirror's 'groups', and that all of its topics are copied"
 }

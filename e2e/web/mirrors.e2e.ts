@@ -129,9 +129,9 @@ describe('a Mirror', function () {
   it('is promoted by the command, with the last offsets', async () => {
     await commit(source, 'shipping', 500)
     assert.match(await mirror('promote', 'old', 'billing', '--force', '--config', configFile()), /billing: promoted/)
-    assert.match(
-      await mirror('promote', 'old', '--all', '--config', configFile()),
-      /already promoted.*orders: promoted/s,
+    await assert.rejects(
+      mirror('promote', 'old', '--all', '--config', configFile()),
+      /status 1.*already promoted.*orders: promoted.*typo: WARNING/s,
     )
     await untilOffset('shipping', 10)
     await tab.waitForText('2 of 3')

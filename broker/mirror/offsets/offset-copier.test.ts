@@ -33,6 +33,7 @@ class World {
   readonly starts = new Map<string, SourceCommit>()
   readonly errors: unknown[] = []
   readonly copier: OffsetCopier
+  selected: string[] = []
   patterns = ['*']
   mirror: PartitionMirror = { name: 'old', clusterId: 'K', topicId: 'T', state: 'following' }
   sourceIds = { clusterId: 'K', topicId: 'T' }
@@ -54,7 +55,8 @@ class World {
   delay: Promise<void> | undefined
 
   constructor() {
-    const mirror = (): Mirror => ({ metadata: { name: 'old' }, spec: { groups: this.patterns } }) as never
+    const mirror = (): Mirror =>
+      ({ metadata: { name: 'old' }, spec: { groups: this.patterns, topics: this.selected } }) as never
     const source = {
       get mirror() {
         return mirror()
@@ -188,6 +190,13 @@ describe('the copy of group offsets', () => {
       copiedAt: '2026-01-01T00:00:00.000Z',
       settledGroups: [{ copiedAt: '2026-01-01T00:00:00.000Z', names: [] }],
     })
+  })
+
+  it('does not report a group as settled if one of its selected topics has no copy', async () => {
+    world.selected = ['*']
+    await world.round()
+    await world.round()
+    assert.deepEqual([world.copied(), world.copier.report?.settledGroups?.[0]?.names], [[7, 'm'], []])
   })
 
   it('reports as settled only the groups that already had all of their offsets', async () => {

@@ -22,6 +22,7 @@ import type { MetadataCache, TopicImage } from '../../metadata/metadata-cache.ts
 import type { PeerPool } from '../../peers/peer-pool.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
+import { isSelected } from '../discovery/topic-selection.ts'
 import type { SourceCluster } from '../source-cluster.ts'
 import { OTHER_CLUSTER } from '../source-metadata.ts'
 import { mirroredEnds, withSourceEpochs, type DescribedTopic } from './mirrored-ends.ts'
@@ -71,6 +72,8 @@ export class OffsetRound {
   /** Some of their offsets were lowered to the end of the copy. */
   readonly #cappedGroups = new Set<string>()
   readonly #changedGroups = new Set<string>()
+  /** They have offsets in a topic that the Mirror selects, but whose copy is missing or has stopped. */
+  readonly #partialGroups = new Set<string>()
   /** A later round has copied them. */
   readonly #overtakenGroups = new Set<string>()
   readonly #incompleteTopics = new Set<string>()
@@ -97,7 +100,13 @@ export class OffsetRound {
 
   /** After the run: the groups that already had all of the source's offsets. */
   get settledGroups(): string[] {
-    const unsettled = [this.skippedGroups, this.incompleteGroups, this.#cappedGroups, this.#changedGroups]
+    const unsettled = [
+      this.skippedGroups,
+      this.incompleteGroups,
+      this.#cappedGroups,
+      this.#changedGroups,
+      this.#partialGroups,
+    ]
     return [...this.copiedGroups].filter((groupId) => !unsettled.some((groups) => groups.has(groupId)))
   }
 
@@ -168,6 +177,11 @@ export class OffsetRound {
     const commits = [...fetched].map(([groupId, ofGroup]) => {
       const offsets = ofGroup.flatMap(({ name, partitions }) => {
         const topic = topics.get(name)
+        const isLeftOut = partitions.some(({ partitionIndex, committedOffset }) => {
+          const mirror = topic?.partitions.get(partitionIndex)?.mirror
+          return committedOffset >= 0 && (!mirror || mirror.stopped !== undefined)
+        })
+        if (isLeftOut && isSelected(this.#source.mirror.spec, name)) this.#partialGroups.add(groupId)
         return topic === undefined ? [] : [this.#capped(groupId, topic, partitions, ends)]
       })
       return this.#attempt([groupId], () => this.#commit(groupId, offsets, shared.has(groupId)))

@@ -41,6 +41,7 @@ describe('GET /api/v1/mirrors', () => {
         name: 'old',
         bootstrapServers: ['k:9093'],
         isCurrent: false,
+        hasHiddenTopics: true,
         problem: { reason: 'Diverged', message: '' },
         offsets: {
           groups: 0,

@@ -28,6 +28,8 @@ export interface MirrorView {
   readonly problem?: { readonly reason: string; readonly message: string }
   readonly offsets?: OffsetCopyStatus
   readonly topics: readonly MirroredTopicView[]
+  /** The viewer may not describe all of its topics, so `topics` lacks some. */
+  readonly hasHiddenTopics?: true
   readonly configs?: readonly ConfigComparison[]
 }
 
@@ -109,6 +111,7 @@ function mirrorView({ metadata, spec, status = {} }: Mirror, access: Access | un
         ...(quietSeconds !== undefined && { quietSeconds }),
       }
     }),
+    ...(visible.length < topics.length && { hasHiddenTopics: true }),
     ...(configs && { configs }),
   }
 }

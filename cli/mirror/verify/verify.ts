@@ -7,16 +7,20 @@ import { clientSettings } from '../../client/client-settings.ts'
 import { Client, isRetriable } from '../../client/client.ts'
 import type { Result } from '../../shared/command.ts'
 import { CommandFailure, UsageError } from '../../shared/errors.ts'
+import { timers } from '../../shared/polling.ts'
 import { bytesText, linesText } from '../../shared/text-table.ts'
 import { problemText } from '../status-text.ts'
 import { ClusterReader } from './cluster-reader.ts'
 import { comparePartition } from './compare-partition.ts'
+import { awaitCopy, coverageProblem } from './coverage.ts'
 import { isEqual, resultLines, type TopicResult } from './results.ts'
 
 interface Run {
   readonly source: ClusterReader
   readonly copy: ClusterReader
   readonly sample: number | undefined
+  /** How long a copy gets to catch up. Once one has failed to, the others get no time. */
+  catchUpMs: number
   readonly onProgress: (partitions: number) => void
 }
 
@@ -38,7 +42,8 @@ export async function verify(
   const limits = { bytesPerSecond, fetchBytes: sample === undefined ? FETCH_BYTES : SAMPLE_FETCH_BYTES }
   // The environment has this cluster's login, which the source must not get.
   const sourceClient = new Client(await clientSettings(args, {}, 'source-'))
-  const copyClient = new Client(await clientSettings(args, process.env))
+  const settings = await clientSettings(args, process.env)
+  const copyClient = new Client(settings)
   const source = new ClusterReader('the source', sourceClient, limits)
   const copy = new ClusterReader('the copy', copyClient, limits)
   const topics = await readTopics()
@@ -55,7 +60,13 @@ export async function verify(
   try {
     if ((await source.clusterId()) === (await copy.clusterId()))
       throw args.error('--bootstrap-server and --source-bootstrap-server lead to the same cluster')
-    const run: Run = { source, copy, sample, onProgress: (partitions) => (done += partitions) }
+    const run: Run = {
+      source,
+      copy,
+      sample,
+      catchUpMs: settings.timeoutMs,
+      onProgress: (partitions) => (done += partitions),
+    }
     for (const topic of topics) results.push(await verifyTopic(run, topic))
   } finally {
     clearInterval(progress)
@@ -74,14 +85,18 @@ async function verifyTopic(run: Run, { name, state, problem }: MirroredTopicView
   try {
     if (state === 'NotCopied') throw new CommandFailure(`not copied${problem ? ` (${problemText(problem)})` : ''}`)
     const cleanup = await run.source.cleanup(name)
-    // The copy first, so that it is never seen ahead of a growing source.
+    const isFollowing = state === 'Following'
+    const due = isFollowing ? await run.source.logs(name, cleanup.isCompacted) : []
+    // The copy before `sources`, so that it is never seen ahead of a growing source.
     const copies = await run.copy.logs(name, cleanup.isCompacted)
+    const lacking = await awaitCopy({ clock: systemClock, timers }, due, copies, run.catchUpMs)
+    if (lacking > 0) run.catchUpMs = 0
     const sources = await run.source.logs(name, cleanup.isCompacted)
     const options = {
       ...run,
       ...cleanup,
       clock: systemClock,
-      isFollowing: state === 'Following',
+      isFollowing,
       isPromoted: state === 'Promoting' || state === 'Promoted',
     }
     await forEachConcurrently([...sources.entries()], CONCURRENT_PARTITIONS, async ([partition, source]) => {
@@ -90,6 +105,7 @@ async function verifyTopic(run: Run, { name, state, problem }: MirroredTopicView
         throw new CommandFailure(`the source has ${sources.length} partitions, and the copy ${copies.length}`)
       partitions.push({ partition, ...(await comparePartition({ ...options, source, copy })) })
     })
+    error = coverageProblem(partitions, { lacking, isFollowing, isSample: run.sample !== undefined })
   } catch (failure) {
     if (!(failure instanceof CommandFailure)) throw failure
     // If a whole cluster is down, this ends the command, which would otherwise wait for it in every topic.
