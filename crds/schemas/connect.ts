@@ -5,6 +5,7 @@ import {
   MAX_TASKS,
   type ConnectClusterSpec,
   type ConnectClusterStatus,
+  type ConnectIdentity,
   type ConnectorRestarts,
   type ConnectorSpec,
   type ConnectorStatus,
@@ -12,6 +13,7 @@ import {
   type SecretKeyRef,
   type TaskStatus,
 } from '../types/connect.ts'
+import { MAX_TOPIC_NAME_LENGTH } from '../types/topic.ts'
 import { condition, readyMessage, readyReason, type ResourceDefinition } from './definitions.ts'
 import { conditions, immutable, manifestConfigMap } from './parts.ts'
 import { integer, integerOrText, list, map, object, oneOf, open, optional, text, truth } from './schema.ts'
@@ -21,6 +23,7 @@ const LABEL = { minSize: 1, maxSize: 63, pattern: /^[a-z0-9]([-a-z0-9]*[a-z0-9])
 /** Leaves room for a prefix or suffix in a DNS label. */
 const SHORT_LABEL = { ...LABEL, maxSize: 50 }
 const IMAGE = { minSize: 1, maxSize: 1024 }
+const TOPIC_NAME = { minSize: 1, maxSize: MAX_TOPIC_NAME_LENGTH, pattern: /^[a-zA-Z0-9._-]+$/ }
 const observed = {
   observedGeneration: optional(integer('The metadata.generation that this status reflects.')),
   conditions: optional(conditions),
@@ -52,6 +55,14 @@ const clusterSpec = object<ConnectClusterSpec>(
   {
     clusterNamespace: optional(
       text("The namespace of the Cluster. Default: the ConnectCluster's namespace. Immutable.", LABEL),
+    ),
+    adopt: optional(
+      object<Partial<ConnectIdentity>>('Continues an existing Connect. Its topics must exist. Immutable.', {
+        groupId: optional(text('Its `group.id`.', { ...TOPIC_NAME, maxSize: 200 })),
+        configTopic: optional(text('Its `config.storage.topic`.', TOPIC_NAME)),
+        offsetTopic: optional(text('Its `offset.storage.topic`.', TOPIC_NAME)),
+        statusTopic: optional(text('Its `status.storage.topic`.', TOPIC_NAME)),
+      }),
     ),
     image: text(
       'An image with `java`, `bash` and the jars of Kafka 4 in /opt/kafka/libs, such as apache/kafka.',
@@ -98,7 +109,7 @@ const clusterSpec = object<ConnectClusterSpec>(
       }),
     ),
   },
-  { rules: immutable<ConnectClusterSpec>('clusterNamespace') },
+  { rules: immutable<ConnectClusterSpec>('clusterNamespace', 'adopt') },
 )
 
 const clusterStatus = object<ConnectClusterStatus>('The observed state of the workers.', {
@@ -106,7 +117,7 @@ const clusterStatus = object<ConnectClusterStatus>('The observed state of the wo
   workers: optional(integer('Worker pods that exist.')),
   readyWorkers: optional(integer("Worker pods that pass Connect's health check.")),
   selector: optional(text('The label selector of the pods.')),
-  groupId: optional(text("The workers' group id, and the prefix of the internal topics.")),
+  groupId: optional(text("The workers' group id, and the prefix of the internal topics that are not adopted.")),
 })
 
 const secretKeyRef = object<SecretKeyRef>('', {

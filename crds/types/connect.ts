@@ -11,8 +11,17 @@ export interface ConnectPlugin {
   readonly path?: string
 }
 
+/** What identifies a Kafka Connect cluster, and holds its state. */
+export interface ConnectIdentity {
+  readonly groupId: string
+  readonly configTopic: string
+  readonly offsetTopic: string
+  readonly statusTopic: string
+}
+
 export interface ConnectClusterSpec {
   readonly clusterNamespace?: string
+  readonly adopt?: Partial<ConnectIdentity>
   readonly image: string
   readonly workers: number
   readonly plugins?: readonly ConnectPlugin[]

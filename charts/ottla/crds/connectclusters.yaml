@@ -5,7 +5,7 @@ metadata:
   name: connectclusters.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: 36c0ee1f94ce99d6
+    ottla.dev/definition: 122e0ead76c951db
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -47,6 +47,34 @@ spec:
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   minLength: 1
                   maxLength: 63
+                adopt:
+                  description: Continues an existing Connect. Its topics must exist. Immutable.
+                  type: object
+                  properties:
+                    groupId:
+                      description: Its `group.id`.
+                      type: string
+                      pattern: ^[a-zA-Z0-9._-]+$
+                      minLength: 1
+                      maxLength: 200
+                    configTopic:
+                      description: Its `config.storage.topic`.
+                      type: string
+                      pattern: ^[a-zA-Z0-9._-]+$
+                      minLength: 1
+                      maxLength: 249
+                    offsetTopic:
+                      description: Its `offset.storage.topic`.
+                      type: string
+                      pattern: ^[a-zA-Z0-9._-]+$
+                      minLength: 1
+                      maxLength: 249
+                    statusTopic:
+                      description: Its `status.storage.topic`.
+                      type: string
+                      pattern: ^[a-zA-Z0-9._-]+$
+                      minLength: 1
+                      maxLength: 249
                 image:
                   description: An image with `java`, `bash` and the jars of Kafka 4 in /opt/kafka/libs, such as apache/kafka.
                   type: string
@@ -217,6 +245,8 @@ spec:
               x-kubernetes-validations:
                 - rule: has(self.clusterNamespace) == has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace) || self.clusterNamespace == oldSelf.clusterNamespace)
                   message: clusterNamespace is immutable
+                - rule: has(self.adopt) == has(oldSelf.adopt) && (!has(self.adopt) || self.adopt == oldSelf.adopt)
+                  message: adopt is immutable
             status:
               description: The observed state of the workers.
               type: object
@@ -275,7 +305,7 @@ spec:
                   description: The label selector of the pods.
                   type: string
                 groupId:
-                  description: The workers' group id, and the prefix of the internal topics.
+                  description: The workers' group id, and the prefix of the internal topics that are not adopted.
                   type: string
           x-kubernetes-validations:
             - rule: "!self.metadata.name.contains('.') && size(self.metadata.name) <= 50"

@@ -6,7 +6,7 @@ import { POD } from '../api.ts'
 import { USER } from '../security/user-controller.ts'
 import { SECURED } from '../testing/secure-world.ts'
 import { TOPIC } from './kafka-access.ts'
-import { DEPLOYMENT } from './kinds.ts'
+import { CONNECT_CLUSTER, CONNECTOR, DEPLOYMENT } from './kinds.ts'
 import { ConnectWorld } from './testing/connect-world.ts'
 
 describe('a ConnectCluster', () => {
@@ -97,6 +97,94 @@ describe('a ConnectCluster', () => {
     await world.applyCluster()
     assert.match(await world.ready(), /^NameConflict: Topic connect.main.configs/)
     assert.equal(await deployment(), undefined)
+  })
+
+  describe('that adopts an existing Connect', () => {
+    const adopt = { groupId: 'shop.old', configTopic: 'shop.c', offsetTopic: 'shop.o' }
+    const topicNamespaces = ['shop', 'other'].map((namespace) => ({
+      namespace,
+      topicPrefix: `${namespace}.`,
+      users: true,
+    }))
+    const putTopic = (name: string, spec: object = {}): void => {
+      world.api.put(TOPIC, {
+        metadata: { namespace: 'kafka', name },
+        spec: { partitions: 1, config: { 'cleanup.policy': 'compact' }, ...spec },
+      })
+    }
+    beforeEach(() => {
+      world.cluster = testCluster({ ...SECURED, topicNamespaces })
+      world.namespace = 'shop'
+      world.putSecret('user', { 'client.properties': 'bootstrap.servers=b:9093' })
+      putTopic('renamed', { topicName: 'shop.c' })
+    })
+
+    it('starts once the topics are promoted, with rights to only those, and leaves their Topics alone', async () => {
+      await world.applyCluster({ clusterNamespace: 'kafka', adopt })
+      assert.match(await world.ready(), /^TopicNotReady: .*shop.o does not exist/)
+      for (const [spec, message] of [
+        [{ mirror: { name: 'old' } }, /promote it/],
+        [{ config: {} }, /cleanup.policy/],
+      ] as const) {
+        putTopic('shop.o', spec)
+        await world.run(4)
+        assert.match(await world.ready(), message)
+      }
+      assert.deepEqual([await deployment(), (await world.api.list(USER)).items], [undefined, []])
+      putTopic('shop.o')
+      await world.run(8)
+      assert.partialDeepStrictEqual(await config(), {
+        'group.id': 'shop.old',
+        'config.storage.topic': 'shop.c',
+        'offset.storage.topic': 'shop.o',
+        'status.storage.topic': 'shop.old.status',
+      })
+      const [user] = admitUsers((await world.api.list(USER)).items, { namespace: 'kafka', topicNamespaces }).admitted
+      assert.deepEqual(
+        user?.spec.acls?.filter(({ resourceType }) => resourceType === 'Topic'),
+        ['shop.c', 'shop.o', 'shop.old.status'].map((name) => ({
+          resourceType: 'Topic',
+          name,
+          operations: ['Read', 'Write', 'DescribeConfigs'],
+        })),
+      )
+      const marked = (await world.api.list(TOPIC)).items.filter(
+        ({ metadata }) => 'labels' in metadata || 'ownerReferences' in metadata,
+      )
+      assert.deepEqual(
+        marked.map(({ metadata }) => metadata.name),
+        ['shop.old.status'],
+      )
+    })
+
+    it('gets no name of another namespace, even without ACLs', async () => {
+      world.cluster = testCluster({ topicNamespaces })
+      for (const field of ['groupId', 'offsetTopic']) {
+        await world.applyCluster({ clusterNamespace: 'kafka', adopt: { [field]: 'other.x' } })
+        assert.match(await world.ready(), /^NotGranted: spec.adopt: other.x/)
+      }
+    })
+
+    it('shares no topic with another ConnectCluster, unless that one has no right to it', async () => {
+      const spec = { clusterNamespace: 'kafka', image: 'i', workers: 1, adopt: { configTopic: 'shop.c' } }
+      for (const namespace of ['other', 'shop'])
+        world.api.put(CONNECT_CLUSTER, { metadata: { namespace, name: 'rival' }, spec })
+      await world.applyCluster(spec)
+      assert.match(await world.ready(), /^NameConflict: ConnectCluster shop.rival also uses shop.c/)
+      await world.api.delete(CONNECT_CLUSTER, world.ref('rival'))
+      await world.run(8)
+      assert.match(await world.ready(), /^WorkersReady/)
+    })
+
+    it('deletes only the connectors that had a Connector', async () => {
+      putTopic('shop.o')
+      for (const name of ['kept', 'declared']) world.connect.connectors.set(name, { config: {}, state: 'RUNNING' })
+      await world.applyCluster({ clusterNamespace: 'kafka', adopt })
+      await world.apply('declared')
+      await world.api.delete(CONNECTOR, world.ref('declared'))
+      await world.run(3)
+      assert.deepEqual([...world.connect.connectors.keys()], ['kept'])
+    })
   })
 
   it('names the Helm value that it needs', async () => {

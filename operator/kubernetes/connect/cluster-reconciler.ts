@@ -4,7 +4,8 @@ import type { ConnectCluster } from '../../../crds/types/connect.ts'
 import { watchObjects } from '../../../store/kubernetes/watch-objects.ts'
 import type { Watch } from '../../../store/resource-store.ts'
 import { withCondition } from '../../controllers/conditions.ts'
-import { groupIdOf } from '../../resources/connect/kafka-objects.ts'
+import { MANAGED_KEY } from '../../resources/connect/connector-config.ts'
+import { identityOf, requireUnshared } from '../../resources/connect/identity.ts'
 import {
   clusterNamespaceOf,
   configSecretRef,
@@ -28,7 +29,7 @@ import { applyObject } from '../object-applier.ts'
 import { readSecret } from '../security/secrets.ts'
 import type { UnclaimedTopicsOptions } from '../topics/unclaimed-topics.ts'
 import { removeUnusedValues } from './connector-secrets.ts'
-import { ensureClient, ensureTopics } from './kafka-access.ts'
+import { ensureClient, ensureTopics, requireAdoptedTopics } from './kafka-access.ts'
 import { CONNECT_CLUSTER, DEPLOYMENT } from './kinds.ts'
 import { PollLoop } from './poll-loop.ts'
 import { RestError, type Fetch } from './rest-client.ts'
@@ -41,13 +42,20 @@ export interface ConnectOptions extends UnclaimedTopicsOptions {
   readonly fetch: Fetch
 }
 
+/** Each returns undefined until those resources are listed. */
+interface Related {
+  readonly connectorNames: () => readonly string[] | undefined
+  /** The other ConnectClusters of the same Cluster. */
+  readonly others: () => readonly ConnectCluster[] | undefined
+}
+
 const RESYNC_MS = 30_000
 const WAITING_MS = 2000
 
 export class ClusterReconciler {
   object: ConnectCluster
   readonly #options: ConnectOptions
-  readonly #connectorNames: () => readonly string[] | undefined
+  readonly #related: Related
   readonly #loop: PollLoop
   readonly #podWatch: Watch
   /** Undefined until they are listed. */
@@ -55,12 +63,11 @@ export class ClusterReconciler {
   #access: WorkerAccess | undefined
   #hasReconciled = false
 
-  /** `connectorNames` returns undefined until the Connectors are listed. */
-  constructor(options: ConnectOptions, object: ConnectCluster, connectorNames: () => readonly string[] | undefined) {
+  constructor(options: ConnectOptions, object: ConnectCluster, related: Related) {
     const { api, logger, random } = options
     this.object = object
     this.#options = options
-    this.#connectorNames = connectorNames
+    this.#related = related
     this.#loop = new PollLoop({ ...options, name: 'connectclusters' }, (signal) => this.#reconcile(signal))
     const selection = { namespace: object.metadata.namespace, labelSelector: selectorText(workerSelector(object)) }
     this.#podWatch = watchObjects(
@@ -134,10 +141,18 @@ export class ClusterReconciler {
         'NoCluster',
         `The operator manages no Cluster in ${namespace}. Check spec.clusterNamespace.`,
       )
-    const groupId = groupIdOf(connect, cluster, this.#access?.groupId)
+    const identity = identityOf(connect, cluster, this.#access?.groupId)
+    const { groupId } = identity
+    // Workers that have started keep their names.
+    if (this.#access === undefined) {
+      const others = this.#related.others()
+      if (others === undefined) return undefined
+      requireUnshared(identity, others, cluster)
+    }
+    await requireAdoptedTopics(api, connect, cluster)
     const [client] = await Promise.all([
-      ensureClient(api, connect, cluster, groupId),
-      ensureTopics(api, connect, cluster, groupId),
+      ensureClient(api, connect, cluster, identity),
+      ensureTopics(api, connect, cluster, identity),
     ])
     const access = { groupId, client, restPassword: this.#access?.restPassword ?? randomBytes(24).toString('hex') }
     const files = workerFiles(connect, access)
@@ -171,7 +186,9 @@ export class ClusterReconciler {
     const rest = anyClient(workers, random, signal)
     try {
       for (const name of await rest.names()) {
-        if (this.#connectorNames()?.includes(name) === false) await rest.delete(name)
+        if (this.#related.connectorNames()?.includes(name) !== false) continue
+        const isAdopted = workers.connect.spec.adopt?.configTopic !== undefined
+        if (!isAdopted || (await rest.info(name))?.config[MANAGED_KEY] !== undefined) await rest.delete(name)
       }
     } catch (error) {
       if (!(error instanceof RestError)) throw error
@@ -181,7 +198,7 @@ export class ClusterReconciler {
       )
       return false
     }
-    await removeUnusedValues(api, workers.connect, this.#connectorNames)
+    await removeUnusedValues(api, workers.connect, this.#related.connectorNames)
     return true
   }
 }

@@ -7,6 +7,7 @@ import type { ObjectRef } from '../../../crds/types/resource.ts'
 import type { ApiKind } from '../../../store/kubernetes/api-client.ts'
 import { watchObjects, type ObjectEvent } from '../../../store/kubernetes/watch-objects.ts'
 import type { Watch } from '../../../store/resource-store.ts'
+import { clusterNamespaceOf } from '../../resources/connect/names.ts'
 import { NotReadyError } from '../../resources/connect/not-ready-error.ts'
 import { canonicalText } from '../../resources/hash.ts'
 import { ClusterReconciler, type ConnectOptions } from './cluster-reconciler.ts'
@@ -39,7 +40,11 @@ export class ConnectController {
         this.#clusters,
         connect,
         isGone,
-        () => new ClusterReconciler(this.#options, connect, () => this.#connectorNames(connect)),
+        () =>
+          new ClusterReconciler(this.#options, connect, {
+            connectorNames: () => this.#connectorNames(connect),
+            others: () => this.#others(connect),
+          }),
       )
     })
     this.#watch(CONNECTOR, (connector, isGone) => {
@@ -112,6 +117,14 @@ export class ConnectController {
     return this.connectors()
       .filter((each) => clusterKeyOf(each) === keyOf(metadata))
       .map((each) => each.metadata.name)
+  }
+
+  #others(connect: ConnectCluster): ConnectCluster[] | undefined {
+    const home = clusterNamespaceOf(connect)
+    if (!this.#isSynced(CONNECT_CLUSTER, home)) return undefined
+    return [...this.#clusters.values()]
+      .map(({ object }) => object)
+      .filter((each) => clusterNamespaceOf(each) === home && keyOf(each.metadata) !== keyOf(connect.metadata))
   }
 
   #workersOf(connector: Connector): Workers | undefined {

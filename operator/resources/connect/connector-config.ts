@@ -17,6 +17,8 @@ export interface ConnectorConfig {
   readonly marker?: string
 }
 
+/** In an adopted config topic, this key tells the operator's connectors from those that were there before. */
+export const MANAGED_KEY = 'ottla.managed'
 /** A valid `tasks.max`, and unlikely to occur in a message, from which the text of every file is removed. */
 const MARKER_TEXT = '1907263541'
 const SECRET_CLIENT_KEYS = new Set(['sasl.jaas.config', 'ssl.keystore.key'])
@@ -44,6 +46,7 @@ export function connectorConfig(
     name,
     'connector.class': spec.class,
     'tasks.max': String(spec.tasksMax),
+    ...(connect.spec.adopt?.configTopic !== undefined && { [MANAGED_KEY]: 'true' }),
   }
   checkKeys(config, values, managed)
   // Connect's default, `connect-NAME`, would be shared with sinks of the same name in other namespaces.

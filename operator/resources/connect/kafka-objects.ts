@@ -1,40 +1,25 @@
 /** The Topics and the User that Connect's workers need. Pure. */
 import type { Cluster } from '../../../crds/types/cluster.ts'
-import type { ConnectCluster } from '../../../crds/types/connect.ts'
+import type { ConnectCluster, ConnectIdentity } from '../../../crds/types/connect.ts'
 import { API_VERSION } from '../../../crds/types/resource.ts'
 import { DEFAULT_REPLICAS, topicObjectName, type TopicSpec } from '../../../crds/types/topic.ts'
 import type { AclRule, UserSpec } from '../../../crds/types/user.ts'
 import type { KubernetesObject } from '../kubernetes-object.ts'
 import { byClientPreference, METHODS_BY_CREDENTIAL } from '../security/client-files.ts'
+import { TOPIC_ROLES } from './identity.ts'
 import { clusterNamespaceOf, CONNECT_CLUSTER_LABEL, isInClusterNamespace, ownedMetadata } from './names.ts'
-import { NotReadyError } from './not-ready-error.ts'
 
-const PARTITIONS = { configs: 1, offsets: 5, status: 3 }
+const PARTITIONS = { configTopic: 1, offsetTopic: 5, statusTopic: 3 }
 
-/** Once chosen, it never changes: another group id would lose the offsets. `stored`: from the workers' Secret, which a restore keeps. Errors: NotReadyError. */
-export function groupIdOf(connect: ConnectCluster, cluster: Cluster, stored: string | undefined): string {
-  const { namespace, name } = connect.metadata
-  const prefix = isInClusterNamespace(connect)
-    ? ''
-    : cluster.spec.topicNamespaces?.find((grant) => grant.namespace === namespace)?.topicPrefix
-  if (prefix === undefined) {
-    throw new NotReadyError(
-      'NotGranted',
-      `Add ${namespace} to spec.topicNamespaces of the Cluster in ${cluster.metadata.namespace}.`,
-    )
-  }
-  // Not `connect-NAME`, which is the consumer group of a sink of that name.
-  return connect.status?.groupId ?? stored ?? `${prefix}connect.${name}`
-}
-
+/** Those that are not adopted. */
 export function internalTopics(
   connect: ConnectCluster,
   cluster: Cluster,
-  groupId: string,
+  identity: ConnectIdentity,
 ): KubernetesObject<{ spec: TopicSpec }>[] {
   const { namespace, name } = connect.metadata
-  return Object.entries(PARTITIONS).map(([suffix, partitions]) => {
-    const topicName = `${groupId}.${suffix}`
+  return TOPIC_ROLES.filter((role) => connect.spec.adopt?.[role] === undefined).map((role) => {
+    const topicName = identity[role]
     return {
       apiVersion: API_VERSION,
       kind: 'Topic',
@@ -42,7 +27,7 @@ export function internalTopics(
       spec: {
         topicName,
         clusterNamespace: clusterNamespaceOf(connect),
-        partitions,
+        partitions: PARTITIONS[role],
         replicas: Math.min(DEFAULT_REPLICAS, cluster.spec.brokers),
         config: { 'cleanup.policy': 'compact' },
       },
@@ -54,7 +39,7 @@ export function internalTopics(
 export function workerUser(
   connect: ConnectCluster,
   { spec }: Cluster,
-  groupId: string,
+  identity: ConnectIdentity,
 ): KubernetesObject<{ spec: UserSpec }> | undefined {
   const [credential] = (spec.listeners ?? [])
     .toSorted(byClientPreference)
@@ -64,7 +49,7 @@ export function workerUser(
       ),
     )
   if (credential === undefined) return undefined
-  const acls = [...workerAcls(connect, groupId), ...(connect.spec.acls ?? [])]
+  const acls = [...workerAcls(connect, identity), ...(connect.spec.acls ?? [])]
   return {
     apiVersion: API_VERSION,
     kind: 'User',
@@ -73,16 +58,12 @@ export function workerUser(
   }
 }
 
-function workerAcls(connect: ConnectCluster, groupId: string): AclRule[] {
+function workerAcls(connect: ConnectCluster, identity: ConnectIdentity): AclRule[] {
+  const { groupId } = identity
   const isLocal = isInClusterNamespace(connect)
   const leader: AclRule = { resourceType: 'TransactionalId', name: `connect-cluster-${groupId}`, operations: ['Write'] }
   return [
-    {
-      resourceType: 'Topic',
-      name: `${groupId}.`,
-      patternType: 'Prefixed',
-      operations: ['Read', 'Write', 'Create', 'DescribeConfigs'],
-    },
+    ...topicAcls(connect, identity),
     { resourceType: 'Group', name: groupId, operations: ['Read'] },
     // Resetting a sink's offsets deletes its group.
     {
@@ -95,4 +76,16 @@ function workerAcls(connect: ConnectCluster, groupId: string): AclRule[] {
     // Connect chooses this id, and it lies outside the prefix of an application namespace.
     ...(isLocal ? [leader] : []),
   ]
+}
+
+/** An adopted group id may be the prefix of other topics. Without Create, workers cannot replace a missing topic with an empty one. */
+function topicAcls({ spec }: ConnectCluster, identity: ConnectIdentity): AclRule[] {
+  if (spec.adopt !== undefined)
+    return TOPIC_ROLES.map((role) => ({
+      resourceType: 'Topic',
+      name: identity[role],
+      operations: ['Read', 'Write', 'DescribeConfigs'],
+    }))
+  const operations = ['Read', 'Write', 'Create', 'DescribeConfigs'] as const
+  return [{ resourceType: 'Topic', name: `${identity.groupId}.`, patternType: 'Prefixed', operations }]
 }

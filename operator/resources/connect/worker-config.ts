@@ -2,6 +2,7 @@
 import { stringify } from 'dot-properties'
 import type { ConnectCluster } from '../../../crds/types/connect.ts'
 import type { Files } from '../security/names.ts'
+import { withTopics } from './identity.ts'
 import { CONFIG_DIR, PLUGINS_DIR, prefixed, REST_PORT, SECRETS_DIR, SECRETS_PROVIDER, type Config } from './names.ts'
 import { NotReadyError } from './not-ready-error.ts'
 
@@ -47,16 +48,15 @@ export function workerFiles(connect: ConnectCluster, access: WorkerAccess): File
   }
 }
 
-function workerConfig(
-  { spec: { config = {}, plugins = [] } }: ConnectCluster,
-  { groupId, client }: WorkerAccess,
-): Config {
+function workerConfig(connect: ConnectCluster, { groupId, client }: WorkerAccess): Config {
+  const { config = {}, plugins = [] } = connect.spec
+  const { configTopic, offsetTopic, statusTopic } = withTopics(connect, groupId)
   const managed = {
     ...prefixed(['', 'producer.', 'consumer.', 'admin.'], client),
     'group.id': groupId,
-    'config.storage.topic': `${groupId}.configs`,
-    'offset.storage.topic': `${groupId}.offsets`,
-    'status.storage.topic': `${groupId}.status`,
+    'config.storage.topic': configTopic,
+    'offset.storage.topic': offsetTopic,
+    'status.storage.topic': statusTopic,
     listeners: `http://:${REST_PORT}`,
     'rest.advertised.host.name': '${ottla-pod:POD_HOST}',
     'config.providers.ottla-pod.class': `${PROVIDERS}.EnvVarConfigProvider`,
