@@ -1,10 +1,14 @@
 /** Checks and prints the resources that an import yields. Pure. */
 import { Document, visit } from 'yaml'
+import { CONNECT_RESOURCES } from '../../crds/schemas/connect.ts'
 import { RESOURCES } from '../../crds/schemas/definitions.ts'
 import { API_VERSION } from '../../crds/types/resource.ts'
 import { checkValue } from '../../store/local/check.ts'
 import type { JsonObject } from '../../store/local/json-value.ts'
 import { StoreError } from '../../store/resource-store.ts'
+
+const DEFINITIONS = { ...RESOURCES, ...CONNECT_RESOURCES }
+export type ImportedKind = keyof typeof DEFINITIONS
 
 /** YAML forbids these or reads them as line breaks, or they reorder text on a terminal. JSON does not escape them. */
 const UNSAFE_CHARACTERS = /[\x7f-\x9f\u2028-\u202e\u2066-\u2069\ufeff\ufffe\uffff]/g
@@ -14,7 +18,7 @@ const NEEDS_QUOTES = /[^ -~]|^[-+]?0[box]|^(=|<<)$/i
 /** Undefined members are left out. */
 export function validManifest(
   metadata: object,
-  { kind, spec }: { readonly kind: keyof typeof RESOURCES; readonly spec: object },
+  { kind, spec }: { readonly kind: ImportedKind; readonly spec: object },
   errorOf: (message: string) => Error,
 ): JsonObject {
   const json = JSON.stringify({ apiVersion: API_VERSION, kind, metadata, spec }, (_key, value: unknown) =>
@@ -22,7 +26,7 @@ export function validManifest(
   )
   const manifest = JSON.parse(json) as JsonObject & { readonly spec: JsonObject }
   try {
-    checkValue(RESOURCES[kind].spec, manifest.spec, undefined, 'spec')
+    checkValue(DEFINITIONS[kind].spec, manifest.spec, undefined, 'spec')
   } catch (error) {
     if (!(error instanceof StoreError)) throw error
     throw errorOf(`the resulting ${kind} would be invalid: ${error.message}`)

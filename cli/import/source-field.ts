@@ -1,6 +1,7 @@
 /** A field of a resource to import. Reads are tracked, so whatever no converter reads is reported instead of silently dropped. */
 import { UsageError } from '../shared/errors.ts'
 import { isMap } from '../shared/yaml-file.ts'
+import { INCOMPLETE, WIDER, type Verdict } from './verdict.ts'
 
 export class SourceField {
   readonly #value: unknown
@@ -8,6 +9,7 @@ export class SourceField {
   readonly #path: string
   readonly #children = new Map<string, SourceField>()
   readonly #notes = new Set<string>()
+  readonly #marks = new Set<keyof Verdict>()
   #isHandled = false
 
   /** `origin` names the file and the resource in messages. */
@@ -75,6 +77,23 @@ export class SourceField {
 
   note(message: string): void {
     this.#notes.add(this.#describe(message))
+  }
+
+  /** Leaves out a field that clients rely on. */
+  gap(reason: string): void {
+    this.skip(`${INCOMPLETE}: ${reason}`)
+    if (this.isPresent) this.#marks.add('isIncomplete')
+  }
+
+  /** With this field, Kafka may refuse what Ottla allows. */
+  widens(reason: string): void {
+    this.skip(`${WIDER}: ${reason}`)
+    if (this.isPresent) this.#marks.add('widensAccess')
+  }
+
+  /** Of this field or a nested one. */
+  has(mark: keyof Verdict): boolean {
+    return this.#marks.has(mark) || this.#children.values().some((child) => child.has(mark))
   }
 
   error(message: string): UsageError {

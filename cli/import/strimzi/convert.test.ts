@@ -13,12 +13,71 @@ const volume = (size: string): string => `{type: persistent-claim, size: ${size}
 const PLAIN = 'listeners: [{name: plain, port: 9092, type: internal, tls: false}]'
 
 describe('convertStrimzi', () => {
-  it("names the resources that replace Kafka Connect's", () => {
-    const noteOf = (kind: string): string =>
-      convert(`{apiVersion: kafka.strimzi.io/v1beta2, kind: ${kind}, metadata: {name: a}}`).notes.join()
-    assert.match(noteOf('KafkaConnect'), /not converted: write a ConnectCluster/)
-    assert.match(noteOf('KafkaConnector'), /not converted: write a Connector/)
-    assert.match(noteOf('KafkaBridge'), /not converted: no equivalent/)
+  it("adopts Kafka Connect's group and topics, with its connectors and its user's ACLs", () => {
+    const connect = resource(
+      'KafkaConnect',
+      `{image: i, bootstrapServers: "k-kafka-bootstrap:9093", groupId: g, authentication: {username: u},
+        config: {offset.storage.topic: o, offset.storage.replication.factor: 3, key.converter: C}}`,
+    ).replace('labels', 'annotations: {strimzi.io/use-connector-resources: "true"}, labels')
+    const user = resource(
+      'KafkaUser',
+      '{authorization: {acls: [{resource: {type: topic, name: t}, operations: [Write]}]}}',
+      'u',
+    )
+    const withConnector = (config: string) =>
+      convert(list(connect, resource('KafkaConnector', `{class: a.B, pause: true, config: {${config}}}`, 'db'), user))
+    const { manifests, isIncomplete } = withConnector('tasks.max: 2, port: 5432')
+    assert.deepEqual(
+      [isIncomplete, ...manifests.slice(0, 2).map(({ spec }) => spec)],
+      [
+        false,
+        {
+          adopt: {
+            groupId: 'g',
+            configTopic: 'connect-cluster-configs',
+            offsetTopic: 'o',
+            statusTopic: 'connect-cluster-status',
+          },
+          image: 'i',
+          workers: 3,
+          config: { 'key.converter': 'C', 'plugin.path': '/opt/kafka/plugins' },
+          acls: [{ resourceType: 'Topic', name: 't', operations: ['Write'] }],
+        },
+        {
+          connectCluster: 'k',
+          class: 'a.B',
+          tasksMax: 2,
+          state: 'paused',
+          autoRestart: false,
+          config: { port: '5432' },
+        },
+      ],
+    )
+    for (const config of ['history.bootstrap.servers: k', 'password: "${secrets:a:b}"'])
+      assert.equal(withConnector(config).isIncomplete, true)
+  })
+
+  it('tells where Ottla may allow more, and imports no user of another Kafka', () => {
+    const kafka = (fields: string): string =>
+      resource('Kafka', `{kafka: {replicas: 1, storage: {type: ephemeral}, ${fields}}}`)
+    for (const text of [
+      kafka(`${PLAIN}, authorization: {type: opa}`),
+      kafka(`${PLAIN}, config: {create.topic.policy.class.name: a.B}`),
+      kafka(`${PLAIN}, template: {perPodService: {metadata: {annotations: {internal: a}}}}`),
+      kafka(
+        'listeners: [{name: a, port: 9094, type: loadbalancer, configuration: {brokers: [{broker: 3, annotations: {internal: a}}]}}]',
+      ),
+      resource(
+        'KafkaUser',
+        '{authorization: {acls: [{resource: {type: cluster}, operations: [All], host: 10.0.0.1}]}}',
+      ),
+    ])
+      assert.equal(convert(text).widensAccess, true, text)
+    const { manifests, isIncomplete } = convert(
+      list(kafka(PLAIN), resource('KafkaUser', '{}').replace('cluster: k', 'cluster: other')),
+    )
+    assert.deepEqual([manifests.length, isIncomplete], [1, true])
+    assert.partialDeepStrictEqual(convert(EXAMPLE), { widensAccess: false, isIncomplete: false })
   })
 
   it('converts tiered storage only with a bucket, and prints no key', () => {
@@ -117,9 +176,10 @@ describe('convertStrimzi', () => {
 
   it('does not expose a listener whose authentication it cannot convert', () => {
     const listener = '{name: out, port: 9094, type: loadbalancer, tls: false, authentication: {type: custom}}'
-    const { manifests, notes } = convert(
-      resource('Kafka', `{kafka: {replicas: 1, storage: {type: ephemeral}, listeners: [${listener}]}}`),
-    )
+    const withListeners = (text: string) =>
+      convert(resource('Kafka', `{kafka: {replicas: 1, storage: {type: ephemeral}, listeners: [${text}]}}`))
+    assert.throws(() => withListeners(listener), /none can be converted/)
+    const { manifests, notes } = withListeners(`${listener}, {name: in, port: 9092, type: internal}`)
     assert.doesNotMatch(JSON.stringify(manifests), /LoadBalancer/)
     assert.match(notes.join(), /listeners\[0\].*not converted/)
   })
@@ -129,7 +189,7 @@ describe('convertStrimzi', () => {
       list(
         resource('KafkaTopic', '{topicName: __consumer_offsets}'),
         resource('KafkaNodePool', '{replicas: 1}'),
-        resource('KafkaConnect', '{replicas: 1}'),
+        resource('KafkaBridge', '{replicas: 1}'),
       ),
     )
     assert.deepEqual(manifests, [])

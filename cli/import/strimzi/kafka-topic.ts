@@ -18,7 +18,7 @@ export function convertKafkaTopic(source: SourceField, { kafkas, topicClaims }: 
     return undefined
   }
   if (source.at('metadata', 'annotations', 'strimzi.io/managed').take() === 'false') {
-    source.skip('not converted: Strimzi does not manage it, so its spec may be outdated')
+    source.gap('not converted: Strimzi does not manage it, so its spec may be outdated')
     return undefined
   }
   // Strimzi follows the oldest claim. New resources have no such order, so an ignored retention could take effect.

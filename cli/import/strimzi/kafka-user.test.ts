@@ -49,7 +49,7 @@ describe('importing a KafkaUser', () => {
         ['ClientQuota', { name: clientQuotaObjectName(entity) }, { entity, quotas: { producer_byte_rate: 1024 } }],
       ],
     )
-    assert.deepEqual(notes, [])
+    assert.match(notes.join('\n'), /^.*acls\[1\].host: MAY ALLOW MORE.*$/)
   })
 
   it('fails rather than drop a rule', () => {

@@ -1,7 +1,8 @@
 import { clientQuotaObjectName } from '../../../crds/types/client-quota.ts'
 import { PASSWORD_LABEL } from '../../../crds/types/user.ts'
 import type { SourceField } from '../source-field.ts'
-import { unlessEmpty, type Converted } from './resource.ts'
+import { HOST_RULES } from '../verdict.ts'
+import { unlessEmpty, type Converted, type Related } from './resource.ts'
 
 const QUOTAS = {
   producerByteRate: 'producer_byte_rate',
@@ -11,7 +12,11 @@ const QUOTAS = {
 }
 
 /** A User with the principal that Strimzi gives it, and a ClientQuota if it has quotas. */
-export function convertKafkaUser(source: SourceField): Converted[] {
+export function convertKafkaUser(source: SourceField, related: Related): Converted[] {
+  if (!isOfInput(source, related)) {
+    source.gap('not converted: its strimzi.io/cluster label names no Kafka in the input')
+    return []
+  }
   const spec = source.at('spec')
   const name = source.at('metadata', 'name').string() ?? ''
   const credential = convertAuthentication(spec.at('authentication'), name)
@@ -24,6 +29,12 @@ export function convertKafkaUser(source: SourceField): Converted[] {
   if (quotas === undefined) return [user]
   const entity = [{ type: 'user', name: credential.principal ?? name }] as const
   return [user, { kind: 'ClientQuota', name: clientQuotaObjectName(entity), spec: { entity, quotas } }]
+}
+
+/** The user of another Kafka has no rights on this one. Strimzi may watch another namespace for users. */
+export function isOfInput(user: SourceField, { kafkas }: Related): boolean {
+  const cluster = user.at('metadata', 'labels', 'strimzi.io/cluster').string()
+  return kafkas.length === 0 || kafkas.some((kafka) => kafka.at('metadata', 'name').string() === cluster)
 }
 
 function convertAuthentication(
@@ -52,7 +63,8 @@ function convertAuthentication(
 }
 
 /** An invalid rule fails the import: leaving out a Deny would widen access. */
-function convertRule(rule: SourceField): object {
+export function convertRule(rule: SourceField): object {
+  if (rule.at('host').string() !== '*') rule.at('host').widens(HOST_RULES)
   const resource = rule.at('resource')
   const operations = [...rule.at('operations').items(), rule.at('operation')].flatMap((field) => field.string() ?? [])
   return {

@@ -1,8 +1,10 @@
 /** A Kafka and its node pools become one Cluster, whose brokers are all alike. */
 import { isDeepStrictEqual } from 'node:util'
 import { isBrokerConfigName } from '../../../config/broker-configs.ts'
+import { configText } from '../../../config/config-text.ts'
 import { checkStaticConfig } from '../../../config/static-config.ts'
 import type { SourceField } from '../source-field.ts'
+import { isLostGuard } from '../verdict.ts'
 import { convertListeners } from './listeners.ts'
 import { belongsTo, convertConfig, copyFields, unlessEmpty, type Converted, type Related } from './resource.ts'
 import { convertAuthorization } from './security.ts'
@@ -11,6 +13,8 @@ import { convertTieredStorage } from './tiered-storage.ts'
 
 const NO_QUORUM = 'not needed: Ottla keeps its metadata in the Kubernetes API'
 const OVERRIDDEN = 'not converted: the node pools override it'
+/** Their annotations and labels can keep a load balancer or route private. */
+const EXPOSURE_TEMPLATE = /^(externalBootstrap|perPod)(Service|Route|Ingress)$/
 const POD_FIELDS = [
   'tolerations',
   'priorityClassName',
@@ -36,6 +40,9 @@ export function convertKafka(source: SourceField, related: Related): Converted {
     if (pools.every((pool) => pool !== kafka && pool.at(...path).isPresent)) kafka.at(...path).skip(OVERRIDDEN)
     return values[0]
   }
+  for (const [name, template] of [kafka, ...pools].flatMap((each) => each.at('template').entries()))
+    if (EXPOSURE_TEMPLATE.test(name))
+      template.widens("not converted: if it keeps an address private, set the listener's annotations")
   const tieredStorage = convertTieredStorage(source)
   return {
     kind: 'Cluster',
@@ -77,7 +84,7 @@ function brokerPools(source: SourceField, related: Related): SourceField[] {
   return [kafka]
 }
 
-function convertResources(resources: SourceField): object | undefined {
+export function convertResources(resources: SourceField): object | undefined {
   const quantities = (key: string): object | undefined =>
     unlessEmpty(
       Object.fromEntries(
@@ -90,7 +97,7 @@ function convertResources(resources: SourceField): object | undefined {
   return unlessEmpty({ requests: quantities('requests'), limits: quantities('limits') })
 }
 
-function convertPod(pod: SourceField): object | undefined {
+export function convertPod(pod: SourceField): object | undefined {
   for (const field of [pod.at('affinity', 'podAntiAffinity'), pod.at('topologySpreadConstraints')]) {
     field.skip(
       "not converted: it selects Strimzi's pods. By default, Ottla prefers to spread brokers over nodes and zones",
@@ -104,6 +111,9 @@ function convertPod(pod: SourceField): object | undefined {
 }
 
 function convertBrokerConfig(source: SourceField): Record<string, string> {
+  for (const [name, field] of source.entries())
+    if (field.isPresent && isLostGuard(name, configText(field.take())))
+      field.widens('Kafka refuses clients or requests with it')
   const { ignored, problems } = checkStaticConfig(convertConfig(source, () => undefined))
   // Falling back to the default of a config such as log.retention.ms could delete records.
   const invalid = problems.filter(({ configName }) => isBrokerConfigName(configName))

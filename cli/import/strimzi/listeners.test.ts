@@ -54,9 +54,7 @@ describe("converting Strimzi's routed listeners", () => {
 
   it('leaves the hosts of a route listener to OpenShift, and drops one without TLS', () => {
     assert.deepEqual(convert('route', '').listener, { ...COMMON, type: 'Route' })
-    const { listener, notes } = convert('route', '', false)
-    assert.equal(listener, undefined)
-    assert.match(notes, /needs tls: true/)
+    assert.throws(() => convert('route', '', false), /none can be converted.*needs tls: true/s)
   })
 
   it('keeps the advertised addresses of a cluster-ip listener, and reports a formula without an equivalent', () => {

@@ -1,4 +1,5 @@
 /** A secured listener is never converted to an open one. */
+import { isDeepStrictEqual } from 'node:util'
 import type { ClusterSecurity } from '../../../crds/types/cluster-security.ts'
 import { ROUTED_TYPES, type ExternalListener } from '../../../crds/types/cluster.ts'
 import { KAFKA_PORT } from '../../../operator/resources/names.ts'
@@ -6,8 +7,11 @@ import type { SourceField } from '../source-field.ts'
 import { copyFields, unlessEmpty } from './resource.ts'
 import { convertProtocol, type ListenerProtocol } from './security.ts'
 
-/** For a TLS listener on the plaintext port. */
-const MOVED_TLS_PORT = 19_092
+type Listener = ListenerProtocol & Record<string, unknown> & { readonly networkPolicyPeers: unknown[] | undefined }
+
+const EVERY_POD = [{ namespaceSelector: {} }]
+/** For a secured listener on the plaintext port. */
+const MOVED_PORT = 19_092
 const ADVERTISED_HOST_WINS = 'not converted: the route gets the advertised host, which clients send as the server name'
 const SERVICE_TYPES = new Map<string, ExternalListener['type']>([
   ['cluster-ip', 'ClusterIP'],
@@ -20,44 +24,83 @@ const SERVICE_TYPES = new Map<string, ExternalListener['type']>([
 
 /** Returns the fields of the Cluster's spec that follow from `spec.kafka.listeners`. */
 export function convertListeners(source: SourceField, authorization: ClusterSecurity | undefined): object {
-  const listeners: (ListenerProtocol & Record<string, unknown>)[] = []
+  const listeners: Listener[] = []
   let internal: SourceField | undefined
   for (const listener of source.items()) {
     const type = listener.at('type').string() ?? ''
     const serviceType = SERVICE_TYPES.get(type)
     const protocol = convertProtocol(listener)
     if (protocol === undefined) {
-      listener.skip('not converted: only scram-sha-512 and tls authentication over TLS are supported')
+      listener.gap('not converted: only scram-sha-512 and tls authentication are supported')
     } else if (isRouted(serviceType) && protocol.tls === undefined) {
-      listener.skip('not converted: a route must pass TLS through to the brokers, which needs tls: true')
+      listener.gap('not converted: a route must pass TLS through to the brokers, which needs tls: true')
     } else if (serviceType !== undefined)
       listeners.push({ ...commonFields(listener, serviceType, protocol), ...serviceFields(listener, serviceType) })
-    else if (type === 'internal' && protocol.tls !== undefined)
-      listeners.push(commonFields(listener, 'Internal', protocol))
+    else if (type === 'internal' && isSecured(protocol)) listeners.push(commonFields(listener, 'Internal', protocol))
     else if (type === 'internal' && internal === undefined) internal = listener
     else if (type === 'internal')
-      listener.skip('not converted: only the first plain internal listener has an equivalent')
-    else listener.skip('not converted: unknown type')
+      listener.gap('not converted: only the first plain internal listener has an equivalent')
+    else listener.gap('not converted: unknown type')
   }
-  const hasTls = listeners.some(({ tls }) => tls !== undefined)
-  const isClosed = hasTls && internal === undefined && listeners.every(({ tls }) => tls !== undefined)
+  if (internal === undefined && listeners.length === 0)
+    throw source.error(['none can be converted, so add another', ...source.report()].join('\n'))
+  const plain = listeners.find((each) => !isSecured(each))
+  const isClosed = internal === undefined && plain === undefined
   if (internal === undefined && !isClosed)
     source.note(`WARNING: the Cluster has an unauthenticated plaintext listener on port ${KAFKA_PORT}`)
   else if (internal !== undefined && internal.at('port').integer() !== KAFKA_PORT)
     internal.at('port').note(`becomes ${KAFKA_PORT}`)
   internal?.at('name').skip()
+  const kafkaPeers = internal ? peersOf(internal) : plain?.networkPolicyPeers
+  const httpPeers = commonPeers([kafkaPeers, ...listeners.map((each) => each.networkPolicyPeers)])
+  if (httpPeers)
+    source.note(
+      'the web ports show records, so they admit only the peers of every listener. Add Prometheus to networkPolicy.httpPeers',
+    )
+  // An Internal listener without peers would get those of the plain one.
+  const withPeers = listeners.map((each) =>
+    kafkaPeers && each['type'] === 'Internal'
+      ? { ...each, networkPolicyPeers: each.networkPolicyPeers ?? EVERY_POD }
+      : each,
+  )
   return {
-    security: hasTls || authorization ? { plaintext: isClosed ? 'Disabled' : 'Enabled', ...authorization } : undefined,
-    listeners: unlessEmpty(listeners),
-    networkPolicy: unlessEmpty({ kafkaPeers: internal && peersOf(internal) }),
+    security:
+      listeners.some(isSecured) || authorization
+        ? { plaintext: isClosed ? 'Disabled' : 'Enabled', ...authorization }
+        : undefined,
+    listeners: unlessEmpty(withPeers),
+    networkPolicy: unlessEmpty({ kafkaPeers, httpPeers }),
   }
 }
 
-function commonFields(listener: SourceField, type: string, protocol: ListenerProtocol): Record<string, unknown> {
+function isSecured({ tls, authentication }: ListenerProtocol): boolean {
+  return tls !== undefined || authentication !== undefined
+}
+
+/** Undefined stands for everyone. */
+function commonPeers(lists: readonly (unknown[] | undefined)[]): unknown[] | undefined {
+  const [first, ...others] = lists.filter((each) => each !== undefined)
+  return first?.filter((peer) => others.every((list) => list.some((each) => isDeepStrictEqual(each, peer))))
+}
+
+/** Annotations and labels can keep a load balancer or route private. */
+function reportExposure(configuration: SourceField): void {
+  const reason = "if it keeps an address private, set the listener's annotations"
+  const brokers = configuration.at('brokers').items()
+  for (const key of ['perBrokerAnnotationsTemplate', 'perBrokerLabelsTemplate'])
+    configuration.at(key).widens(`not converted: ${reason}`)
+  for (const each of [configuration.at('bootstrap'), ...brokers])
+    for (const key of ['labels', 'loadBalancerIP']) each.at(key).widens(`not converted: ${reason}`)
+  for (const each of brokers)
+    if ((each.at('broker').integer() ?? 0) >= brokers.length)
+      each.at('annotations').widens(`Ottla's brokers have other ids: ${reason}`)
+}
+
+function commonFields(listener: SourceField, type: string, protocol: ListenerProtocol): Listener {
   let port = listener.at('port').integer()
   if (port === KAFKA_PORT) {
     listener.at('port').note('not converted: this port is reserved for the plaintext listener')
-    port = protocol.tls && MOVED_TLS_PORT
+    port = isSecured(protocol) ? MOVED_PORT : undefined
   }
   return { name: listener.at('name').string(), type, port, ...protocol, networkPolicyPeers: peersOf(listener) }
 }
@@ -68,6 +111,7 @@ function isRouted(type: string | undefined): boolean {
 
 function serviceFields(listener: SourceField, type: ExternalListener['type']): object {
   const configuration = listener.at('configuration')
+  if (type === 'LoadBalancer' || isRouted(type)) reportExposure(configuration)
   const hasNodePorts = type === 'NodePort' || type === 'LoadBalancer'
   const override = (source: SourceField): object =>
     copyFields(source, ...(hasNodePorts ? ['nodePort'] : []), 'annotations')

@@ -1,11 +1,11 @@
 /** What the converters of all Strimzi kinds share. */
 import { configText } from '../../../config/config-text.ts'
-import type { RESOURCES } from '../../../crds/schemas/definitions.ts'
+import type { ImportedKind } from '../manifests.ts'
 import type { SourceField } from '../source-field.ts'
 
 /** Undefined members of `spec` are left out of the manifest. */
 export interface Converted {
-  readonly kind: keyof typeof RESOURCES
+  readonly kind: ImportedKind
   /** Default: the source's name. */
   readonly name?: string
   readonly spec: object
@@ -15,6 +15,8 @@ export interface Converted {
 export interface Related {
   readonly kafkas: readonly SourceField[]
   readonly pools: readonly SourceField[]
+  readonly users: readonly SourceField[]
+  readonly connects: readonly SourceField[]
   /** The names of the KafkaTopics converted so far, by namespace and topic name. */
   readonly topicClaims: Map<string, string>
 }

@@ -25,6 +25,31 @@ describe("converting Strimzi's security settings", () => {
     ])
   })
 
+  it('keeps SCRAM without TLS', () => {
+    const { security, listeners } = convert(
+      'listeners: [{name: a, port: 9092, type: internal, authentication: {type: scram-sha-512}}]',
+    )
+    assert.deepEqual(
+      [security, listeners],
+      [
+        { plaintext: 'Disabled' },
+        [{ name: 'a', type: 'Internal', port: 19_092, authentication: ['SCRAM-SHA-512'], allowSaslWithoutTls: true }],
+      ],
+    )
+  })
+
+  it("opens Ottla's other ports only to the peers of the plain listener", () => {
+    const peers = [{ podSelector: { matchLabels: { app: 'a' } } }]
+    for (const type of ['internal', 'nodeport']) {
+      const { networkPolicy, listeners } = convert(`listeners: [{name: a, port: 9093, type: internal, tls: true},
+        {name: b, port: 9094, type: ${type}, networkPolicyPeers: ${JSON.stringify(peers)}}]`)
+      assert.deepEqual(
+        [networkPolicy, listeners?.[0]?.networkPolicyPeers],
+        [{ kafkaPeers: peers, httpPeers: peers }, [{ namespaceSelector: {} }]],
+      )
+    }
+  })
+
   it('enforces ACLs in place of an unknown authorizer', () => {
     const { security } = convert('authorization: {type: opa}, listeners: [{name: a, port: 9092, type: internal}]')
     assert.deepEqual(security, { plaintext: 'Enabled', authorization: 'Enforce' })

@@ -9,7 +9,7 @@ const METHODS = new Map<string | undefined, AuthenticationMethod>([
   ['tls', 'MTLS'],
 ])
 
-export type ListenerProtocol = Pick<ExternalListener, 'tls' | 'authentication'>
+export type ListenerProtocol = Pick<ExternalListener, 'tls' | 'authentication' | 'allowSaslWithoutTls'>
 
 /** Undefined if there is no equivalent. */
 export function convertProtocol(listener: SourceField): ListenerProtocol | undefined {
@@ -17,6 +17,7 @@ export function convertProtocol(listener: SourceField): ListenerProtocol | undef
   const authentication = listener.at('authentication')
   if (!authentication.isPresent) return hasTls ? { tls: convertTls(listener) } : {}
   const method = METHODS.get(authentication.at('type').string())
+  if (!hasTls && method === 'SCRAM-SHA-512') return { authentication: [method], allowSaslWithoutTls: true }
   return hasTls && method !== undefined ? { tls: convertTls(listener), authentication: [method] } : undefined
 }
 
@@ -38,7 +39,7 @@ function convertTls(listener: SourceField): ListenerTls {
 export function convertAuthorization(source: SourceField): ClusterSecurity | undefined {
   if (!source.isPresent) return undefined
   if (source.at('type').string() !== 'simple')
-    source.skip('not converted: the Cluster enforces the ACLs of its Users instead')
+    source.widens('not converted: the Cluster enforces the ACLs of its Users instead')
   const superUsers = source
     .at('superUsers')
     .items()
