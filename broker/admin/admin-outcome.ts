@@ -47,6 +47,20 @@ export function failureOutcome(error: unknown): AdminOutcome {
   throw error
 }
 
+/**
+ * For the steps of a topic change until it is stored. To a client that asked not to wait, REQUEST_TIMED_OUT means that the change
+ * is under way, and librdkafka reports success. Such a client gets the retriable NOT_CONTROLLER instead.
+ */
+export async function untilStored<T>(timeoutMs: number, step: Promise<T>): Promise<T> {
+  try {
+    return await step
+  } catch (cause) {
+    const { errorCode, errorMessage } = failureOutcome(cause)
+    if (timeoutMs > 0 || errorCode !== ErrorCode.REQUEST_TIMED_OUT) throw cause
+    throw new KafkaError(ErrorCode.NOT_CONTROLLER, errorMessage ?? undefined, { cause })
+  }
+}
+
 /** A topic's name for a message that is said once a partition: no request is to get an answer many times its size. */
 export function nameToSay(topicName: string): string {
   return topicName.length <= MAX_TOPIC_NAME_LENGTH ? topicName : `${topicName.slice(0, 20)}...`

@@ -19,6 +19,10 @@ export function checkIsWritable(topic: Topic): void {
 
 /** Errors: KafkaError (POLICY_VIOLATION). */
 export function checkIsDeletable(topic: Topic): void {
+  if (topic.spec.deletionPolicy === 'Retain') {
+    const message = `Topic '${topicNameOf(topic)}' has deletionPolicy: Retain. To delete its records, set that to Delete first.`
+    throw new KafkaError(ErrorCode.POLICY_VIOLATION, message)
+  }
   if (!isProtected(topic)) return
   const message = `Topic '${topicNameOf(topic)}' is internal. To delete it, annotate its Topic resource with ${ALLOW_DELETION_ANNOTATION}=true.`
   throw new KafkaError(ErrorCode.POLICY_VIOLATION, message)

@@ -27,7 +27,14 @@ import {
 import type { MetadataCache } from '../metadata/metadata-cache.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
 import type { ReplicaManager } from '../replication/replica-manager.ts'
-import { failureOutcome, outcomeOf, SUCCESS, VISIBLE_TIMEOUT_MS, type AdminOutcome } from './admin-outcome.ts'
+import {
+  failureOutcome,
+  outcomeOf,
+  SUCCESS,
+  untilStored,
+  VISIBLE_TIMEOUT_MS,
+  type AdminOutcome,
+} from './admin-outcome.ts'
 import { createTopicResource } from './create-topic-resource.ts'
 import { duplicatesOf } from '../../common/duplicates.ts'
 import { checkIsDeletable, checkIsOwn, checkIsWritable, isGrantedAway } from './own-topic.ts'
@@ -105,20 +112,19 @@ export class TopicAdmin {
     )
   }
 
-  /** Deletes a topic and waits until no broker serves it, at most `timeoutMs`; one whose records are to stay is served on. */
+  /** Deletes a topic and waits until no broker serves it, at most `timeoutMs`. */
   async deleteTopic(name: string, timeoutMs: number, charge?: AdminOptions['charge']): Promise<AdminOutcome> {
     return outcomeOf(async () => {
       const { store, metadata, timers } = this.#dependencies
-      const topic = await this.#readTopic(name)
+      const topic = await untilStored(timeoutMs, this.#readTopic(name))
       checkIsDeletable(topic)
       const topicId = metadata.topic(name)?.topicId
-      const isRetained = topic.spec.deletionPolicy === 'Retain'
       charge?.(topic.spec.partitions)
-      await store.delete('Topic', refOf(topic), { uid: topic.metadata.uid })
+      await untilStored(timeoutMs, store.delete('Topic', refOf(topic), { uid: topic.metadata.uid }))
       const isGone = await metadata.waitFor(
         () =>
           metadata.topicResource(name)?.metadata.uid !== topic.metadata.uid &&
-          (topicId === undefined || isRetained || metadata.topicNameById(topicId) === undefined),
+          (topicId === undefined || metadata.topicNameById(topicId) === undefined),
         { timers, timeoutMs },
       )
       if (!isGone)
@@ -154,7 +160,7 @@ export class TopicAdmin {
         isCharged = true
         return operations
       }
-      await this.#change(name, isValidateOnly, decide, count)
+      await untilStored(timeoutMs, this.#change(name, isValidateOnly, decide, count))
       if (isValidateOnly) return
       const isThere = await metadata.waitFor(() => (metadata.listedTopic(name)?.partitions.size ?? 0) >= count, {
         timers,
@@ -223,9 +229,10 @@ export class TopicAdmin {
     this.#limits.check(topic.name, spec.partitions)
     if (isValidateOnly) return { ...SUCCESS, ...outcome, topicId: undefined }
     charge?.(spec.partitions)
-    const created = await this.#limits.reserve(topic.name, spec.partitions, () =>
+    const creating = this.#limits.reserve(topic.name, spec.partitions, () =>
       createTopicResource(store, topic.name, spec, topic.isAutoCreation ?? false),
     )
+    const created = await untilStored(timeoutMs, creating)
     const isThere = await metadata.waitFor(
       () => {
         const image = metadata.listedTopic(topic.name)

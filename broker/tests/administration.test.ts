@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
+import { mock } from 'node:test'
 import { brokerObjectName } from '../../crds/types/broker.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
+import { StoreError } from '../../store/resource-store.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import { produceApi } from '../protocol/messages/00-produce.ts'
 import { listOffsetsApi } from '../protocol/messages/02-list-offsets.ts'
@@ -223,7 +225,32 @@ describe('administration', () => {
     assert.equal(moves[0]?.partitions[0]?.errorCode, ErrorCode.TOPIC_AUTHORIZATION_FAILED)
   })
 
-  it('a topic whose records are to stay is deleted as soon as its Topic is', async () => {
+  it('a topic change without a timeout gets REQUEST_TIMED_OUT only if it is stored', async () => {
+    cluster = await TestCluster.start()
+    const create = async (name: string, timeoutMs: number): Promise<number | undefined> => {
+      const topics = [{ name, numPartitions: 1, replicationFactor: 1 }]
+      return (await cluster.call(createTopicsApi, 4, { topics, timeoutMs })).topics[0]?.errorCode
+    }
+    const changeAll = async (timeoutMs: number): Promise<unknown[]> => [
+      await create('new', timeoutMs),
+      (await cluster.call(createPartitionsApi, 1, { topics: [{ name: 't', count: 2, assignments: null }], timeoutMs }))
+        .results[0]?.errorCode,
+      (await cluster.call(deleteTopicsApi, 1, { topicNames: ['t'], timeoutMs })).responses[0]?.errorCode,
+    ]
+    assert.equal(await create('t', 5000), ErrorCode.NONE)
+    const writes = ['create', 'patch', 'delete'] as const
+    const outages = writes.map((write) =>
+      mock.method(cluster.store, write, () => Promise.reject(new StoreError('Unavailable', 'down'))),
+    )
+    const errors = [await changeAll(0), await changeAll(5000)]
+    for (const outage of outages) outage.mock.restore()
+    assert.deepEqual(errors, [
+      writes.map(() => ErrorCode.NOT_CONTROLLER),
+      writes.map(() => ErrorCode.REQUEST_TIMED_OUT),
+    ])
+  })
+
+  it('a topic whose records are to stay is never reported as deleted', async () => {
     cluster = await TestCluster.start()
     const spec = { partitions: 1, replicas: 1, config: {}, deletionPolicy: 'Retain' } as const
     await cluster.store.create({ kind: 'Topic', metadata: { namespace: LOCAL_NAMESPACE, name: 't' }, spec })
@@ -234,8 +261,10 @@ describe('administration', () => {
       const { responses } = await cluster.call(deleteTopicsApi, 5, body)
       return [responses[0]?.errorCode, responses[0]?.errorMessage]
     }
-    assert.deepEqual(await remove(), [ErrorCode.NONE, null])
-    assert.deepEqual(await cluster.store.list('Topic'), [])
+    assert.equal((await remove())[0], ErrorCode.POLICY_VIOLATION)
+    assert.equal((await cluster.store.list('Topic')).length, 1)
+    await cluster.store.delete('Topic', { namespace: LOCAL_NAMESPACE, name: 't' })
+    await metadata.waitFor(() => metadata.topicResource('t') === undefined)
     assert.ok(metadata.topic('t'))
     const [errorCode, message] = await remove()
     assert.equal(errorCode, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
