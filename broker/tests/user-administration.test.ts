@@ -1,9 +1,12 @@
 import assert from 'node:assert/strict'
 import { pbkdf2Sync } from 'node:crypto'
+import { mock } from 'node:test'
 import type { UserSpec } from '../../crds/types/user.ts'
+import { StoreError } from '../../store/resource-store.ts'
 import { matchesPassword } from '../../store/verifiers/scram-verifier.ts'
 import { ErrorCode, errorInfo } from '../protocol/error-codes.ts'
 import { describeAclsApi } from '../protocol/messages/29-describe-acls.ts'
+import { deleteAclsApi } from '../protocol/messages/31-delete-acls.ts'
 import { describeUserScramCredentialsApi } from '../protocol/messages/50-describe-user-scram-credentials.ts'
 import { alterUserScramCredentialsApi } from '../protocol/messages/51-alter-user-scram-credentials.ts'
 import { ANY_ACL, startSecuredCluster, type SecuredCluster } from '../testing/secured-cluster.ts'
@@ -40,6 +43,20 @@ describe('the ACL and SCRAM admin APIs', () => {
     assert.equal(await world.revoke(), 2)
     assert.deepEqual(await specs(), [])
     assert.equal(world.audit.at(-1)?.['detail'], 'Delete ACL: Allow User:CN=A Write on Topic:Literal:t from *')
+  })
+
+  it('fail the filter of an ACL that could not be deleted, and no other filter', async () => {
+    await world.grant([{}])
+    const outage = mock.method(world.cluster.store, 'delete', () =>
+      Promise.reject(new StoreError('Unavailable', 'down')),
+    )
+    const filters = [ANY_ACL, { ...ANY_ACL, principalFilter: 'User:other' }]
+    const { filterResults } = await world.cluster.call(deleteAclsApi, 3, { filters })
+    outage.mock.restore()
+    assert.deepEqual(
+      filterResults.map((filter) => [filter, ...filter.matchingAcls].map(({ errorCode }) => errorInfo(errorCode).name)),
+      [['REQUEST_TIMED_OUT', 'REQUEST_TIMED_OUT'], ['NONE']],
+    )
   })
 
   it("delete an ACL from every User that has it, and leave another principal's User alone", async () => {

@@ -85,7 +85,8 @@ export class AclAdmin {
       access,
     )
     return matches.map(({ outcome, acls }) => ({
-      ...outcome,
+      // Sarama reports only the filter's error, so an ACL that stays must fail its filter too.
+      ...(acls.map((acl) => failures.get(aclKey(acl))).find((failure) => failure !== undefined) ?? outcome),
       matchingAcls: acls.map((acl) => ({ ...bindingOf(acl), ...(failures.get(aclKey(acl)) ?? SUCCESS) })),
     }))
   }
