@@ -67,6 +67,11 @@ describe('failures under load', () => {
         await world.objects.kubectl(['delete', 'pod', name])
       })
     })
+    const explained = async (): Promise<unknown> => {
+      const description = await world.objects.kubectl(['describe', 'topic.ottla.dev', drill.topic])
+      return /LeaderChanged .*partition \d+, leader (\d+) -> \d+: broker \1 is /.exec(description)?.[0]
+    }
+    await waitFor("the Topic's Event about its new leader", 60_000, explained, POLL_MS)
   })
 
   it('a disk is lost', async () => {

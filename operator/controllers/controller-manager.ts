@@ -31,6 +31,7 @@ import { RecoveryController } from './recovery/recovery-controller.ts'
 import { SettlementController } from './settlement-controller.ts'
 import { SliceCache } from './slice-cache.ts'
 import type { SliceView } from './slice-view.ts'
+import { LeaderEvents } from './topics/leader-events.ts'
 import { StatusWriter, type StatusChange } from './topics/status-writer.ts'
 import { TopicController } from './topics/topic-controller.ts'
 import type { TeardownCheck } from './topics/topic-deletion.ts'
@@ -144,12 +145,16 @@ class ControllerManager implements StandbyControllers {
   #isLeading = false
 
   constructor(options: ControllerOptions) {
-    const { store, timers, random, logger, observer } = options
+    const { store, timers, random, logger, observer, notices } = options
     this.#timers = timers
     this.#config = new LiveConfig(options.config, logger)
     this.#slices = options.slices ?? new SliceCache(store)
     this.#slices.subscribe((_name, slice, topicNames) => this.#onSlice(slice, topicNames))
-    this.#slices.onWritten((written) => logEntryChanges(logger, written))
+    const leaderEvents = notices && new LeaderEvents({ ...options, notices, topics: this.#topics })
+    this.#slices.onWritten((written) => {
+      logEntryChanges(logger, written)
+      leaderEvents?.add(written)
+    })
     const shared = { ...options, slices: this.#slices, config: this.#config, namespace: options.store.namespace }
     this.#brokerController = new BrokerController(shared)
     this.#settlementController = new SettlementController(shared)
@@ -179,6 +184,7 @@ class ControllerManager implements StandbyControllers {
       this.#recheck,
       leaderBalanceController(shared),
       moves.task,
+      ...(leaderEvents === undefined ? [] : [leaderEvents.task]),
       ...internalTopicControllers({ ...shared, ...views }),
       deletionPruner({ ...shared, watched: () => ({ state: this.#state, brokers: brokers() }) }),
     ]
