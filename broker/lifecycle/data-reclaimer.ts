@@ -113,7 +113,7 @@ export class DataReclaimer {
     const isDeleted = ({ topicId }: PartitionDirectory): boolean => topicId !== undefined && ordered.has(topicId)
     const unfinished = new Set([
       ...unmarked,
-      ...(await this.#erase(all.filter(isDeleted))).map(({ topicId }) => topicId),
+      ...(await this.#erase(all.filter(isDeleted), 'the topic was deleted')).map(({ topicId }) => topicId),
     ])
     const found = groupStrays(
       all.filter((each) => !isDeleted(each) && !this.#isInUse(each) && !this.#isBeingDeleted(each)),
@@ -152,10 +152,10 @@ export class DataReclaimer {
   }
 
   /** Returns the directories that may still exist. */
-  async #erase(directories: readonly PartitionDirectory[]): Promise<PartitionDirectory[]> {
+  async #erase(directories: readonly PartitionDirectory[], reason: string): Promise<PartitionDirectory[]> {
     const left: PartitionDirectory[] = []
     await forEachConcurrently(directories, CONCURRENT_ERASURES, async (directory) => {
-      if (this.#isClosed || this.#isInUse(directory) || !(await this.#directories.erase(directory)))
+      if (this.#isClosed || this.#isInUse(directory) || !(await this.#directories.erase(directory, reason)))
         left.push(directory)
     })
     if (left.length > 0) this.#checksUntilScan = 0
@@ -170,7 +170,8 @@ export class DataReclaimer {
     const ids = new Set(value.match(/[^\s,]+/g))
     const requested = groups.filter(({ data }) => ids.has(data.id))
     for (const { data } of requested) logger.info({ ...data }, 'erasing stray data on request')
-    if ((await this.#erase(requested.flatMap(({ directories }) => directories))).length > 0) return groups
+    const directories = requested.flatMap((group) => group.directories)
+    if ((await this.#erase(directories, `requested by ${DELETE_STRAY_ANNOTATION}`)).length > 0) return groups
     if (requested.length < ids.size) {
       logger.warn(
         { count: ids.size - requested.length },

@@ -35,7 +35,7 @@ export async function deleteRecordsOnLeader(
   }
   let isOver = false
   const timer = timers.schedule(timeoutMs, () => waiter.waitFailed(ErrorCode.REQUEST_TIMED_OUT))
-  log.deleteRecordsBefore(wanted).then(() => {
+  log.deleteRecordsBefore(wanted, 'a client sent DeleteRecords').then(() => {
     if (!isOver) partition.whenDeletedBefore(wanted, waiter)
   }, answer.reject)
   try {

@@ -64,7 +64,8 @@ export class UnassignedLogs {
     const { topicName, partitionIndex: partition } = log
     const before = metadata.entry(key)
     if (before?.topicId === log.topicId) await this.#deleteMoved(key, log)
-    else if (metadata.isDeletionOrdered(log.topicId)) await logs.deleteLog(topicName, partition)
+    else if (metadata.isDeletionOrdered(log.topicId))
+      await logs.deleteLog(topicName, partition, 'the topic was deleted')
     else if (before !== undefined) {
       logger.warn(
         { partition: key, topicId: log.topicId },
@@ -91,7 +92,7 @@ export class UnassignedLogs {
    * don't, by what their leader says.
    */
   async #deleteMoved(key: string, log: UnifiedLog): Promise<void> {
-    const { logs, logger, timers, readEntry, askEpochEnd, brokerId } = this.#dependencies
+    const { logs, timers, readEntry, askEpochEnd, brokerId } = this.#dependencies
     const lookAgain = (): void => {
       timers.schedule(REMOVAL_RETRY_MS, () => {
         if (!this.#host.isClosed()) this.#host.reapply(key)
@@ -130,8 +131,11 @@ export class UnassignedLogs {
     }
     // The answers took their time.
     if (this.#isAssigned(this.#dependencies.metadata.entry(key))) return
-    logger.info({ partition: key, replicas: entry.replicas }, 'deleting a replica that was moved to other brokers')
-    await logs.deleteLog(log.topicName, log.partitionIndex)
+    await logs.deleteLog(
+      log.topicName,
+      log.partitionIndex,
+      `the partition moved to the brokers [${entry.replicas.join()}]`,
+    )
     this.#movedAway.delete(key)
   }
 }

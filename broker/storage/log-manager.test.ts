@@ -88,7 +88,7 @@ describe('LogManager', () => {
     append(log, batchOf(3), 5)
     await log.checkpoint()
     await log.persistRecoveryPoint()
-    await manager.deleteLog('t', 0)
+    await manager.deleteLog('t', 0, 'test')
     assert.deepEqual((await openManager(disk.powerLoss())).losses, { tails: [], logs: [] })
   })
 
@@ -135,7 +135,7 @@ describe('LogManager', () => {
     const log = await openLog(manager)
     append(log, batchOf(3))
     await log.flush()
-    await manager.deleteLog('t', 0)
+    await manager.deleteLog('t', 0, 'test')
     assert.equal(manager.getLog('t', 0), undefined)
     assert.deepEqual(await folders(disk), ['t-0.*-delete'])
     const refused = log.appendAsLeader(batchOf(1), { leaderEpoch: 0 })
@@ -154,7 +154,7 @@ describe('LogManager', () => {
     const manager = await openManager(disk, { time })
     for (let i = 0; i < 2; i++) {
       await openLog(manager)
-      await manager.deleteLog('t', 0)
+      await manager.deleteLog('t', 0, 'test')
       await openLog(manager)
       await manager.setAside('t', 0)
     }
@@ -169,7 +169,7 @@ describe('LogManager', () => {
     const manager = await openManager(disk)
     append(await openLog(manager), batchOf(3))
     disk.setFault(({ operation, path }) => (operation === 'rename' && path === '/data/t-0' ? 'ENOSPC' : undefined))
-    await assert.rejects(manager.deleteLog('t', 0), { code: 'ENOSPC' })
+    await assert.rejects(manager.deleteLog('t', 0, 'test'), { code: 'ENOSPC' })
     await assert.rejects(openLog(manager), { code: 'ENOSPC' })
     disk.setFault(undefined)
     assert.equal((await openLog(manager)).logEndOffset, 0)
@@ -189,7 +189,7 @@ describe('LogManager', () => {
     const manager = await openManager(disk)
     await openLog(manager)
     await manager.createLog('u', 3, OTHER_ID, logConfig)
-    await manager.deleteLog('t', 0)
+    await manager.deleteLog('t', 0, 'test')
     await manager.setAside('u', 3)
     const next = disk.powerLoss()
     const again = await openManager(next)
@@ -215,7 +215,7 @@ describe('LogManager', () => {
     for (let i = 0; i < 4; i++) append(broken, batchOf(3, { firstValue: i }))
     await broken.flush()
     broken.updateHighWatermark(12)
-    await broken.deleteRecordsBefore(5)
+    await broken.deleteRecordsBefore(5, 'test')
     await manager.close({ brokerEpoch: 1 })
 
     const second = disk.kill()

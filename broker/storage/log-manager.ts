@@ -332,16 +332,20 @@ export class LogManager {
   }
 
   /** Takes a log away for good: at once for everybody, from the disk after `file.delete.delay.ms`. False if there is none. */
-  async deleteLog(topicName: string, partitionIndex: number): Promise<boolean> {
+  async deleteLog(topicName: string, partitionIndex: number, reason: string): Promise<boolean> {
     const log = this.getLog(topicName, partitionIndex)
     const delayMs = log?.config.fileDeleteDelayMs ?? 0
-    const folder = await this.#moveAway(`${topicName}-${partitionIndex}`, '-delete')
-    if (folder !== undefined) this.#tasks.later(delayMs, () => this.#removeFolder(folder))
-    return folder !== undefined
+    const partition = `${topicName}-${partitionIndex}`
+    const folder = await this.#moveAway(partition, '-delete')
+    if (folder === undefined) return false
+    const { topicId, logStartOffset, logEndOffset } = log ?? {}
+    this.#dependencies.logger.info({ partition, topicId, logStartOffset, logEndOffset, reason }, 'deleted a replica')
+    this.#tasks.later(delayMs, () => this.#removeFolder(folder))
+    return true
   }
 
   /** Erases a directory that is set aside or could not be opened, at once. False if `name` is neither. */
-  async deleteUnopened(name: string): Promise<boolean> {
+  async deleteUnopened(name: string, reason: string): Promise<boolean> {
     return await this.#change(name, async () => {
       if (this.#failedLogs.delete(name)) this.#unreadable.add(name)
       const isSetAside = folderSuffixOf(name) === '-stray'
@@ -360,6 +364,7 @@ export class LogManager {
       await this.#dependencies.disk.rename(`${this.folder}/${name}`, path)
       this.#unreadable.delete(name)
       await this.#folderSync.run()
+      this.#dependencies.logger.info({ folder: name, reason }, 'deleted a replica')
       await this.#removeFolder(path)
       return true
     })

@@ -49,10 +49,10 @@ export class PartitionDirectories {
   }
 
   /** Returns false if the directory was renamed or replaced since it was listed. Errors: those of the disk. */
-  async erase({ name, log }: PartitionDirectory): Promise<boolean> {
-    if (log === undefined) return await this.#logs.deleteUnopened(name)
+  async erase({ name, log }: PartitionDirectory, reason: string): Promise<boolean> {
+    if (log === undefined) return await this.#logs.deleteUnopened(name, reason)
     if (this.#logs.getLog(log.topicName, log.partitionIndex) !== log) return false
-    return await this.#logs.deleteLog(log.topicName, log.partitionIndex)
+    return await this.#logs.deleteLog(log.topicName, log.partitionIndex, reason)
   }
 
   async #measure(name: string): Promise<PartitionDirectory | undefined> {

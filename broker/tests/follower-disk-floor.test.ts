@@ -32,7 +32,7 @@ describe('a follower below the disk floor', () => {
     fullFolders.add(`/data/broker-${1 - leaderId}`)
     await waitFor('the floor', 5000, () => follower.logs.isBelowFloor || undefined)
     await produce(1)
-    await leaderLog.deleteRecordsBefore(1)
+    await leaderLog.deleteRecordsBefore(1, 'test')
     await waitFor('the deletion', 5000, () => log.logStartOffset === 1 || undefined)
     assert.equal(log.nextOffset, 1)
 

@@ -382,7 +382,7 @@ describe('the data path of replicated partitions', function () {
     assert.ok(follower)
     await until('the high watermark', () => replica(follower).highWatermark === 1)
     // As its own retention does, whose segments end elsewhere.
-    await replica(follower).log.deleteRecordsBefore(1)
+    await replica(follower).log.deleteRecordsBefore(1, 'test')
     assert.equal((await produce(['b'])).errorCode, ErrorCode.NONE)
     const rackId = `rack-${cluster.brokers.indexOf(follower)}`
     const told = await fetch(0, { rackId })
@@ -422,7 +422,7 @@ describe('the data path of replicated partitions', function () {
     assert.ok(late)
     late.replication.close()
     for (let i = 0; i < 10; i++) await produce([`${i}`.padEnd(300_000)])
-    await replica(leader()).log.deleteRecordsBefore(8)
+    await replica(leader()).log.deleteRecordsBefore(8, 'test')
     const brokerId = cluster.brokers.indexOf(late)
     late.replication.start(late.replicas, late.metadata.brokers()[brokerId]?.brokerEpoch ?? -1)
     late.replicas.decideRole(replica(late))
@@ -440,7 +440,7 @@ describe('the data path of replicated partitions', function () {
     await produce(['a', 'b', 'c', 'd'])
     await produce(['e'])
     await until('a smaller ISR', () => !entry().isr.includes(brokerId))
-    await replica(leader()).log.deleteRecordsBefore(2)
+    await replica(leader()).log.deleteRecordsBefore(2, 'test')
     late.replication.start(late.replicas, late.metadata.brokers()[brokerId]?.brokerEpoch ?? -1)
     late.replicas.decideRole(replica(late))
     await until('the ISR to be whole again', () => entry().isr.length === 3)

@@ -64,7 +64,7 @@ for (const [name, compression, configs] of TOPICS) {
 
     it('is judged by its checksum once the records are deleted', async () => {
       for (let i = 0; i < 3; i++) await send(i, `v${i}`)
-      await log().deleteRecordsBefore(3)
+      await log().deleteRecordsBefore(3, 'test')
       assert.deepEqual([await send(1, 'v1'), await send(1, 'new'), await send(2, 'new')], [1, REFUSED, 3])
     })
 

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { silentLogger, type Logger } from '../../common/logger.ts'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
+import { recordingLogger } from '../../common/testing/recording-logger.ts'
 import { ErrorCode } from '../protocol/error-codes.ts'
 import { fetchApi } from '../protocol/messages/01-fetch.ts'
 import { listOffsetsApi } from '../protocol/messages/02-list-offsets.ts'
@@ -34,6 +35,7 @@ describe('tiered storage', function () {
   let disk: MemoryDisk
   let objectStore: MemoryObjectStore
   let log: UnifiedLog
+  let logged: ReturnType<typeof recordingLogger>
 
   afterEach(() => cluster.close())
 
@@ -45,7 +47,8 @@ describe('tiered storage', function () {
   }
 
   async function open(config = {}): Promise<void> {
-    cluster = await TestCluster.start({ disk, objectStore, config: { ...CONFIG, ...config } })
+    logged = recordingLogger()
+    cluster = await TestCluster.start({ disk, objectStore, logger: logged.logger, config: { ...CONFIG, ...config } })
   }
 
   async function findLog(): Promise<void> {
@@ -116,7 +119,7 @@ describe('tiered storage', function () {
     await produce(10)
     await until(() => (log.remote?.endOffset ?? 0) >= 9)
     disk.setFault(({ path }) => (path.includes('log-start-offset') ? 'EIO' : undefined))
-    await assert.rejects(log.deleteRecordsBefore(4), /EIO/)
+    await assert.rejects(log.deleteRecordsBefore(4, 'test'), /EIO/)
     await assert.rejects(log.deleteOldSegments(), /EIO/)
     disk.setFault(undefined)
     await setConfig(TIERED)
@@ -249,13 +252,13 @@ describe('tiered storage', function () {
     await whenOffloaded()
     const specs = [-2, -4, -5, -6, -3, TIMESTAMP + 7, TIMESTAMP + 19, TIMESTAMP + 20]
     assert.deepEqual(await Promise.all(specs.map(offsetFor)), [0, 18, 17, 18, 19, 7, 19, -1])
-    await log.deleteRecordsBefore(8)
+    await log.deleteRecordsBefore(8, 'test')
     assert.equal(await offsetFor(0), 8)
     // As in Kafka, the latest tiered offset does not go back when its record is deleted.
-    await log.deleteRecordsBefore(19)
+    await log.deleteRecordsBefore(19, 'test')
     await until(() => objectKeys().length === 0)
     assert.deepEqual(await Promise.all([-4, -5, -6].map(offsetFor)), [19, 17, 19])
-    await log.deleteRecordsBefore(20)
+    await log.deleteRecordsBefore(20, 'test')
     assert.deepEqual([await offsetFor(-6), await offsetAskedBy(-2, -6)], [-1, 20])
   })
 
@@ -265,7 +268,7 @@ describe('tiered storage', function () {
     await whenOffloaded()
     const found = []
     for (let offset = 0; offset <= 7; offset++) {
-      await log.deleteRecordsBefore(offset)
+      await log.deleteRecordsBefore(offset, 'test')
       found.push(await offsetFor(-3))
     }
     assert.deepEqual(found, [0, 2, 2, 3, 4, 5, 6, -1])
@@ -317,6 +320,11 @@ describe('tiered storage', function () {
     await until(() => log.logStartOffset === 12 && objectKeys().length === 2)
     assert.equal(log.remote?.objectCount, 2)
     assert.equal((await fetch(11, 0)).errorCode, ErrorCode.OFFSET_OUT_OF_RANGE)
+    assert.partialDeepStrictEqual(logged.lines, [
+      { msg: 'deleting records', partition: 't-0', lastOffset: 11, reason: 'retention.bytes=2000000' },
+      { msg: 'dropped objects from the manifest in the bucket', partition: 't-0', lastOffset: 11 },
+      { msg: 'deleted objects from the bucket', partition: 't-0' },
+    ])
   })
 
   it('applies local retention without a cleanup policy', async () => {
@@ -346,6 +354,10 @@ describe('tiered storage', function () {
     await whenOffloaded()
     await setConfig({ 'remote.log.delete.on.disable': 'true', 'cleanup.policy': 'compact' })
     await until(() => log.logStartOffset === 6 && objectKeys().length === 0)
+    assert.partialDeepStrictEqual(logged.lines, [
+      { lastOffset: 5, reason: 'local.retention.bytes=1' },
+      { firstOffset: 0, lastOffset: 5, reason: 'tiering was turned off with remote.log.delete.on.disable=true' },
+    ])
   })
 
   it('keeps remote records until they expire, although uploads are off and a later segment is older', async () => {
@@ -375,9 +387,9 @@ describe('tiered storage', function () {
     await produce(8)
     await whenOffloaded()
     assert.equal(await offsetFor(TIMESTAMP + 50), 50)
-    await log.deleteRecordsBefore(100)
+    await log.deleteRecordsBefore(100, 'test')
     await until(() => log.remote?.endOffset === 308 && objectKeys().length === log.remote.objectCount + 1)
-    await log.deleteRecordsBefore(308)
+    await log.deleteRecordsBefore(308, 'test')
     await until(() => objectKeys().length === 0)
     assert.deepEqual([log.remote?.objectCount, log.remote?.sizeBytes], [0, 0])
   })

@@ -88,7 +88,7 @@ describe('topic protection', () => {
       ['damaged', undefined, false, 1],
     ])
     for (const each of unopened) assert.equal(await directories.erase(each), true)
-    assert.equal(await cluster.broker.logs.deleteUnopened('live-0'), false)
+    assert.equal(await cluster.broker.logs.deleteUnopened('live-0', 'test'), false)
     const left = (await disk.list(folder)).filter(({ isFolder }) => isFolder).map(({ name }) => name)
     assert.deepEqual(left.sort(), ['live-0', 'lost+found'])
   })

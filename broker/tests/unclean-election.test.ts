@@ -179,7 +179,7 @@ describe('elections by the ends of logs', function () {
     await start({ 'unclean.leader.election.enable': 'true' })
     const { leader, other } = await loseLeader()
     await until('the other leads', () => entry().leader === other)
-    assert.equal(await broker(leader).logs.getLog('t', 0)?.deleteRecordsBefore(5), 5)
+    assert.equal(await broker(leader).logs.getLog('t', 0)?.deleteRecordsBefore(5, 'test'), 5)
     await produce('after', other)
     // It lives again, and can't follow.
     hearts[leader]?.goOn()

@@ -48,7 +48,7 @@ describe('a log that is behind a bucket whose records have expired', () => {
   it('is kept if the first batch of the epoch was deleted, however much the bucket holds', async () => {
     await open({ retentionBytes: 5000, segmentBytes: 1000 })
     log.updateHighWatermark(4)
-    await log.deleteRecordsBefore(2)
+    await log.deleteRecordsBefore(2, 'test')
     assert.equal(await isKept({ epochs: [epoch], sizeBytes: 10_000 }), true)
   })
 

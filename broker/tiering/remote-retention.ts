@@ -2,7 +2,7 @@
 import { forEachConcurrently } from '../../common/for-each-concurrently.ts'
 import type { Partition } from '../replication/partition.ts'
 import type { LogConfig } from '../storage/log/log-config.ts'
-import { ageMs } from '../storage/log/log-retention.ts'
+import { ageMs, retentionReason, type RetentionCause } from '../storage/log/log-retention.ts'
 import {
   NO_MANIFEST,
   reachOf,
@@ -21,6 +21,7 @@ const DELAYS_PER_SWEEP = 144
 const MIN_SWEEP_INTERVAL_MS = 60_000
 const MIN_SWEEP_SPAN_MS = 300_000
 const CONCURRENT_DELETES = 8
+const TURNED_OFF = 'tiering was turned off with remote.log.delete.on.disable=true'
 const NO_RETENTION = { retentionMs: -1, retentionBytes: -1 }
 
 export class RemoteRetention {
@@ -62,13 +63,16 @@ export class RemoteRetention {
     )
     let excessBytes = retentionBytes < 0 ? -1 : manifest.sizeBytes + pendingBytes - retentionBytes
     let startOffset = log.logStartOffset
+    const causes = new Set<RetentionCause>()
     for await (const { endOffset, sizeBytes, maxTimestamp, uploadedMs } of this.#oldestFirst(manifest)) {
       const isTooOld = retentionMs >= 0 && ageMs({ maxTimestamp, lastModifiedMs: uploadedMs }, nowMs) > retentionMs
       if (endOffset > startOffset && !isTooOld && excessBytes < sizeBytes) break
+      if (endOffset > startOffset) causes.add(isTooOld ? 'ms' : 'bytes')
       excessBytes -= sizeBytes
       startOffset = Math.max(startOffset, endOffset)
     }
-    if (startOffset > log.logStartOffset && (await this.#isCurrent(config))) await log.deleteRecordsBefore(startOffset)
+    if (startOffset > log.logStartOffset && (await this.#isCurrent(config)))
+      await log.deleteRecordsBefore(startOffset, retentionReason(causes, { ms: retentionMs, bytes: retentionBytes }))
   }
 
   async *#oldestFirst(manifest: Manifest): AsyncGenerator<RemoteObject> {
@@ -91,7 +95,8 @@ export class RemoteRetention {
     if (starts === undefined) return base
     if (!starts.some(needsBucket)) return (await this.#isCurrent(config)) ? await this.#dropAll(base) : base
     const startOffset = lowestLocalStart(starts)
-    if (startOffset > log.logStartOffset && (await this.#isCurrent(config))) await log.deleteRecordsBefore(startOffset)
+    if (startOffset > log.logStartOffset && (await this.#isCurrent(config)))
+      await log.deleteRecordsBefore(startOffset, TURNED_OFF)
     return base
   }
 
@@ -102,6 +107,7 @@ export class RemoteRetention {
     const changes = { logStartOffset, endOffset, lastEpoch, sizeBytes, objectCount, pages, objects, isClosing: false }
     const lastDeleted = await log.lastDeleted(logStartOffset)
     const written = await this.#writer.write(base, { ...changes, epochs: [], lastBatch: undefined, lastDeleted })
+    this.logDropped(base, written, TURNED_OFF)
     this.expectGarbage()
     return written
   }
@@ -130,8 +136,24 @@ export class RemoteRetention {
     const kept = { pages: base.pages.filter(isKept), objects: base.objects.filter(isKept) }
     const lastDeleted = logStartOffset > base.endOffset ? await log.lastDeleted(logStartOffset) : undefined
     const written = await this.#writer.write(base, { ...kept, logStartOffset, lastDeleted, sizeBytes, objectCount })
+    this.logDropped(base, written, 'their records were deleted from the log')
     this.deleteLater(names)
     return written
+  }
+
+  /** Logs a write of the manifest that dropped its first objects, or all of them. */
+  logDropped(before: Manifest, after: Manifest, reason: string): void {
+    const objectCount = before.objectCount - after.objectCount
+    if (objectCount === 0) return
+    const lastOffset = (after.objectCount === 0 ? before.endOffset : after.logStartOffset) - 1
+    const fields = {
+      partition: this.#partition.key,
+      firstOffset: before.logStartOffset,
+      lastOffset,
+      objectCount,
+      reason,
+    }
+    this.#context.logger.info(fields, 'dropped objects from the manifest in the bucket')
   }
 
   /** For names that have left the manifest. */
@@ -151,6 +173,12 @@ export class RemoteRetention {
       await this.#folder.store.delete(this.#folder.prefix + name)
       this.#dropped.delete(name)
     })
+    const fields = {
+      partition: this.#partition.key,
+      objectCount: due.length,
+      reason: 'the manifest does not list them',
+    }
+    this.#context.logger.info(fields, 'deleted objects from the bucket')
   }
 
   /** Only the write after the revision in its name can list an object. If that write did not, none ever will. */

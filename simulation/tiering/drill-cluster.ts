@@ -191,7 +191,7 @@ export class DrillCluster {
   async deleteRecords(beforeOffset: number): Promise<void> {
     const leader = await this.leader()
     this.invariants.cluster.ledger.deletionBegins(leader, beforeOffset)
-    await leader.log.deleteRecordsBefore(beforeOffset)
+    await leader.log.deleteRecordsBefore(beforeOffset, 'test')
   }
 
   /** Resolves as such a request is sent. */

@@ -182,7 +182,7 @@ export class PartitionCopy {
     const offset = Math.min(this.#sourceStartOffset, log.highWatermark)
     if (!this.#isConfirmed || this.#stopped !== undefined || offset <= log.logStartOffset) return
     if (this.leadership.end !== undefined) return
-    log.deleteRecordsBefore(offset).catch((error: unknown) => {
+    log.deleteRecordsBefore(offset, 'the source of the Mirror deleted them').catch((error: unknown) => {
       this.#context.logger.warn(
         { partition: key, err: error },
         'could not delete the records that the source has deleted; retrying',

@@ -1,4 +1,5 @@
 import type { Clock } from '../../../common/clock.ts'
+import type { Logger } from '../../../common/logger.ts'
 import type { Random } from '../../../common/random.ts'
 import type { Timers } from '../../../common/timers.ts'
 import type { LiveConfig } from '../../../config/live-config.ts'
@@ -19,6 +20,7 @@ export interface BackupContext {
   readonly store: ResourceStore
   readonly metadata: MetadataCache
   readonly configs: LiveConfig
+  readonly logger: Logger
   readonly clock: Clock
   readonly random: Random
   readonly timers: Timers

@@ -39,7 +39,7 @@ export class DeletedTopics {
 
   /** `savedAtMs`: when the last backup began; a marker stays until one has taken note of it. Errors: ObjectStoreError, StoreError. */
   async sweep(savedAtMs: number): Promise<void> {
-    const { bucket, clusterId, store, clock } = this.#context
+    const { bucket, clusterId, store, clock, logger } = this.#context
     const marked = await listMarkers(bucket, clusterId)
     this.#sweptAtMs = new Map(marked.map((id) => [id, this.#sweptAtMs.get(id) ?? -Infinity]))
     const due = marked.filter((id) => clock.monotonicMs() - (this.#sweptAtMs.get(id) ?? 0) >= SWEEP_INTERVAL_MS)
@@ -54,7 +54,13 @@ export class DeletedTopics {
         await this.#delete(key)
         continue
       }
-      for await (const object of bucket.list(`${clusterId}/${topicId}/`)) await this.#delete(object)
+      let objectCount = 0
+      for await (const object of bucket.list(`${clusterId}/${topicId}/`)) {
+        await this.#delete(object)
+        objectCount++
+      }
+      if (objectCount > 0)
+        logger.info({ topicId, objectCount, reason: 'the topic was deleted' }, 'deleted objects from the bucket')
       this.#sweptAtMs.set(topicId, clock.monotonicMs())
       const { value } = await getObject<{ deletedAtMs: number }>(bucket, key, true)
       if (savedAtMs - (value?.deletedAtMs ?? savedAtMs) >= MARKER_LIFE_MS) await this.#delete(key)

@@ -29,6 +29,13 @@ export type Truncation =
     }
   | { readonly kind: 'regressed'; readonly reason: string }
 
+export const TRUNCATION_REASONS = {
+  diverged: 'the leader does not have these records of an earlier leader',
+  outOfRange: "this log ends outside the leader's",
+  leftover: 'this log is from an earlier assignment, and the leader has compacted what follows it',
+  tiered: 'the leader has the next records only in tiered storage',
+} as const
+
 /** The leader's log parts from the follower's at or before the end of `diverging.epoch` (-1, -1: it has no epoch so old). */
 export function truncationFor(
   log: FollowerLog,

@@ -18,7 +18,7 @@ import {
   type SessionEntry,
   type SessionRequest,
 } from './fetch-session-client.ts'
-import { truncationFor, truncationOutOfRange, type Truncation } from './follower-truncation.ts'
+import { TRUNCATION_REASONS, truncationFor, truncationOutOfRange, type Truncation } from './follower-truncation.ts'
 import { areCompacted } from './leftover-log.ts'
 import type { RemoteTier } from '../../storage/log/remote-tier.ts'
 import type { Partition } from '../partition.ts'
@@ -348,7 +348,7 @@ export class ReplicaFetcher {
     if (!isCurrent || !state.isReady) return
     const isUnclean = mayLoseCommitted(partition)
     if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
-      this.#truncate(state, truncationOutOfRange(log, data.logStartOffset, isUnclean))
+      this.#truncate(state, truncationOutOfRange(log, data.logStartOffset, isUnclean), 'outOfRange')
       return
     }
     if (data.errorCode === ErrorCode.OFFSET_MOVED_TO_TIERED_STORAGE && log.remote !== undefined) {
@@ -360,7 +360,7 @@ export class ReplicaFetcher {
       return
     }
     if (data.divergingEpoch.endOffset >= 0 || data.divergingEpoch.epoch >= 0) {
-      this.#truncate(state, truncationFor(log, data.divergingEpoch, data.logStartOffset, isUnclean))
+      this.#truncate(state, truncationFor(log, data.divergingEpoch, data.logStartOffset, isUnclean), 'diverged')
       return
     }
     state.leaderLogStartOffset = Math.max(state.leaderLogStartOffset, data.logStartOffset)
@@ -371,7 +371,7 @@ export class ReplicaFetcher {
     }
     // Below the high watermark, the leader does not count this replica as in sync.
     if (partition.isLeftover && data.highWatermark > log.nextOffset && areCompacted(records, log.nextOffset)) {
-      this.#truncate(state, { kind: 'cut', offset: data.logStartOffset, isFull: true })
+      this.#truncate(state, { kind: 'cut', offset: data.logStartOffset, isFull: true }, 'leftover')
       return
     }
     const { throttle, brokerId, hasSpaceFor } = this.#options
@@ -389,7 +389,7 @@ export class ReplicaFetcher {
     if (!outcome.ok) {
       // Of what it has the leader has nothing any more, nor an epoch that tells where the two parted.
       if (log.logStartOffset < log.nextOffset && log.nextOffset <= data.logStartOffset) {
-        this.#truncate(state, truncationOutOfRange(log, data.logStartOffset, isUnclean))
+        this.#truncate(state, truncationOutOfRange(log, data.logStartOffset, isUnclean), 'outOfRange')
         return
       }
       this.#delay(state, outcome.message ?? errorInfo(outcome.errorCode).name)
@@ -416,7 +416,7 @@ export class ReplicaFetcher {
     const { log } = partition
     partition.updateFollowerHighWatermark(highWatermark)
     if (leaderLogStartOffset > log.logStartOffset && log.highWatermark > log.logStartOffset) {
-      log.deleteRecordsBefore(leaderLogStartOffset).catch((error: unknown) => {
+      log.deleteRecordsBefore(leaderLogStartOffset, 'the leader deleted them').catch((error: unknown) => {
         this.#options.logger.warn(
           { partition: partition.key, err: error },
           'could not advance the log start offset to that of the leader',
@@ -435,11 +435,11 @@ export class ReplicaFetcher {
     if (history instanceof Error) this.#delay(state, history.message)
     else {
       const offset = Math.max(log.logStartOffset, history.logStartOffset, leaderLogStartOffset)
-      this.#truncate(state, { kind: 'cut', offset, isFull: true, history })
+      this.#truncate(state, { kind: 'cut', offset, isFull: true, history }, 'tiered')
     }
   }
 
-  #truncate(state: FollowedPartition, truncation: Truncation): void {
+  #truncate(state: FollowedPartition, truncation: Truncation, cause: keyof typeof TRUNCATION_REASONS): void {
     const { partition } = state
     const { listener, logger, leaderId } = this.#options
     this.#drop(state)
@@ -449,7 +449,8 @@ export class ReplicaFetcher {
     }
     const { offset, isFull, history } = truncation
     const { nextOffset: from, highWatermark } = partition.log
-    const fields = { partition: partition.key, leaderId, leaderEpoch: state.leaderEpoch, from, to: offset }
+    const change = { from, to: offset, isFull, reason: TRUNCATION_REASONS[cause] }
+    const fields = { partition: partition.key, leaderId, leaderEpoch: state.leaderEpoch, ...change }
     if (history !== undefined)
       logger.info({ ...fields, to: history.endOffset }, 'skipping the records that are in tiered storage')
     else if (offset >= highWatermark || highWatermark === 0 || partition.isLeftover)

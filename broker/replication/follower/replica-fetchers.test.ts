@@ -166,7 +166,7 @@ async function start() {
     setLeaderEpoch: (index: number, leaderEpoch: number) => change(index, { leaderEpoch, partitionEpoch: leaderEpoch }),
     deleteRecord: async (index: number) => {
       partitions[index]?.updateFollowerHighWatermark(1)
-      assert.equal(await partitions[index]?.log.deleteRecordsBefore(1), 1)
+      assert.equal(await partitions[index]?.log.deleteRecordsBefore(1, 'test'), 1)
     },
     truncatedCount: () => truncatedCount,
     fillDisk: () => disk.setFault(({ path }) => (path.endsWith('.log') ? undefined : 'ENOSPC')),

@@ -17,6 +17,7 @@
 import type { Random } from '../../../common/random.ts'
 import { TRANSACTION_STATE_TOPIC } from '../../../crds/types/topic.ts'
 import { readAt } from '../../../common/disk-calls.ts'
+import type { Logger } from '../../../common/logger.ts'
 import { DroppedFileError, type FilePool } from '../segment/file-pool.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type { ByteBudget } from './byte-budget.ts'
@@ -32,6 +33,7 @@ export interface PassDependencies {
   readonly kernel: KernelHost
   readonly budget: ByteBudget
   readonly random: Random
+  readonly logger: Logger
   readonly config: CleanerConfig
   /** So much of the disk is left to others: an append that finds no room ends the service. */
   readonly reservedBytes: number
@@ -163,6 +165,7 @@ class CleaningPass {
   async #cleanGroup(group: readonly LogSegment[]): Promise<void> {
     const { log } = this.#target
     const { pool, kernel } = this.#dependencies
+    const removedBefore = this.#recordsRead - this.#recordsRetained
     const cleaned = await CleanedSegment.begin(pool, log.folder, group, log.config.indexIntervalBytes)
     let isChanged = group.length > 1
     try {
@@ -193,9 +196,23 @@ class CleaningPass {
       this.#dependencies.checkAborted()
       const isReplaced = await log.replaceSegments(group, cleaned, this.#cutCount)
       if (!isReplaced) throw new CleaningAbortedError('the log changed during compaction')
+      this.#logRemoval(group, this.#recordsRead - this.#recordsRetained - removedBefore)
     } finally {
       await cleaned.discard()
     }
+  }
+
+  /** For each group, since the pass may be given up before its end. */
+  #logRemoval(group: readonly LogSegment[], recordCount: number): void {
+    const [first] = group
+    if (first === undefined || recordCount === 0) return
+    const { log, segments, firstUncleanableOffset } = this.#target
+    const endOffset = segments[segments.indexOf(first) + group.length]?.baseOffset ?? firstUncleanableOffset
+    const range = { partition: log.topicPartition, firstOffset: first.baseOffset, lastOffset: endOffset - 1 }
+    this.#dependencies.logger.info(
+      { ...range, recordCount, reason: 'cleanup.policy=compact' },
+      'compaction deleted records',
+    )
   }
 
   async #expectRoom(bytes: number): Promise<void> {

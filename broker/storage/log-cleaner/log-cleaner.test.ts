@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { InlineKernel } from '../testing/inline-kernel.ts'
 import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
+import { recordingLogger } from '../../../common/testing/recording-logger.ts'
 import { encodeBatch, type RecordToEncode } from '../../protocol/records/encode-batch.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { decodeRecords } from '../../protocol/records/record.ts'
@@ -118,6 +119,16 @@ async function fileNames(disk: MemoryDisk): Promise<string[]> {
 }
 
 describe('log cleaner', () => {
+  it('logs how many records it deletes, and between which offsets', async () => {
+    const { logger, lines } = recordingLogger()
+    const world = await open(newDisk(), { logger })
+    write(world, ['a=1', 'b=1', 'a=2', 'a=3'])
+    await rollBy(world)
+    await world.manager.compact()
+    const range = { partition: 't-0', firstOffset: 0, lastOffset: world.log.logEndOffset - 2 }
+    assert.partialDeepStrictEqual(lines, [{ msg: 'compaction deleted records', ...range, recordCount: 2 }])
+  })
+
   it('keeps the newest record of each key, and its offset', async () => {
     const world = await open(newDisk())
     write(world, ['a=1', 'b=1', 'c=1'])
@@ -267,7 +278,7 @@ describe('log cleaner', () => {
         (await contents(world.log)).some((line) => line.endsWith('a=1')),
         !remove,
       )
-      await world.log.deleteRecordsBefore(world.log.highWatermark)
+      await world.log.deleteRecordsBefore(world.log.highWatermark, 'test')
       assert.deepEqual((await contents(world.log)).length, 0, 'DeleteRecords works with each policy')
     }
   })
@@ -545,7 +556,7 @@ describe('log cleaner', () => {
       const compacting = world.manager.compact()
       for (let i = 0; i < 40; i++) await Promise.resolve()
       if (act === 'delete') {
-        await world.manager.deleteLog('t', 0)
+        await world.manager.deleteLog('t', 0, 'test')
         const [folder, ...others] = (await world.disk.list('/data')).filter(({ isFolder }) => isFolder)
         assert.match(folder?.name ?? '', /^t-0\..*-delete$/)
         assert.deepEqual(others, [])

@@ -237,13 +237,14 @@ export class LogCleaner {
   }
 
   async #pass(target: LogToClean, isAborted: () => boolean): Promise<PassResult> {
-    const { pool, kernel, random, clock, config, reservedBytes } = this.#dependencies
+    const { pool, kernel, random, logger, clock, config, reservedBytes } = this.#dependencies
     const { log } = target
     return await cleanLog(target, {
       pool,
       kernel,
       budget: this.#budget,
       random,
+      logger,
       config: config(),
       reservedBytes,
       nowMs: clock.wallMs(),

@@ -25,7 +25,7 @@ describe('a transactional log', () => {
     const { log } = await open()
     await play(log, '1:a 1:COMMIT 1:b 1:c')
     assert.equal(log.lastStableOffset, 2)
-    await log.deleteRecordsBefore(3)
+    await log.deleteRecordsBefore(3, 'test')
     write(log, 1, 'ABORT')
     await log.flush()
     assert.equal(log.lastStableOffset, 3)

@@ -22,13 +22,13 @@ describe('the last deleted batch', () => {
     for (let logStartOffset = 1; logStartOffset <= 6; logStartOffset++) {
       const epoch = Math.floor((logStartOffset - 1) / 2)
       const crc = await localFingerprintAt(log, logStartOffset - 1)
-      await log.deleteRecordsBefore(logStartOffset)
+      await log.deleteRecordsBefore(logStartOffset, 'test')
       assert.deepEqual(await log.lastDeleted(logStartOffset), { logStartOffset, epoch, crc })
     }
   })
 
   it('is unknown if its segment cannot be read', async () => {
-    await log.deleteRecordsBefore(3)
+    await log.deleteRecordsBefore(3, 'test')
     disk.setFault(({ operation }) => (operation === 'read' ? 'EIO' : undefined))
     assert.equal(await log.lastDeleted(3), undefined)
   })

@@ -17,6 +17,28 @@ interface Retention {
   readonly tieredEndOffset: number | undefined
 }
 
+/** The bound that a segment or an object is beyond; `start` if its records are deleted already. */
+export type RetentionCause = 'ms' | 'bytes' | 'start'
+
+/** Such as "retention.ms=60000". */
+export function retentionReason(
+  causes: Iterable<RetentionCause>,
+  bounds: Pick<Retention, 'ms' | 'bytes'>,
+  prefix = 'retention',
+): string {
+  return [...new Set(causes)]
+    .flatMap((cause) => (cause === 'start' ? [] : `${prefix}.${cause}=${bounds[cause]}`))
+    .join(' and ')
+}
+
+/** Deletes the records below `offset` for readers, and logs that. The caller makes the new start durable. */
+export function advanceLogStart(log: LogCore, offset: number, reason: string): void {
+  if (offset <= log.logStartOffset) return
+  const fields = { partition: log.topicPartition, firstOffset: log.logStartOffset, lastOffset: offset - 1, reason }
+  log.dependencies.logger.info(fields, 'deleting records')
+  log.logStartOffset = offset
+}
+
 /** Runs as a maintenance task of the log. Returns how many segments were removed. */
 export async function deleteOldSegments(log: LogCore): Promise<number> {
   if (log.state === 'closed') return 0
@@ -36,7 +58,8 @@ export async function deleteOldSegments(log: LogCore): Promise<number> {
   // The roll has the segment uploaded, which its deletion waits for.
   const awaitsUpload = isTiered && retention.ms >= 0 && ageMs(segments.active, nowMs) > retention.ms
   if (awaitsUpload || log.rolls.isOldEnough(segments.active, nowMs)) roll(log)
-  let count = deletableSegments(segments.all(), log, retention, nowMs)
+  const causes = deletableSegments(segments.all(), log, retention, nowMs)
+  let count = causes.length
   if (count === 0) return 0
   // The active segment goes only after a new one, whose name keeps the log end offset, is there durably.
   if (count === segments.count) roll(log)
@@ -48,7 +71,8 @@ export async function deleteOldSegments(log: LogCore): Promise<number> {
   const keepsRecords = isTiered && (segments.all()[count]?.baseOffset ?? Infinity) > log.logStartOffset
   // The leader may have been told meanwhile that this replica has them (B10).
   if (keepsRecords && log.config.tiering !== 'uploading') return 0
-  await (keepsRecords ? removeSegments(log, count, true) : removeFirstSegments(log, count))
+  const reason = retentionReason(causes.slice(0, count), retention, isTiered ? 'local.retention' : 'retention')
+  await (keepsRecords ? removeLocalCopies(log, count, reason) : removeFirstSegments(log, count, reason))
   await forgetRemoved(log.parts, log.logStartOffset)
   return count
 }
@@ -107,20 +131,25 @@ function retentionOf({ config, remote, isMarkedTiered, checkpointer, logStartOff
 }
 
 /**
- * How many of the oldest segments go: those wholly below the log start offset, and with `cleanup.policy=delete` those
- * that are too old or above `retention.bytes`. Never one that reaches the high watermark. The count may include the active
+ * A cause for each of the oldest segments that go: those wholly below the log start offset, and with `cleanup.policy=delete` those
+ * that are too old or above `retention.bytes`. Never one that reaches the high watermark. They may include the active
  * segment, if it has records.
  *
  * A segment is as old as its largest timestamp says. Only where that lies in the future its last write counts: a client that
  * writes such timestamps must not pin data for ever. And a clock that was behind at the write must not make data old.
  */
-function deletableSegments(segments: readonly LogSegment[], log: LogCore, retention: Retention, nowMs: number): number {
+function deletableSegments(
+  segments: readonly LogSegment[],
+  log: LogCore,
+  retention: Retention,
+  nowMs: number,
+): RetentionCause[] {
   let excessBytes = -Infinity
   if (retention.bytes >= 0) {
     excessBytes = -retention.bytes
     for (const segment of segments) excessBytes += segment.sizeBytes
   }
-  let count = 0
+  const causes: RetentionCause[] = []
   for (const [i, segment] of segments.entries()) {
     const isActive = i === segments.length - 1
     const endOffset = segments[i + 1]?.baseOffset ?? log.nextOffset
@@ -131,9 +160,9 @@ function deletableSegments(segments: readonly LogSegment[], log: LogCore, retent
     const isExcess = !isActive && excessBytes >= segment.sizeBytes
     if (!isBelowStart && !isTooOld && !isExcess) break
     excessBytes -= segment.sizeBytes
-    count++
+    causes.push(isBelowStart ? 'start' : isTooOld ? 'ms' : 'bytes')
   }
-  return count
+  return causes
 }
 
 export function ageMs(segment: Pick<LogSegment, 'maxTimestamp' | 'lastModifiedMs'>, nowMs: number): number {
@@ -142,12 +171,20 @@ export function ageMs(segment: Pick<LogSegment, 'maxTimestamp' | 'lastModifiedMs
   return nowMs - (isTime ? maxTimestamp : lastModifiedMs)
 }
 
-async function removeFirstSegments(log: LogCore, count: number): Promise<void> {
+async function removeLocalCopies(log: LogCore, count: number, reason: string): Promise<void> {
+  const { segments } = log.parts
+  const firstOffset = segments.first.baseOffset
+  await removeSegments(log, count, true)
+  const fields = { partition: log.topicPartition, firstOffset, lastOffset: segments.first.baseOffset - 1, reason }
+  log.dependencies.logger.info(fields, 'removed local segments; their records remain in tiered storage')
+}
+
+async function removeFirstSegments(log: LogCore, count: number, reason: string): Promise<void> {
   const { segments } = log.parts
   const endOffset = segments.all()[count]?.baseOffset ?? 0
   if (log.remote !== undefined && endOffset > log.remote.endOffset)
     log.lastDeleted = await findLastDeleted(log, endOffset)
-  log.logStartOffset = Math.max(log.logStartOffset, endOffset)
+  advanceLogStart(log, endOffset, reason)
   const { host } = log.dependencies
   try {
     await host.persistLogStartOffsets()

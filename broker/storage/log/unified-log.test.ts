@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict'
+import { silentLogger } from '../../../common/logger.ts'
 import { randomInt, SeededRandom } from '../../../common/random.ts'
 import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
+import { recordingLogger } from '../../../common/testing/recording-logger.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
 import { encodeBatch } from '../../protocol/records/encode-batch.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
@@ -254,7 +256,7 @@ describe('UnifiedLog: reads', () => {
     await log.flush()
     log.updateHighWatermark(timestamps.length)
     for (let start = 0; start <= timestamps.length; start++) {
-      await log.deleteRecordsBefore(start)
+      await log.deleteRecordsBefore(start, 'test')
       const expected = timestamps.indexOf(Math.max(...timestamps.slice(start)), start)
       assert.equal((await log.offsetOfMaxTimestamp())?.offset ?? -1, expected, `from offset ${start}`)
     }
@@ -431,14 +433,34 @@ describe('UnifiedLog: byte estimates', () => {
 })
 
 describe('UnifiedLog: retention', () => {
-  async function withSegments(config: Partial<LogConfig>, time: ManualTime): Promise<UnifiedLog> {
-    const { log } = await fresh({ segmentBytes: 300, ...config }, { time })
+  async function withSegments(
+    config: Partial<LogConfig>,
+    time: ManualTime,
+    logger = silentLogger,
+  ): Promise<UnifiedLog> {
+    const { log } = await fresh({ segmentBytes: 300, ...config }, { time, logger })
     for (let i = 0; i < 10; i++) append(log, batchOf(1, { valueBytes: 200, timestamp: time.wallMs() }))
     await log.flush()
     log.updateHighWatermark(log.logEndOffset)
     assert.equal(log.segmentCount, 10)
     return log
   }
+
+  it('logs each deleted offset once, with the reason', async () => {
+    const time = new ManualTime()
+    const { logger, lines } = recordingLogger()
+    const log = await withSegments({ retentionBytes: 1000, retentionMs: 60_000 }, time, logger)
+    lines.length = 0
+    for (const reason of ['asked', 'asked again']) await log.deleteRecordsBefore(2, reason)
+    time.advance(60_001)
+    await log.deleteOldSegments()
+    const line = { level: 'info', msg: 'deleting records', partition: 't-0' }
+    assert.deepEqual(lines, [
+      { ...line, firstOffset: 0, lastOffset: 1, reason: 'asked' },
+      { ...line, firstOffset: 2, lastOffset: 5, reason: 'retention.bytes=1000' },
+      { ...line, firstOffset: 6, lastOffset: 9, reason: 'retention.ms=60000' },
+    ])
+  })
 
   it('removes the oldest segments above the size', async () => {
     const time = new ManualTime()
@@ -519,8 +541,8 @@ describe('UnifiedLog: retention', () => {
     for (let i = 0; i < 6; i++) append(log, batchOf(2, { valueBytes: 100 }))
     await log.flush()
     log.updateHighWatermark(9)
-    assert.equal(await log.deleteRecordsBefore(7), 7)
-    assert.equal(await log.deleteRecordsBefore(100), 9)
+    assert.equal(await log.deleteRecordsBefore(7, 'test'), 7)
+    assert.equal(await log.deleteRecordsBefore(100, 'test'), 9)
     const manager = await openManager(disk.powerLoss())
     const again = await openLog(manager)
     assert.deepEqual([again.logStartOffset, again.logEndOffset], [9, 12])
@@ -533,7 +555,7 @@ describe('UnifiedLog: retention', () => {
     append(log, batchOf(3, { valueBytes: 100 }), 3)
     await log.flush()
     log.updateHighWatermark(6)
-    await log.deleteRecordsBefore(6)
+    await log.deleteRecordsBefore(6, 'test')
     await log.deleteOldSegments()
     for (const leader of [log, await openLog(await openManager(disk.powerLoss()))]) {
       // A follower that reached offset 6 in epoch 2 has diverged; one that reached it in epoch 3 has not.
@@ -551,7 +573,7 @@ describe('UnifiedLog: retention', () => {
     await log.flush()
     assert.equal(log.endEpoch, 4)
     log.updateHighWatermark(6)
-    await log.deleteRecordsBefore(6)
+    await log.deleteRecordsBefore(6, 'test')
     assert.deepEqual([log.lastEpoch, log.endEpoch], [-1, 4])
     await manager.close({ brokerEpoch: 1 })
     const next = disk.kill()
@@ -672,7 +694,7 @@ describe('UnifiedLog: failures and truncation', () => {
     for (let i = 0; i < 2; i++) append(log, batchOf(3))
     await log.flush()
     log.updateHighWatermark(6)
-    await log.deleteRecordsBefore(4)
+    await log.deleteRecordsBefore(4, 'test')
     await log.truncateTo(3)
     append(log, batchOf(1))
     await log.flush()
@@ -831,7 +853,7 @@ describe('UnifiedLog: failures and truncation', () => {
       append(log, batchOf(2, { ...producer, baseSequence: 2 }))
       await log.flush()
       log.updateHighWatermark(4)
-      await log.deleteRecordsBefore(4)
+      await log.deleteRecordsBefore(4, 'test')
       const afterCrash = disk.powerLoss()
       await openManager(afterCrash)
       const again = await openLog(await openManager(afterCrash.powerLoss()))
@@ -850,7 +872,7 @@ describe('UnifiedLog: failures and truncation', () => {
     for (let i = 0; i < 2; i++) append(log, batchOf(1))
     await log.flush()
     log.updateHighWatermark(log.logEndOffset)
-    await log.deleteRecordsBefore(log.logEndOffset - 1)
+    await log.deleteRecordsBefore(log.logEndOffset - 1, 'test')
     assert.deepEqual([log.segmentCount, log.activeProducerCount], [1, 1])
     const again = await openLog(await openManager(disk.powerLoss()))
     const outcome = again.appendAsLeader(batch(), { leaderEpoch: 1 })
@@ -864,7 +886,7 @@ describe('UnifiedLog: failures and truncation', () => {
     append(log, batchOf(1))
     await log.flush()
     log.updateHighWatermark(2)
-    await log.deleteRecordsBefore(2)
+    await log.deleteRecordsBefore(2, 'test')
     await log.truncateTo(2)
     const outcome = log.appendAsLeader(batch(), { leaderEpoch: 1 })
     assert.ok(outcome.ok && outcome.isDuplicate)

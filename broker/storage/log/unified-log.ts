@@ -38,7 +38,7 @@ import type { LogConfig } from './log-config.ts'
 import type { LogCore } from './log-core.ts'
 import type { LogDependencies, LogHost, LogState, OffsetRange } from './log-parts.ts'
 import { LogReadPath } from './log-read-path.ts'
-import { deleteOldSegments } from './log-retention.ts'
+import { advanceLogStart, deleteOldSegments } from './log-retention.ts'
 import { startAnewAt, truncateTo } from './log-rollback.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type {
@@ -430,8 +430,8 @@ export class UnifiedLog {
    * Moves the log start offset up to `offset`, at most the high watermark, durably, and removes segments that lie below.
    * Returns the log start offset.
    */
-  async deleteRecordsBefore(offset: number): Promise<number> {
-    this.#core.logStartOffset = Math.max(this.#core.logStartOffset, Math.min(offset, this.#core.highWatermark))
+  async deleteRecordsBefore(offset: number, reason: string): Promise<number> {
+    advanceLogStart(this.#core, Math.min(offset, this.#core.highWatermark), reason)
     await this.#core.dependencies.host.persistLogStartOffsets()
     await this.deleteOldSegments()
     return this.#core.logStartOffset

@@ -83,7 +83,7 @@ async function workload(disk: MemoryDisk, expectation: Expectation, seed: number
   }
   log.updateHighWatermark(log.logEndOffset)
   expectation.maxLogStartOffset = 8
-  await log.deleteRecordsBefore(8)
+  await log.deleteRecordsBefore(8, 'test')
   appendNext(log, expectation, random, 2)
   await log.flush()
   await manager.close({ brokerEpoch: 1 })

@@ -89,7 +89,8 @@ export class RemoteLog implements RemoteTier {
     const isBehind = Math.min(manifest.logStartOffset, log.highWatermark) > log.logStartOffset
     if (!isBehind || !lease.isHeld) return
     await lease.check()
-    if ((await this.verify(manifest)) && log.remote === this) await log.deleteRecordsBefore(manifest.logStartOffset)
+    if ((await this.verify(manifest)) && log.remote === this)
+      await log.deleteRecordsBefore(manifest.logStartOffset, 'the manifest in the bucket lists them as deleted')
   }
 
   /** Whether the log has come as far as the manifest, with the same records (B8). */

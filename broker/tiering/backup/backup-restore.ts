@@ -105,7 +105,8 @@ export class BackupRestore {
       this.#writer.checkElected()
       // The log keeps each transaction in memory until the high watermark passes it.
       log.updateHighWatermark(offset)
-      if (log.logStartOffset < startOffset) await log.deleteRecordsBefore(startOffset)
+      if (log.logStartOffset < startOffset)
+        await log.deleteRecordsBefore(startOffset, 'the backup lists them as deleted')
     }
   }
 

@@ -52,6 +52,7 @@ export class BackupWriter {
 
   async clear(base: StoredManifest): Promise<StoredManifest> {
     const written = await this.#commit(base, { changes: EMPTY, dropped: [] })
+    this.#retention.logDropped(base, written, 'the topic is no longer backed up')
     // A sweep needs no page, and so works on a damaged backup too.
     this.#retention.expectGarbage()
     return written

@@ -33,7 +33,7 @@ async function drive(manager: LogManager, index: number, model: Model, random: R
       const offset = choice < 0.01 ? 0 : randomInt(random, 0, log.nextOffset)
       model.isCutting = true
       model.flushedOffset = Math.min(model.flushedOffset, offset)
-      if (choice < 0.005) await manager.deleteLog('t', index)
+      if (choice < 0.005) await manager.deleteLog('t', index, 'test')
       else if (choice < 0.01) await log.truncateFullyAndStartAt(0)
       else await log.truncateTo(offset)
       model.batches.length = offset
