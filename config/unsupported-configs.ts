@@ -59,7 +59,7 @@ export const REFUSED: readonly ConfigGroup[] = [
     harmlessValue: 'org.apache.kafka.common.security.authenticator.defaultkafkaprincipalbuilder',
   },
   {
-    reason: 'placeholders are not expanded; write the values instead',
+    reason: 'only ottla start expands placeholders; write the values instead',
     names: ['config.providers', 'config.providers.*'],
   },
   {

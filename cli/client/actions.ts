@@ -5,7 +5,8 @@ import type { Arguments } from '../shared/arguments.ts'
 import type { Action, Command, Result } from '../shared/command.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { Client, isRetriable } from './client.ts'
-import { CLIENT_OPTIONS, clientSettings, type ClientSettings } from './client-settings.ts'
+import { CLIENT_OPTIONS, clientSettings } from './client-settings.ts'
+import type { ClientSettings } from './connection.ts'
 import { printable } from './output.ts'
 
 export interface Invocation {

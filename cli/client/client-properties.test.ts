@@ -6,7 +6,7 @@ const SASL = 'security.protocol = sasl_plaintext \nsasl.mechanism: PLAIN\n'
 describe('client properties', () => {
   it('give a login', async () => {
     const { security } = await parseClientProperties(
-      `${SASL}sasl.jaas.config=M required \\\n username="a" password='b #c';`,
+      Buffer.from(`${SASL}sasl.jaas.config=M required \\\n username="a" password='b #c';`),
       'f',
     )
     assert.deepEqual(security, { tls: undefined, login: { mechanism: 'PLAIN', username: 'a', password: 'b #c' } })
@@ -15,6 +15,8 @@ describe('client properties', () => {
   it('are refused without quoting a secret, and never fall back to plaintext', async () => {
     for (const [text, message] of [
       ['', /empty/],
+      ['config.providers=v\nssl.key.password=hunter2${v:a}', /config.providers.v cannot expand/],
+      ['\\u00a0bootstrap.servers=a:1', /invisible character beside bootstrap.servers/],
       ['security.protocl=SSL', /set security.protocol/],
       ['ssl.truststore.password=hunter2', /set security.protocol/],
       [`${SASL}sasl.password=hunter2`, /set sasl.jaas.config/],
@@ -22,7 +24,7 @@ describe('client properties', () => {
       [`${SASL}sasl.mechanism=GSSAPI`, /set sasl.mechanism/],
     ] as const)
       await assert.rejects(
-        parseClientProperties(text, 'f'),
+        parseClientProperties(Buffer.from(text), 'f'),
         (error: Error) => message.test(error.message) && !error.message.includes('hunter2'),
       )
   })

@@ -1,26 +1,30 @@
 /** The properties of Kafka's Java client. No message quotes a secret. */
 import { createSecureContext } from 'node:tls'
-import { Pair, parseLines } from 'dot-properties'
 import type { Login } from '../../broker/network/source/sasl-client.ts'
-import type { SessionSecurity } from '../../broker/network/source/source-session.ts'
 import { SecuritySettingsError } from '../../broker/security/settings-error.ts'
-import type { SourceCredentials } from '../../crds/types/mirror-access.ts'
 import { SCRAM_MECHANISMS } from '../../store/verifiers/scram-verifier.ts'
+import { decodeText } from '../shared/decode-text.ts'
 import { UsageError } from '../shared/errors.ts'
+import { kafkaConfigs } from '../shared/java/config-providers.ts'
 import { JaasError, parseJaasConfig } from '../shared/java/jaas.ts'
 import { keyStore, trustStore } from '../shared/java/key-stores.ts'
 import { storeSource, type Lookup } from '../shared/java/store-source.ts'
+import type { ClientSettings } from './connection.ts'
 import { warn } from './output.ts'
 import { readInput } from './read-input.ts'
 
+type Security = ClientSettings['security']
 type Properties = ReadonlyMap<string, string>
 
 interface ClientProperties {
   readonly servers: string | undefined
   readonly clientId: string | undefined
-  readonly security: SessionSecurity & { readonly pem?: SourceCredentials }
+  readonly security: Security
+  /** With each further key of the key store. */
+  readonly alternatives: readonly Security[]
 }
 
+const USED = /^(ssl|sasl|security|bootstrap|client)\./
 const PROTOCOLS = ['PLAINTEXT', 'SSL', 'SASL_PLAINTEXT', 'SASL_SSL']
 const FLAG_BY_PROPERTY = {
   'group.id': '--group',
@@ -29,22 +33,27 @@ const FLAG_BY_PROPERTY = {
   'compression.type': '--compression',
 }
 
-/** Also opens the stores that the text names. Errors: {@link UsageError}. */
-export async function parseClientProperties(text: string, path: string): Promise<ClientProperties> {
+/** Also opens the stores that the file names. Errors: {@link UsageError}. */
+export async function parseClientProperties(bytes: Buffer, path: string): Promise<ClientProperties> {
   // A failed export leaves this, and the default address may be another cluster.
-  if (text === '') throw new UsageError(`${path}: the client properties are empty`)
-  const properties = parseProperties(text)
+  if (decodeText(bytes) === '') throw new UsageError(`${path}: the client properties are empty`)
+  const { values: properties, problems } = await kafkaConfigs(bytes, path, warn)
+  for (const [name, problem] of problems) if (USED.test(name)) throw new UsageError(`${path}: ${problem}`)
+  const garbled = properties.keys().find((name) => /[^!-~]/.test(name) && USED.test(name.replace(/[^!-~]/g, '')))
+  if (garbled !== undefined)
+    throw new UsageError(`${path}: remove the invisible character beside ${/[a-z.]+/.exec(garbled)?.[0]}`)
   for (const [name, flag] of Object.entries(FLAG_BY_PROPERTY))
     if (properties.has(name)) warn(`${path}: ${name} is ignored; its flag is ${flag}`)
   try {
     const hasSecurity = properties.keys().some((key) => /\b(ssl|sasl|security)[._]/i.test(key))
     const protocol = hasSecurity ? oneOf(properties, 'security.protocol', PROTOCOLS) : 'PLAINTEXT'
-    const tls = protocol.endsWith('SSL') ? await tlsOf(properties) : undefined
+    const [tls, ...others] = protocol.endsWith('SSL') ? await tlsOf(properties) : []
     const login = protocol.startsWith('SASL') ? loginOf(properties) : undefined
     return {
       servers: properties.get('bootstrap.servers'),
       clientId: properties.get('client.id'),
       security: { tls: undefined, ...tls, login },
+      alternatives: others.map((each) => ({ ...each, login })),
     }
   } catch (error) {
     if (!(error instanceof SecuritySettingsError || error instanceof JaasError)) throw error
@@ -54,18 +63,13 @@ export async function parseClientProperties(text: string, path: string): Promise
   }
 }
 
-export function parseProperties(text: string): Properties {
-  const pairs = parseLines(text, true).filter((node) => node instanceof Pair)
-  return new Map(pairs.map(({ key, value }) => [key.trim(), value.trim()]))
-}
-
 function oneOf<const T extends string>(properties: Properties, name: string, allowed: readonly T[]): T {
   const found = allowed.find((each) => each === properties.get(name)?.toUpperCase())
   if (found === undefined) throw new SecuritySettingsError(`set ${name} to one of ${allowed.join(', ')}`)
   return found
 }
 
-async function tlsOf(properties: Properties): Promise<SessionSecurity & { pem: SourceCredentials }> {
+async function tlsOf(properties: Properties): Promise<Security[]> {
   if (properties.has('ssl.ca.location') || properties.has('ssl.key.location'))
     throw new SecuritySettingsError(
       "these are librdkafka's properties; use ssl.truststore.location and ssl.keystore.location",
@@ -77,11 +81,13 @@ async function tlsOf(properties: Properties): Promise<SessionSecurity & { pem: S
   const trusted = storeSource(get, 'truststore', ['ssl.truststore.certificates'])
   const own = storeSource(get, 'keystore', ['ssl.keystore.key', 'ssl.keystore.certificate.chain'])
   const ca = trusted && (await trustStore(trusted)())
-  const keyPair = own && (await keyStore({ ...own, keyPassword: get('ssl.key.password')?.value })())
+  const keyPairs = own && (await keyStore({ ...own, keyPassword: get('ssl.key.password')?.value })())
   const acceptsAnyName = properties.get('ssl.endpoint.identification.algorithm') === ''
-  const pem = { ca, ...keyPair }
-  const secureContext = createSecureContext(pem)
-  return { pem, tls: { secureContext, ...(acceptsAnyName && { checkServerIdentity: () => undefined }) } }
+  return (keyPairs ?? [{}]).map((keyPair) => {
+    const pem = { ca, ...keyPair }
+    const secureContext = createSecureContext(pem)
+    return { pem, tls: { secureContext, ...(acceptsAnyName && { checkServerIdentity: () => undefined }) } }
+  })
 }
 
 function loginOf(properties: Properties): Login {

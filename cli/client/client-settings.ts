@@ -1,18 +1,8 @@
 /** Where a command connects, and as whom: flags override variables, which override the properties file. */
-import type { SessionSecurity } from '../../broker/network/source/source-session.ts'
 import { isValidEndpoint } from '../../crds/rules/mirror-hosts.ts'
-import type { Endpoint } from '../../crds/types/broker.ts'
-import type { SourceCredentials } from '../../crds/types/mirror-access.ts'
 import type { Arguments, Options } from '../shared/arguments.ts'
-import { readInput } from './read-input.ts'
-
-export interface ClientSettings {
-  readonly servers: readonly Endpoint[]
-  /** `pem`: what the TLS context was built from. */
-  readonly security: SessionSecurity & { readonly pem?: SourceCredentials }
-  readonly clientId: string
-  readonly timeoutMs: number
-}
+import type { ClientSettings } from './connection.ts'
+import { readInputBytes } from './read-input.ts'
 
 export const CLIENT_OPTIONS: Options = {
   '-b, --bootstrap-server HOST:PORT': 'one or more, with commas (default: $OTTLA_BOOTSTRAP_SERVER, or 127.0.0.1:9092)',
@@ -29,7 +19,7 @@ export async function clientSettings(
   args.checkForClient()
   const path = args.text(`${prefix}command-config`) ?? environment['OTTLA_COMMAND_CONFIG']
   const file = path
-    ? await (await import('./client-properties.ts')).parseClientProperties(await readInput(path), path)
+    ? await (await import('./client-properties.ts')).parseClientProperties(await readInputBytes(path), path)
     : undefined
   const addresses = [args.text(`${prefix}bootstrap-server`), environment['OTTLA_BOOTSTRAP_SERVER'], file?.servers].find(
     Boolean,
@@ -41,5 +31,8 @@ export async function clientSettings(
     return endpoint
   })
   const timeoutMs = 1000 * (args.integer('timeout', 1, 86_400) ?? 30)
-  return { servers, security: file?.security ?? {}, clientId: file?.clientId ?? 'ottla', timeoutMs }
+  const settings = { servers, security: file?.security ?? {}, clientId: file?.clientId ?? 'ottla', timeoutMs }
+  return file?.alternatives.length
+    ? await (await import('./accepted-key.ts')).withAcceptedKey(settings, file.alternatives)
+    : settings
 }

@@ -12,8 +12,7 @@ import type { Timers } from '../../common/timers.ts'
 import { authority } from '../../crds/rules/authority.ts'
 import { isValidEndpoint } from '../../crds/rules/mirror-hosts.ts'
 import type { Endpoint } from '../../crds/types/broker.ts'
-import type { ClientSettings } from './client-settings.ts'
-import { Connection, type ClientApi } from './connection.ts'
+import { Connection, type ClientApi, type ClientSettings } from './connection.ts'
 import { warn } from './output.ts'
 
 /** A broker id, or a role. */

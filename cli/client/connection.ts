@@ -1,13 +1,21 @@
 /** Requests to one address, one at a time, over the sessions that Mirrors use. It reconnects after a failure. */
 import pLimit from 'p-limit'
-import { SourceSession, type SessionOptions } from '../../broker/network/source/source-session.ts'
+import { SourceSession, type SessionOptions, type SessionSecurity } from '../../broker/network/source/source-session.ts'
 import type { PeerOutcome } from '../../broker/peers/peer-network.ts'
 import { SourceError } from '../../broker/peers/source-error.ts'
 import type { Api, Decoded, Input, Message } from '../../broker/protocol/schema.ts'
 import { within } from '../../common/within.ts'
 import { authority } from '../../crds/rules/authority.ts'
 import type { Endpoint } from '../../crds/types/broker.ts'
-import type { ClientSettings } from './client-settings.ts'
+import type { SourceCredentials } from '../../crds/types/mirror-access.ts'
+
+export interface ClientSettings {
+  readonly servers: readonly Endpoint[]
+  /** `pem`: what the TLS context was built from. */
+  readonly security: SessionSecurity & { readonly pem?: SourceCredentials }
+  readonly clientId: string
+  readonly timeoutMs: number
+}
 
 /** An API, and the first and last version that the caller can use. */
 export type ClientApi<Request extends Message, Response extends Message> = readonly [

@@ -7,7 +7,15 @@ import { UsageError } from '../shared/errors.ts'
 const MAX_BYTES = 1024 * 1024
 
 /** A text file, or standard input for `-`. */
-export async function readInput(path: string, maxBytes = MAX_BYTES): Promise<string> {
+export function readInput(path: string, maxBytes = MAX_BYTES): Promise<string> {
+  return read(path, maxBytes, (bytes) => decodeText(bytes, { fatal: true }))
+}
+
+export function readInputBytes(path: string): Promise<Buffer> {
+  return read(path, MAX_BYTES, (bytes) => bytes)
+}
+
+async function read<T>(path: string, maxBytes: number, decode: (bytes: Buffer) => T): Promise<T> {
   try {
     const chunks: Buffer[] = []
     let sizeBytes = 0
@@ -16,7 +24,7 @@ export async function readInput(path: string, maxBytes = MAX_BYTES): Promise<str
       sizeBytes += (chunk as Buffer).length
       if (sizeBytes > maxBytes) throw new FileTooLargeError(maxBytes)
     }
-    return decodeText(Buffer.concat(chunks), { fatal: true })
+    return decode(Buffer.concat(chunks))
   } catch (error) {
     throw new UsageError(`cannot read ${path === '-' ? 'standard input' : path}: ${asError(error).message}`, {
       cause: error,

@@ -3,6 +3,7 @@ import { readLimited } from '../../common/read-limited.ts'
 import { brokerConfigDef, isBrokerConfigName } from '../../config/broker-configs.ts'
 import { closestName, type ConfigType } from '../../config/config-def.ts'
 import { decodeText } from '../shared/decode-text.ts'
+import { decodeProperties } from '../shared/java/properties.ts'
 import { isMap, parseYamlFile, scalar, unreadable, type YamlFile } from '../shared/yaml-file.ts'
 import { OPTION_NAMES, Precedence, type OptionName, type Settings } from './settings.ts'
 
@@ -23,32 +24,26 @@ const TEXT_TYPES: readonly ConfigType[] = ['string', 'list', 'class']
 
 /** Errors: UsageError if the file cannot be read or parsed. */
 export async function readConfigFile(path: string, settings: Settings): Promise<void> {
-  const text = await readText(path)
+  const bytes = await readBytes(path)
+  const text = decodeText(bytes)
   const firstLine = /^[ \t]*([^\s#!].*)/m.exec(text)?.[1] ?? ''
-  if (/\.properties$/i.test(path) || /^[\w.-]+\s*=/.test(firstLine)) await readProperties(path, text, settings)
+  if (/\.properties$/i.test(path) || /^[\w.-]+\s*=/.test(firstLine)) readProperties(path, bytes, settings)
   else readYaml(path, await parseYamlFile(path, text), settings)
 }
 
-async function readText(path: string): Promise<string> {
+async function readBytes(path: string): Promise<Buffer> {
   try {
-    return decodeText(await readLimited(path, MAX_FILE_BYTES))
+    return await readLimited(path, MAX_FILE_BYTES)
   } catch (error) {
     throw unreadable(path, error)
   }
 }
 
 /** The last of repeated keys wins, as in Java. */
-async function readProperties(path: string, text: string, settings: Settings): Promise<void> {
-  const { Pair, parseLines } = await import('dot-properties')
-  let line = 1
-  let offset = 0
-  for (const node of parseLines(text, true)) {
-    for (; offset < node.range[0]; offset++) if (text[offset] === '\n') line++
-    if (!(node instanceof Pair)) continue
-    const origin = `${path}:${line}`
-    if (node.value.includes('\uFFFD'))
-      settings.problems.push(`${origin}: ${node.key} is not UTF-8; save the file as UTF-8`)
-    else settings.configs.set(node.key, { value: node.value, origin, precedence: Precedence.file })
+function readProperties(path: string, bytes: Buffer, settings: Settings): void {
+  for (const { name, value, origin } of decodeProperties(bytes, path, (each) => settings.warnings.push(each))) {
+    if (value.includes('\uFFFD')) settings.problems.push(`${origin}: ${name} is not UTF-8; save the file as UTF-8`)
+    else settings.configs.set(name, { value, origin, precedence: Precedence.file })
   }
 }
 

@@ -85,7 +85,7 @@ describe("Kafka's settings in ottla start", () => {
     await assert.rejects(optionsOf(`--data-dir ${directory}`), /--data-dir is a Kafka log directory/)
     await assert.rejects(optionsOf(write('a.yaml', '#'.repeat(2 ** 20 + 1))), /larger than 1 MiB/)
     await assert.rejects(
-      optionsOf(write('a.properties', Buffer.from(properties, 'latin1'))),
+      optionsOf(write('a.properties', Buffer.from(`\xef\xbb\xbf${properties}`, 'latin1'))),
       /:2: log.dirs is not UTF-8/,
     )
   })

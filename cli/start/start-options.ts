@@ -196,6 +196,8 @@ async function readSettings(values: Flags, operands: readonly string[], environm
       else settings.configs.set(pair.slice(0, equals).trim(), { value: pair.slice(equals + 1), origin, precedence })
     }
   }
+  if (settings.configs.get('config.providers')?.value.trim())
+    await (await import('./provided-configs.ts')).applyConfigProviders(settings, environment)
   return settings
 }
 

@@ -98,7 +98,7 @@ export function propertiesText(properties: Properties): string {
 }
 
 export async function withClient<T>(config: Properties, work: (client: Client) => Promise<T>): Promise<T> {
-  const { security, servers = '' } = await parseClientProperties(propertiesText(config), 'the test config')
+  const { security, servers = '' } = await parseClientProperties(Buffer.from(propertiesText(config)), 'the test config')
   const client = new Client({
     servers: [{ host: HOST, port: Number(servers.split(':').at(-1)) }],
     security,

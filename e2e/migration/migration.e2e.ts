@@ -107,12 +107,23 @@ async function importCluster(shell: Shell, kafka: Source): Promise<void> {
   assert.equal(refused.stdout, '')
   await shell.run(documented('--operation Describe'))
   await shell.run(documented(kafka.dumpTool))
-  const { stderr } = await shell.run(documented('--secrets-file'))
+  const stopped = await shell.run(documented('--secrets-file'), 2)
+  for (const subject of ['inline on SASL_SSL', 'admin (a super user) on SASL_PLAINTEXT', 'a rule for a host'])
+    assert.ok(stopped.stderr.includes(subject), stopped.stderr)
+  const { stderr } = await shell.run(`${documented('--secrets-file')} --allow-wider-access`)
   assert.match(stderr, /4 topics, 9 Users, 3 ClientQuotas, .* 7 passwords/)
   assert.equal(statSync(shell.path('secrets.yaml')).mode & 0o777, 0o600)
   assert.equal(clusterProblem(parseAllDocuments(shell.read('cluster.yaml'))[0]?.toJS() as Cluster), undefined)
   await shell.run(documented('--operation Read'))
-  await shell.run(`${documented('--standalone')} --brokers ${BROKERS}`)
+  await shell.run(`${documented('--standalone')} --brokers ${BROKERS} --allow-wider-access`)
+  await shell.run(
+    'ottla acl add -b $KAFKA --command-config admin.properties --deny-principal User:mirror --topic audit --operation Describe --yes',
+  )
+  const hidden = await shell.run(`${documented('--standalone')} --dry-run --allow-wider-access`, 2)
+  assert.match(hidden.stderr, /INCOMPLETE: .*may not describe it.\n +- audit/)
+  await shell.run(
+    'ottla acl delete -b $KAFKA --command-config admin.properties --deny-principal User:mirror --topic audit --operation Describe --yes',
+  )
 }
 
 /** Only the ports of the imported config change, to free ones. */

@@ -48,6 +48,10 @@ const STORES = `
   copy="keytool -importkeystore -srckeystore openssl.p12 -srcstorepass store-horse -deststorepass store-horse -srcalias s"
   $copy -destkeystore server.jks -deststoretype JKS -destkeypass key-horse
   $copy -destkeystore server.p12 -deststoretype PKCS12
+  for type in JKS PKCS12; do
+    keytool -importkeystore -srckeystore legacy.p12 -srcstorepass store-horse -srcalias 1 -destalias b -destkeystore two.$type -deststoretype $type -deststorepass store-horse
+    keytool -genkeypair -alias a -keyalg EC -dname CN=untrusted -keystore two.$type -storepass store-horse -keypass store-horse
+  done
   trust="keytool -importcert -noprompt -file ca.crt -storepass trust-horse"
   $trust -keystore trust.jks -storetype JKS
   $trust -keystore trust.p12 -storetype PKCS12`
@@ -126,6 +130,23 @@ describe("Kafka's security configs with real clients", () => {
   after(async () => {
     await ottla.stop()
     rmSync(cwd, { recursive: true })
+  })
+
+  it('admit a command whose key store also has a key of another CA', async () => {
+    for (const store of ['two.JKS', 'two.PKCS12']) {
+      const input = `security.protocol=SSL\nssl.truststore.location=trust.jks\nssl.keystore.location=${store}\nssl.keystore.password=store-horse`
+      const words = [
+        join(rootFolder, 'cli', 'main.ts'),
+        'topic',
+        'list',
+        '-b',
+        addressOf('JKS'),
+        '--command-config',
+        '-',
+      ]
+      const { status, stderr } = await runProgram(process.execPath, words, { cwd, input })
+      assert.equal(status, 0, stderr)
+    }
   })
 
   it('takes records from Java on every listener', async () => {

@@ -1,6 +1,6 @@
 /** What the converters share. */
 import { DEFAULT_REPLICAS } from '../../../crds/types/topic.ts'
-import type { ClientSettings } from '../../client/client-settings.ts'
+import type { ClientSettings } from '../../client/connection.ts'
 import type { Kafka } from './describe-kafka.ts'
 import type { KafkaFiles } from './kafka-files.ts'
 import type { Report } from './report.ts'

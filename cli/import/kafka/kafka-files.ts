@@ -2,10 +2,11 @@
 import { X509Certificate } from 'node:crypto'
 import { splitBundle } from '../../../common/certificates.ts'
 import type { Arguments } from '../../shared/arguments.ts'
-import { parseProperties } from '../../client/client-properties.ts'
-import { printable } from '../../client/output.ts'
-import { readInput } from '../../client/read-input.ts'
+import { printable, warn } from '../../client/output.ts'
+import { readInput, readInputBytes } from '../../client/read-input.ts'
+import { decodeText } from '../../shared/decode-text.ts'
 import { UsageError } from '../../shared/errors.ts'
+import { kafkaConfigs } from '../../shared/java/config-providers.ts'
 import { JaasError, parseJaasConfig, parseJaasFile } from '../../shared/java/jaas.ts'
 import { plainUsers } from '../../start/security/kafka/sasl-configs.ts'
 import { parseMetadataDump, type MetadataDump } from './metadata-dump.ts'
@@ -25,12 +26,12 @@ const MAX_DUMP_BYTES = 32 * 2 ** 20
 export async function readKafkaFiles(args: Pick<Arguments, 'text'>): Promise<KafkaFiles> {
   const read = async <T>(
     option: string,
-    parse: (path: string, text: string) => T,
-    maxBytes?: number,
+    parse: (path: string, bytes: Buffer) => T | Promise<T>,
   ): Promise<T | undefined> => {
     const path = args.text(option)
-    return path === undefined ? undefined : parse(path, await readInput(path, maxBytes))
+    return path === undefined ? undefined : await parse(path, await readInputBytes(path))
   }
+  const dump = args.text('metadata')
   const serverConfig = (await read('server-config', parseServerConfig)) ?? new Map<string, string>()
   const inline = [...serverConfig]
     .filter(([name]) => /^listener\.name\..+\.plain\.sasl\.jaas\.config$/.test(name))
@@ -41,15 +42,20 @@ export async function readKafkaFiles(args: Pick<Arguments, 'text'>): Promise<Kaf
   return {
     credentials: [],
     quotas: [],
-    ...(await read('metadata', parseMetadataDump, MAX_DUMP_BYTES)),
+    ...(dump !== undefined && parseMetadataDump(dump, await readInput(dump, MAX_DUMP_BYTES))),
     serverConfig,
     plainUsers: new Map([...inline, ...((await read('jaas', parseJaasUsers)) ?? [])]),
     clientCa: await read('client-ca', parseCertificates),
   }
 }
 
-function parseServerConfig(path: string, text: string): ReadonlyMap<string, string> {
-  const config = parseProperties(text)
+async function parseServerConfig(path: string, bytes: Buffer): Promise<ReadonlyMap<string, string>> {
+  const { values: config, problems } = await kafkaConfigs(bytes, path, warn)
+  for (const [name, problem] of problems) {
+    warn(`${path}: ${problem}`)
+    // The report names what is missing. A JAAS config can still have other users.
+    if (!name.endsWith('.jaas.config') || config.get(name)?.startsWith('${')) config.delete(name)
+  }
   if (
     config
       .keys()
@@ -59,8 +65,8 @@ function parseServerConfig(path: string, text: string): ReadonlyMap<string, stri
   throw new UsageError(`${path} is not a broker's server.properties: it sets neither listeners nor super.users`)
 }
 
-function parseJaasUsers(path: string, text: string): KafkaFiles['plainUsers'] {
-  const sections = [...parsed(path, () => parseJaasFile(text))]
+function parseJaasUsers(path: string, bytes: Buffer): KafkaFiles['plainUsers'] {
+  const sections = [...parsed(path, () => parseJaasFile(decodeText(bytes)))]
     .filter(([section]) => /(^|\.)KafkaServer$/.test(section))
     .map(([section, modules]) => [section, plainUsers(modules)] as const)
   if (sections.some(([, users]) => users.length > 0)) return new Map(sections)
@@ -77,8 +83,8 @@ function parsed<T>(origin: string, parse: () => T): T {
 }
 
 /** Leaves out a private key in the same file. */
-function parseCertificates(path: string, text: string): string {
-  const certificates = splitBundle(text)
+function parseCertificates(path: string, bytes: Buffer): string {
+  const certificates = splitBundle(decodeText(bytes))
   if (certificates.length === 0)
     throw new UsageError(`${path} has no PEM certificate; export it with keytool -list -rfc`)
   try {

@@ -67,6 +67,12 @@ async function reportNewLogins(
   scramUsers: ReadonlySet<string>,
 ): Promise<void> {
   const enabled = mechanismsOf(listener)
+  if (enabled.includes('PLAIN') && enabled.some((each) => each.startsWith('SCRAM')))
+    conversion.report.add(
+      'Access',
+      'Here, a user can present the same password with PLAIN or with SCRAM.',
+      listener.name,
+    )
   const passwords = plainPasswords(conversion, listener)
   for (const [name, { credentials }] of verifiers) {
     const password = passwords.get(name)

@@ -38,6 +38,9 @@ export function convertKafkaConnect(source: SourceField, related: Related): Conv
   const config = convertConfig(spec.at('config'), (name) =>
     MANAGED_CONFIG.test(name) ? 'the operator sets it' : undefined,
   )
+  for (const [name, value] of Object.entries(config))
+    if (image === undefined && value.startsWith('io.strimzi.'))
+      spec.at('config', name).gap(`${DEFAULT_IMAGE} lacks this class`)
   return {
     kind: 'ConnectCluster',
     spec: {
@@ -104,7 +107,9 @@ export function convertKafkaConnector(source: SourceField, { connects }: Related
   } = convertConfig(spec.at('config'), () => undefined)
   for (const [key, value] of Object.entries(config)) {
     if (key.endsWith('bootstrap.servers'))
-      spec.at('config', key).gap('if this is the old Kafka, replace it with clientConfigPrefixes')
+      spec
+        .at('config', key)
+        .gap('if this is the old Kafka, replace it with clientConfigPrefixes, and remove adopt.configTopic')
     else if (/\$\{[\w.-]+:.*\}/.test(value))
       spec.at('config', key).gap("the workers lack this provider's files and rights: use secretConfig")
   }

@@ -18,7 +18,7 @@ interface Token {
 const FLAGS = ['required', 'requisite', 'sufficient', 'optional']
 const ESCAPES: Readonly<Record<string, string>> = { a: '\x07', b: '\b', f: '\f', n: '\n', r: '\r', t: '\t', v: '\v' }
 const TOKEN =
-  /(?<skipped>\s+|\/\*[^]*?\*\/|\/\/.*)|(?<string>"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*')|(?<word>[\p{L}\p{M}\p{N}_$.*-]+)|(?<symbol>[{};=])/uy
+  /(?<skipped>\s+|\/\*[^]*?\*\/|\/\/[^\r\n]*)|(?<string>"(?:[^"\\\n]|\\.)*"|'(?:[^'\\\n]|\\.)*')|(?<word>[\p{L}\p{M}\p{N}\xa0-\xff_$.*-]+)|(?<symbol>[{};=])/uy
 
 /** Errors: {@link JaasError}. */
 export function parseJaasConfig(text: string): LoginModule[] {
@@ -99,6 +99,8 @@ class Tokens {
       this.#offset += match[0].length
       this.#line += match[0].split('\n').length - 1
       const { string, word, symbol } = match.groups ?? {}
+      if (string?.includes('\uFFFD'))
+        throw new JaasError(`line ${line}: this value is not UTF-8; save the file as UTF-8`)
       if (string !== undefined) return { kind: 'string', text: unescaped(string.slice(1, -1)), line }
       if (word !== undefined) return { kind: 'word', text: word, line }
       if (symbol !== undefined) return { kind: 'symbol', text: symbol, line }

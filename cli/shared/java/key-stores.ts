@@ -13,11 +13,21 @@ export interface StoreSource {
   readonly keyPassword?: string | undefined
 }
 
-interface StoreContents {
-  /** Decrypts the first private key. A trust store's may have an unknown password. */
-  readonly key: () => KeyObject | undefined
-  /** Those that may be part of the key's chain. */
+export interface KeyPair {
+  readonly key: string
+  readonly cert: string
+}
+
+interface KeyEntry {
+  readonly alias: string
+  readonly key: KeyObject
+  /** Those that may be part of its chain. */
   readonly certificates: readonly X509Certificate[]
+}
+
+interface StoreContents {
+  /** Decrypts the private keys. A trust store's may have an unknown password. */
+  readonly keys: () => KeyEntry[]
   readonly trusted: readonly X509Certificate[]
 }
 
@@ -26,19 +36,37 @@ const JCEKS_MAGIC = 'cececece'
 /** Java trusts only the certificates of a PKCS #12 file that have this attribute, or a private key. */
 const TRUSTED_KEY_USAGE = '2.16.840.1.113894.746875.1.1'
 
-/** Each call reads the source again. Errors: {@link SecuritySettingsError}. */
-export function keyStore(source: StoreSource): () => Promise<{ readonly key: string; readonly cert: string }> {
-  return converted(source, ({ key: decrypt, certificates }) => {
-    const key = decrypt()
-    if (key === undefined) throw new Error('it has no private key')
-    const chain = certificates.filter((each) => each.checkPrivateKey(key)).slice(0, 1)
-    if (chain.length === 0) throw new Error('it has no certificate for its private key')
-    for (const link of chain) {
-      const issuer = certificates.find((each) => !chain.includes(each) && link.checkIssued(each))
-      if (issuer !== undefined && !link.checkIssued(link)) chain.push(issuer)
-    }
-    return { key: key.export({ type: 'pkcs8', format: 'pem' }), cert: chain.join('') }
+/** In the order of Java's signature schemes. */
+const KEY_TYPES: readonly (string | undefined)[] = ['ec', 'ed25519', 'ed448', 'rsa', 'rsa-pss', 'dsa']
+
+/** The key pairs, in Java's order of preference. Each call reads the source again. Errors: {@link SecuritySettingsError}. */
+export function keyStore(source: StoreSource): () => Promise<readonly [KeyPair, ...KeyPair[]]> {
+  return converted(source, ({ keys }) => {
+    const entries = keys()
+    const rank = ({ key }: KeyEntry): number => KEY_TYPES.indexOf(key.asymmetricKeyType)
+    const bucket = ({ alias }: KeyEntry): number => hashBucket(alias.toLowerCase(), entries.length)
+    const [first, ...others] = entries
+      .toSorted((a, b) => rank(a) - rank(b) || bucket(a) - bucket(b))
+      .flatMap((entry) => keyPairOf(entry) ?? [])
+    if (first !== undefined) return [first, ...others]
+    throw new Error(entries.length === 0 ? 'it has no private key' : 'it has no certificate for its private key')
   })
+}
+
+/** Java's default key manager takes the first key that fits from a HashMap of the aliases. */
+function hashBucket(alias: string, size: number): number {
+  const hash = alias.split('').reduce((sum, unit) => (Math.imul(31, sum) + unit.charCodeAt(0)) | 0, 0)
+  const buckets = Math.max(16, 2 ** Math.ceil(Math.log2(size / 0.75)))
+  return (hash ^ (hash >>> 16)) & (buckets - 1)
+}
+
+function keyPairOf({ key, certificates }: KeyEntry): KeyPair | undefined {
+  const chain = certificates.filter((each) => each.checkPrivateKey(key)).slice(0, 1)
+  for (const link of chain) {
+    const issuer = certificates.find((each) => !chain.includes(each) && link.checkIssued(each))
+    if (issuer !== undefined && !link.checkIssued(link)) chain.push(issuer)
+  }
+  return chain.length === 0 ? undefined : { key: key.export({ type: 'pkcs8', format: 'pem' }), cert: chain.join('') }
 }
 
 /** Each call reads the source again. Errors: {@link SecuritySettingsError}. */
@@ -86,8 +114,10 @@ function openPem(text: string, passphrase: string): StoreContents {
     .map(({ pem }) => new X509Certificate(pem))
   const key = blocks.find(({ label }) => label.endsWith('PRIVATE KEY'))?.pem
   return {
-    key: () => (key === undefined ? undefined : decrypted(() => createPrivateKey({ key, passphrase }))),
-    certificates,
+    keys: () =>
+      key === undefined
+        ? []
+        : decrypted([() => ({ alias: '', key: createPrivateKey({ key, passphrase }), certificates })]),
     trusted: certificates,
   }
 }
@@ -98,10 +128,17 @@ async function openJks(bytes: Buffer, password: string, keyPassword: string): Pr
   const chains = entries.map((entry) =>
     ('chain' in entry ? entry.chain : [entry.cert]).map(({ value }) => new X509Certificate(value)),
   )
-  const key = entries.find((entry) => 'chain' in entry)
+  const readers = entries.flatMap((entry, index) =>
+    'chain' in entry
+      ? (): KeyEntry => ({
+          alias: entry.alias,
+          key: createPrivateKey(decrypt(entry.protectedPrivateKey, keyPassword)),
+          certificates: [...(chains[index] ?? []), ...chains.flat()],
+        })
+      : [],
+  )
   return {
-    key: () => key && decrypted(() => createPrivateKey(decrypt(key.protectedPrivateKey, keyPassword))),
-    certificates: chains.flat(),
+    keys: () => decrypted(readers),
     trusted: chains.flatMap((chain) => chain.slice(0, 1)),
   }
 }
@@ -116,8 +153,11 @@ async function openPkcs12(bytes: Buffer, password: string): Promise<StoreContent
   // node-forge decodes only RSA, and leaves the rest as ASN.1.
   const keys = bags
     .filter(({ type }) => type !== pki.oids['certBag'])
-    .map((bag) => toDer(bag.key ? pki.wrapRsaPrivateKey(pki.privateKeyToAsn1(bag.key)) : bag.asn1))
-    .map((key) => createPrivateKey({ key, format: 'der', type: 'pkcs8' }))
+    .map((bag) => {
+      const key = toDer(bag.key ? pki.wrapRsaPrivateKey(pki.privateKeyToAsn1(bag.key)) : bag.asn1)
+      const [alias = ''] = (bag.attributes as { friendlyName?: string[] }).friendlyName ?? []
+      return { alias, key: createPrivateKey({ key, format: 'der', type: 'pkcs8' }) }
+    })
   const entries = bags
     .filter(({ type }) => type === pki.oids['certBag'])
     .map((bag) => ({
@@ -125,20 +165,24 @@ async function openPkcs12(bytes: Buffer, password: string): Promise<StoreContent
       isTrusted: 'trustedKeyUsage' in (bag.attributes as object),
     }))
   return {
-    key: () => keys[0],
-    certificates: entries.map(({ certificate }) => certificate),
+    keys: () => keys.map((each) => ({ ...each, certificates: entries.map(({ certificate }) => certificate) })),
     trusted: entries
-      .filter(({ certificate, isTrusted }) => isTrusted || keys.some((key) => certificate.checkPrivateKey(key)))
+      .filter(({ certificate, isTrusted }) => isTrusted || keys.some(({ key }) => certificate.checkPrivateKey(key)))
       .map(({ certificate }) => certificate),
   }
 }
 
-function decrypted(read: () => KeyObject): KeyObject {
-  try {
-    return read()
-  } catch (error) {
-    throw new Error(`its private key is unreadable, or ssl.key.password is wrong (${asError(error).message})`, {
-      cause: error,
-    })
-  }
+/** Keys with another password are left out, as by Java's PKIX key manager, unless that leaves none. */
+function decrypted(readers: readonly (() => KeyEntry)[]): KeyEntry[] {
+  let cause: unknown
+  const entries = readers.flatMap((read) => {
+    try {
+      return read()
+    } catch (error) {
+      cause = error
+      return []
+    }
+  })
+  if (entries.length > 0 || cause === undefined) return entries
+  throw new Error(`its private key is unreadable, or ssl.key.password is wrong (${asError(cause).message})`, { cause })
 }

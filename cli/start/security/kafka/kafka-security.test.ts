@@ -51,6 +51,17 @@ describe("Kafka's security configs", () => {
     assert.equal(listeners[2]?.name, 'REPLICATION_listener')
   })
 
+  it('takes a password from a config provider, and never its placeholder', async () => {
+    const environment = {
+      ...SASL,
+      KAFKA_CONFIG_PROVIDERS: 'env',
+      KAFKA_CONFIG_PROVIDERS_ENV_CLASS: 'org.apache.kafka.common.config.provider.EnvVarConfigProvider',
+      [JAAS]: `${PLAIN} user_a="\${env:A}";`,
+    }
+    assert.deepEqual((await listenersOf({ ...environment, A: 'b\\\\c' })).map(usersOf), [{ a: 'b\\c' }])
+    await assert.rejects(listenersOf(environment), /cannot expand \$\{env:A\}/)
+  })
+
   it('creates the SCRAM user of the inter-broker listener, and of no other', async () => {
     const environment = {
       KAFKA_LISTENERS: 'PLAINTEXT://k:1,SASL_PLAINTEXT://k:2',

@@ -3,11 +3,12 @@ import { accessSync } from 'node:fs'
 import type { SaslMechanism } from '../../../../broker/security/authentication/authenticator.ts'
 import type { Passwords } from '../../../../broker/security/kafka-settings.ts'
 import { SecuritySettingsError } from '../../../../broker/security/settings-error.ts'
+import { decodeText } from '../../../shared/decode-text.ts'
 import type { Environment } from '../../kafka-environment.ts'
 import { listItems } from '../../settings.ts'
 import type { ImageSecrets } from './image-secrets.ts'
 import { JaasError, parseJaasConfig, parseJaasFile, type LoginModule } from '../../../shared/java/jaas.ts'
-import { readText } from '../../../shared/java/read-file.ts'
+import { readBytes } from '../../../shared/java/read-file.ts'
 import type { SecurityConfigs } from './security-configs.ts'
 
 export interface SaslConfigs {
@@ -100,7 +101,7 @@ async function loginModules(
   if (inline) return parsed(inline.origin, () => parseJaasConfig(inline.value))
   const path = namedJaasFile(context) ?? context.image.jaasFile
   if (path === undefined) return undefined
-  const text = await readText(path)
+  const text = decodeText(await readBytes(path))
   const sections = parsed(path, () => parseJaasFile(text))
   const modules = sections.get(`${listener.toLowerCase()}.KafkaServer`) ?? sections.get('KafkaServer')
   // Java would expand it; taken literally, it would be a password that anyone can guess.

@@ -2,6 +2,7 @@
 import { isBrokerConfigName } from '../../../../config/broker-configs.ts'
 import { closestName } from '../../../../config/config-def.ts'
 import { unsupportedConfig } from '../../../../config/unsupported-configs.ts'
+import { trimmed, unescaped } from '../../../shared/java/properties.ts'
 import type { StartListener } from '../../listeners.ts'
 import { Precedence, type Setting, type Settings } from '../../settings.ts'
 
@@ -9,7 +10,6 @@ const LISTENER_PREFIX = 'listener.name.'
 const AUTHORIZER = 'authorizer.class.name'
 /** Without one of these, a TLS listener still starts, and admits more. */
 const TLS_PROTECTIONS = ['ssl.client.auth', 'ssl.principal.mapping.rules', 'ssl.enabled.protocols', 'ssl.cipher.suites']
-const ESCAPES: Readonly<Record<string, string>> = { f: '\f', n: '\n', r: '\r', t: '\t' }
 
 export class SecurityConfigs {
   readonly settings: Settings
@@ -31,8 +31,9 @@ export class SecurityConfigs {
     const setting = this.settings.configs.get(found)
     this.#used.add(key)
     if (setting === undefined || setting.value.trim() === '') return undefined
-    const value = setting.precedence === Precedence.environment ? asProperty(setting.value) : setting.value
-    return { ...setting, value: value.trim(), origin: `${setting.origin}: ${found}` }
+    // The images write variables to a properties file as they are, so working values have its escapes and continuation marks.
+    const value = setting.precedence === Precedence.environment ? unescaped(setting.value) : setting.value
+    return { ...setting, value: trimmed(value), origin: `${setting.origin}: ${found}` }
   }
 
   /** Without the general value as a fallback. */
@@ -91,16 +92,5 @@ function misspeltProtection(key: string, value: string, protections: readonly st
   return (
     protections.find((name) => keyOf(name) === near) ??
     protections.find((name) => key.startsWith(keyOf(name)) || (name === AUTHORIZER && name.startsWith(`${key}.`)))
-  )
-}
-
-/** The images write variables to a properties file as they are, so working values have its escapes and continuation marks. */
-function asProperty(value: string): string {
-  return value.replace(
-    /\\(?:(\r?\n\s*|$)|u([\da-fA-F]{4})|(.))/g,
-    (_, end?: string, code?: string, char: string = '') => {
-      if (end !== undefined) return ''
-      return code === undefined ? (ESCAPES[char] ?? char) : String.fromCharCode(parseInt(code, 16))
-    },
   )
 }

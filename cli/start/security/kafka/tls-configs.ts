@@ -51,8 +51,8 @@ export async function resolveTls(configs: SecurityConfigs, listener: string, has
     isMutual,
     kafka: {
       sources: {
-        cert: async () => (await keys()).cert,
-        key: async () => (await keys()).key,
+        cert: async () => (await keys())[0].cert,
+        key: async () => (await keys())[0].key,
         ...(clientCa && { clientCa }),
       },
       ...(mode === 'requested' && { isCertificateOptional: true }),
