@@ -4,6 +4,8 @@
  *
  * Only one process has a data dir open; the kernel gives the lock back however that process ends.
  */
+import { crc32 } from 'node:zlib'
+import type { Logger } from '../../common/logger.ts'
 import { dirname } from 'node:path'
 import type { FeatureLevels } from '../../crds/types/cluster-state.ts'
 import type { Disk, DiskLock } from '../../common/disk.ts'
@@ -83,9 +85,12 @@ export class LogDir {
   }
 
   /** A missing or unreadable checkpoint is empty: its values are lower bounds that others make good. */
-  async readCheckpoint(file: string): Promise<OffsetCheckpoint> {
+  async readCheckpoint(file: string, logger: Logger): Promise<OffsetCheckpoint> {
     const content = await this.#disk.readFile(`${this.folder}/${file}`)
-    return content === undefined ? new Map<string, number>() : parseOffsetCheckpoint(content.toString('utf8'))
+    const offsets = content && parseOffsetCheckpoint(content.toString('utf8'))
+    if (content !== undefined && offsets === undefined)
+      logger.error({ file: `${this.folder}/${file}` }, 'ignoring a damaged checkpoint; check the disk')
+    return offsets ?? new Map<string, number>()
   }
 
   async writeCheckpoint(file: string, offsets: Iterable<readonly [string, number]>): Promise<void> {
@@ -94,6 +99,7 @@ export class LogDir {
       const dash = key.lastIndexOf('-')
       lines.push(`${key.slice(0, dash)} ${key.slice(dash + 1)} ${offset}\n`)
     }
+    if (file === checkpointFiles.logStartOffset) lines.push(`${checksumLine(lines.join(''))}\n`)
     await this.#disk.replaceFile(`${this.folder}/${file}`, `0\n${lines.length}\n${lines.join('')}`)
   }
 
@@ -118,16 +124,29 @@ export function parseLogFolderName(name: string): { topicName: string; partition
   return partitionIndex > 0x7fff_ffff ? undefined : { topicName, partitionIndex }
 }
 
-/** Lines of `topic partition offset` after a version and a count; what is malformed makes the whole empty. */
-export function parseOffsetCheckpoint(content: string): OffsetCheckpoint {
+/**
+ * A damaged log start offset would delete records on all replicas, so their checkpoint ends with a checksum. It has the form of an
+ * entry for a partition that cannot exist, which Kafka and earlier releases ignore.
+ */
+const CHECKSUM_PREFIX = 'ottla.crc32 2147483647 '
+
+function checksumLine(entries: string): string {
+  return `${CHECKSUM_PREFIX}${crc32(entries)}`
+}
+
+/** Lines of `topic partition offset` after a version and a count; undefined if any is damaged. */
+export function parseOffsetCheckpoint(content: string): OffsetCheckpoint | undefined {
   const lines = content.split('\n')
   const offsets: OffsetCheckpoint = new Map<string, number>()
-  if (lines[0] !== '0' || Number(lines[1]) !== lines.length - 3) return offsets
-  for (const line of lines.slice(2, -1)) {
+  if (lines[0] !== '0' || Number(lines[1]) !== lines.length - 3) return undefined
+  const entries = lines.slice(2, -1)
+  const checksum = entries.at(-1)?.startsWith(CHECKSUM_PREFIX) === true ? entries.pop() : undefined
+  if (checksum !== undefined && checksum !== checksumLine(entries.map((line) => `${line}\n`).join(''))) return undefined
+  for (const line of entries) {
     const [topicName, partition, offset, ...rest] = line.split(' ')
     const value = Number(offset)
     if (topicName === undefined || partition === undefined || rest.length > 0 || !Number.isSafeInteger(value)) {
-      return new Map<string, number>()
+      return undefined
     }
     offsets.set(`${topicName}-${partition}`, value)
   }

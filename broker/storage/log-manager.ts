@@ -21,6 +21,7 @@ import { recoverJournal } from './recovery/journal-replay.ts'
 import { Journal } from './write/journal/journal.ts'
 import { FilePool } from './segment/file-pool.ts'
 import { IndexCache } from './segment/index-cache.ts'
+import { SegmentDamage, type DamagedSegmentError } from './segment/segment-damage.ts'
 import type { LogConfig } from './log/log-config.ts'
 import { checkpointFiles, LogDir, parseLogFolderName, writeFeatures, type OffsetCheckpoint } from './log-dir.ts'
 import { folderSuffixOf, makeLogFolder, passingFolderName, type FolderSuffix } from './log-folders.ts'
@@ -170,6 +171,7 @@ export class LogManager {
       timers,
       logger: rateLimitedLogger(logger, timers),
     })
+    const readLogger = rateLimitedLogger(logger, timers)
     this.#logDependencies = {
       producerCounter: this.producerLimit,
       journal: this.#journal,
@@ -177,7 +179,8 @@ export class LogManager {
       pool: this.#pool,
       tailCache,
       blocks,
-      readLogger: rateLimitedLogger(logger, timers),
+      readLogger,
+      damage: new SegmentDamage(readLogger, clock),
       indexCache: new IndexCache(this.#settings.indexCacheBytes),
       clock,
       random,
@@ -256,6 +259,11 @@ export class LogManager {
   /** What the log cleaner has done and has to do. */
   get cleanerStats(): CleanerStats {
     return this.#cleaner.stats
+  }
+
+  /** Segments that were found damaged or unreadable since the start, and that are still there. */
+  get damagedSegments(): readonly DamagedSegmentError[] {
+    return this.#logDependencies.damage.current()
   }
 
   get logCount(): number {
@@ -458,11 +466,11 @@ export class LogManager {
   }
 
   async #loadAll(dir: LogDir): Promise<void> {
-    const { disk } = this.#dependencies
-    const recoveryPoints = await dir.readCheckpoint(checkpointFiles.recoveryPoint)
-    const logStartOffsets = await dir.readCheckpoint(checkpointFiles.logStartOffset)
-    const highWatermarks = await dir.readCheckpoint(checkpointFiles.highWatermark)
-    const cleanerCheckpoints = await dir.readCheckpoint(checkpointFiles.cleanerCheckpoint)
+    const { disk, logger } = this.#dependencies
+    const recoveryPoints = await dir.readCheckpoint(checkpointFiles.recoveryPoint, logger)
+    const logStartOffsets = await dir.readCheckpoint(checkpointFiles.logStartOffset, logger)
+    const highWatermarks = await dir.readCheckpoint(checkpointFiles.highWatermark, logger)
+    const cleanerCheckpoints = await dir.readCheckpoint(checkpointFiles.cleanerCheckpoint, logger)
     const offsetOf = (offsets: OffsetCheckpoint, name: string): number => offsets.get(name) ?? 0
     const names = (await disk.list(dir.folder)).filter((entry) => entry.isFolder).map((entry) => entry.name)
     const loading = { found: names.length, loaded: 0 }
@@ -483,9 +491,11 @@ export class LogManager {
     })
     this.#loading = undefined
     const present = new Set(names)
-    for (const [name, recoveryPoint] of recoveryPoints) {
-      if (recoveryPoint === 0 || present.has(name)) continue
-      this.#dependencies.logger.error(
+    // A log with few records may have had no checkpoint yet.
+    for (const name of new Set([...recoveryPoints.keys(), ...highWatermarks.keys()])) {
+      const recoveryPoint = offsetOf(recoveryPoints, name)
+      if (Math.max(recoveryPoint, offsetOf(highWatermarks, name)) === 0 || present.has(name)) continue
+      logger.error(
         { log: name, recoveryPoint },
         'the directory of a log is missing, with all its records',
       )

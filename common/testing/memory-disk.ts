@@ -258,6 +258,14 @@ export class MemoryDisk implements Disk {
     folder.durable.set(name, node)
   }
 
+  /** Flips bits of one stored byte, also for those who have the file open. */
+  flip(path: string, position: number, mask: number): void {
+    const node = this.#find(split(path))
+    if (!(node instanceof FileNode)) throw diskError('ENOENT', 'writev', path)
+    for (const bytes of [node.live.bytes(), node.durable.bytes()])
+      if (position < bytes.length) bytes[position] = bytes.readUInt8(position) ^ mask
+  }
+
   async open(path: string, mode: OpenMode): Promise<DiskFile> {
     return await this.#promise('open', path, () => {
       const { folder, name } = this.#parent(path, 'open')

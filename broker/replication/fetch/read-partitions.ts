@@ -116,6 +116,7 @@ export class ReadPass {
       maxBytes,
       minOneMessage,
       upperBoundOffset,
+      isForConsumer: params.follower === undefined,
       acceptsRegion: params.acceptsRegions,
       mayMiss: true,
       isOptional: this.#hasRemoteRead,

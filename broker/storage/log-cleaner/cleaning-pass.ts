@@ -12,12 +12,16 @@
  * 4. The log changes only by swaps, each of which checks that what it replaces is what was read. Whatever goes wrong before
  *    leaves the log as it was.
  *
- * It runs beside appends, reads, retention and truncation. On the event loop it only moves chunks between disk and kernel.
+ * It runs beside appends, reads, retention and truncation. On the event loop it moves chunks between disk and kernel,
+ * and checks their headers: a damaged offset would make an old record the newest of its key.
  */
 import type { Random } from '../../../common/random.ts'
 import { TRANSACTION_STATE_TOPIC } from '../../../crds/types/topic.ts'
 import { readAt } from '../../../common/disk-calls.ts'
 import type { Logger } from '../../../common/logger.ts'
+import { BatchChecker, batchEndWithin, LOOKAHEAD_BYTES } from '../segment/batch-checker.ts'
+import { DamagedSegmentError, expectIntact } from '../segment/segment-damage.ts'
+import { scanSegment } from '../segment/segment-scan.ts'
 import { DroppedFileError, type FilePool } from '../segment/file-pool.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type { ByteBudget } from './byte-budget.ts'
@@ -64,11 +68,13 @@ export class CleaningAbortedError extends Error {
 const MAX_BATCH_BYTES = 256 * 1024 * 1024
 
 export async function cleanLog(target: LogToClean, dependencies: PassDependencies): Promise<PassResult> {
+  const { cutCount } = target.log
   const pass = new CleaningPass(target, dependencies)
   try {
     return await pass.run()
   } catch (error) {
     if (error instanceof DroppedFileError) throw new CleaningAbortedError('a segment was removed', { cause: error })
+    if (error instanceof DamagedSegmentError && target.log.cutCount === cutCount) target.log.checks.reportDamage(error)
     throw error
   } finally {
     // If the thread is gone, so is its memory.
@@ -240,20 +246,32 @@ class CleaningPass {
     const endPosition = segment.writtenBytes
     let position = fromPosition
     let chunkBytes = config.ioBufferBytes
+    const checker = new BatchChecker(log.checks.expectationsAt(segment, position))
     while (position < endPosition) {
       checkAborted()
-      const buffer = kernel.takeBuffer(Math.min(chunkBytes, endPosition - position))
-      const bytesRead = await segment.withFile((file) => readAt(file, buffer, position))
+      const buffer = kernel.takeBuffer(Math.min(chunkBytes + LOOKAHEAD_BYTES, endPosition - position))
+      const chunk = buffer.subarray(0, await segment.withFile((file) => readAt(file, buffer, position)))
+      const bytesRead = Math.min(chunk.length, chunkBytes)
+      const scanned = { fromPosition: position, endPosition: position + bytesRead, startOffset: checker.nextOffset }
+      for (let at = 0, end; (end = batchEndWithin(chunk, at, bytesRead)) !== -1; at = Number(end)) {
+        const problem = typeof end === 'string' ? end : checker.problemAt(chunk, at, false)
+        if (problem !== undefined) throw new DamagedSegmentError(segment, position + at, checker.nextOffset, problem)
+      }
       await budget.spend(bytesRead, checkAborted)
-      const taken = await work(buffer.subarray(0, bytesRead), abortedTxns)
+      const taken = await work(chunk.subarray(0, bytesRead), abortedTxns).catch(async (error: unknown) => {
+        // The kernel verifies the CRCs, but knows nothing of files.
+        const options = { ...scanned, mayBeginEarlier: true, verifyCrc: true, visit: () => true }
+        expectIntact(segment, await segment.withFile((file) => scanSegment(file, options)), checker.nextOffset)
+        throw error
+      })
       if (taken === undefined) return false
       abortedTxns = []
       position += taken.validBytes
       if (taken.validBytes > 0) continue
       const { neededBytes } = taken
       if (neededBytes <= bytesRead || neededBytes > MAX_BATCH_BYTES || neededBytes > endPosition - position) {
-        const where = `${segment.file.path} at position ${position}`
-        throw new Error(`no batch in ${where}: it would have ${neededBytes} bytes, ${endPosition - position} are left`)
+        const problem = `a batch of ${neededBytes} bytes, where ${endPosition - position} are left`
+        throw new DamagedSegmentError(segment, position, checker.nextOffset, problem)
       }
       chunkBytes = neededBytes
     }

@@ -7,6 +7,7 @@ import type { Journal } from '../write/journal/journal.ts'
 import type { EarlyWrites } from '../write/early-writes.ts'
 import type { FilePool } from '../segment/file-pool.ts'
 import type { IndexCache } from '../segment/index-cache.ts'
+import type { SegmentDamage } from '../segment/segment-damage.ts'
 import type { TailCache } from '../write/tail-cache.ts'
 import type { LeaderEpochFileCache } from './leader-epoch-cache.ts'
 import type { LogConfig } from './log-config.ts'
@@ -43,6 +44,7 @@ export interface LogDependencies {
   readonly logger: Logger
   /** Rate-limited: clients repeat a read that fails. */
   readonly readLogger: Logger
+  readonly damage: SegmentDamage
   /** A checkpoint is made after so many bytes, to bound what a recovery reads. */
   readonly checkpointBytes: number
   /** A recovery writes a tail up to this again where it is, a longer one to a new file. */

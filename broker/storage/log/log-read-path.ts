@@ -6,10 +6,12 @@
  */
 import type { Block } from '../../../common/block-pool.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
+import type { Expectations, KnownEpochs } from '../segment/batch-checker.ts'
+import { DamagedSegmentError } from '../segment/segment-damage.ts'
 import { estimateSegmentBytes } from '../segment/byte-estimate.ts'
 import { DroppedFileError } from '../segment/file-pool.ts'
 import type { LogConfig } from './log-config.ts'
-import type { LogDependencies } from './log-parts.ts'
+import type { LogDependencies, LogParts } from './log-parts.ts'
 import { LogReader } from '../read/log-reader.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type { LogSegments } from '../segment/log-segments.ts'
@@ -36,6 +38,7 @@ export class LogReadPath {
   readonly #log: ReadableLog
   readonly #writer: LogWriter
   readonly #segments: LogSegments
+  readonly #epochs: KnownEpochs
   readonly #dependencies: LogDependencies
   readonly #reader: LogReader
   #regions: RegionReader | undefined
@@ -49,16 +52,17 @@ export class LogReadPath {
   constructor(
     log: ReadableLog,
     writer: LogWriter,
-    segments: LogSegments,
+    { segments, epochs }: LogParts,
     dependencies: LogDependencies,
     whenSettled: () => Promise<unknown>,
   ) {
     this.#log = log
     this.#writer = writer
     this.#segments = segments
+    this.#epochs = epochs
     this.#dependencies = dependencies
     this.#tail = writer.tail
-    this.#reader = new LogReader(segments, dependencies.blocks, (segment) => this.noteIndexUse(segment))
+    this.#reader = new LogReader(segments, dependencies.blocks, this)
     this.#whenSettled = whenSettled
   }
 
@@ -164,6 +168,20 @@ export class LogReadPath {
     if (segment !== this.#segments.active) this.#dependencies.indexCache.used(segment)
   }
 
+  /** What must hold for the batches that are written by now, from `position` of a segment on. */
+  expectationsAt(segment: LogSegment, position: number): Expectations {
+    return {
+      ...segment.expectationsAt(position),
+      mayBeginEarlier: position === 0 && segment.baseOffset <= this.#log.logStartOffset,
+      endOffset: Math.min(this.#segments.next(segment)?.baseOffset ?? Infinity, this.#writer.segmentEndOffset),
+      epochs: this.#epochs,
+    }
+  }
+
+  reportDamage(error: DamagedSegmentError): void {
+    this.#dependencies.damage.report(this.#log.topicPartition, error)
+  }
+
   /** Has the index cache know of all indexes that are in memory and could be let go. */
   noteLoadedIndexes(): void {
     const { active } = this.#segments
@@ -218,9 +236,9 @@ export class LogReadPath {
     done: (result: ReadResult) => void,
   ): void {
     const changes = this.#changes
-    const { maxBytes, minOneMessage } = options
+    const { maxBytes, minOneMessage, isForConsumer } = options
     const { indexIntervalBytes } = this.#log.config
-    const request = { startOffset, upperBoundOffset, maxBytes, minOneMessage, indexIntervalBytes }
+    const request = { startOffset, upperBoundOffset, maxBytes, minOneMessage, indexIntervalBytes, isForConsumer }
     this.#reader.read(request, (error, found, nextOffset) => {
       const isTruncating = this.#state === 'truncating'
       if (isTruncating || changes !== this.#changes || error instanceof DroppedFileError) {
@@ -230,10 +248,9 @@ export class LogReadPath {
         if (isTruncating) done(readFailure(ErrorCode.NOT_LEADER_OR_FOLLOWER, 'the log is truncating'))
         else this.read(startOffset, options, done)
       } else if (error !== null) {
-        this.#dependencies.readLogger.error(
-          { topicPartition: this.#log.topicPartition, startOffset, err: error },
-          'a read failed',
-        )
+        const fields = { topicPartition: this.#log.topicPartition, startOffset, err: error }
+        if (error instanceof DamagedSegmentError) this.reportDamage(error)
+        else this.#dependencies.readLogger.error(fields, 'a read failed')
         done(readFailure(ErrorCode.KAFKA_STORAGE_ERROR, error.message))
       } else {
         const buffers = found === undefined ? NOTHING : [found.records]
@@ -259,11 +276,13 @@ export class LogReadPath {
           logStartOffset: localLogStartOffset,
           whenWritten: () => this.#writer.whenWritten(),
           indexIntervalBytes: this.#log.config.indexIntervalBytes,
+          expectationsAt: (segment, position) => this.expectationsAt(segment, position),
           onIndexUse: (segment) => this.noteIndexUse(segment),
         })
         if (!this.#isDisturbed(changes)) return found
       } catch (error) {
         const canTryAgain = this.#isDisturbed(changes) || error instanceof DroppedFileError
+        if (!canTryAgain && error instanceof DamagedSegmentError) this.reportDamage(error)
         if (!canTryAgain || this.#state === 'closed') throw error
       }
       // Segments were cut or deleted meanwhile: the search starts again on what is left.

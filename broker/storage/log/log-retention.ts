@@ -3,6 +3,8 @@ import { asError } from '../../../common/as-error.ts'
 import { isNoSpace } from '../../../common/disk.ts'
 import { findLastDeleted } from './last-deleted.ts'
 import { roll } from './log-append.ts'
+import { DamagedSegmentError } from '../segment/segment-damage.ts'
+import { confirmMaxTimestamp } from './segment-age.ts'
 import type { LogCore } from './log-core.ts'
 import type { LogParts } from './log-parts.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
@@ -82,7 +84,7 @@ export async function deleteOldSegments(log: LogCore): Promise<number> {
  * before the first producer id takes none, and a crash or a full disk may have prevented it.
  */
 async function countToSnapshot(
-  { parts, checkpointer, logStartOffset, config }: LogCore,
+  { parts, checkpointer, logStartOffset, config, reads }: LogCore,
   count: number,
 ): Promise<number> {
   const { producers, segments } = parts
@@ -99,7 +101,8 @@ async function countToSnapshot(
     )
     return starts.length
   } catch (error) {
-    if (!isNoSpace(error)) throw error
+    if (error instanceof DamagedSegmentError) reads.reportDamage(error)
+    else if (!isNoSpace(error)) throw error
     return 0
   }
 }
@@ -228,6 +231,8 @@ async function loadTimestampsForRetention(log: LogCore, retentionMs: number, now
       await segment.loadIndexes(log.config.indexIntervalBytes)
       log.reads.noteIndexUse(segment)
     }
+    const isOldByTimestampOnly = ageMs(segment, nowMs) > retentionMs && segment.lastModifiedMs >= oldest
+    if (isOldByTimestampOnly && !segment.isMaxTimestampConfirmed) await confirmMaxTimestamp(log, segment)
     if (Math.min(segment.maxTimestamp ?? Infinity, segment.lastModifiedMs) >= oldest) break
   }
 }

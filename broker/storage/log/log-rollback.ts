@@ -4,6 +4,7 @@
  */
 import { asError } from '../../../common/as-error.ts'
 import { isNoSpace } from '../../../common/disk.ts'
+import { DamagedSegmentError } from '../segment/segment-damage.ts'
 import type { LogCore } from './log-core.ts'
 import { batchBoundaryBefore, cutLogAt, startLogAnewAt } from './log-truncation.ts'
 import type { RemoteHistory } from './remote-tier.ts'
@@ -22,11 +23,24 @@ export async function truncateTo(log: LogCore, offset: number): Promise<void> {
     cut: async () => {
       const { pool, host } = log.dependencies
       const logStartOffset = log.logStartOffset
-      endAt(log, await cutLogAt(log.parts, offset, indexIntervalBytes, pool))
+      try {
+        endAt(log, await cutLogAt(log.parts, offset, log.nextOffset, indexIntervalBytes, pool))
+      } catch (error) {
+        if (error instanceof DamagedSegmentError) await leaveToRecovery(log, error)
+        throw error
+      }
       // What is appended below it would count as deleted after a crash.
       if (log.logStartOffset < logStartOffset) await host.persistLogStartOffsets()
     },
   })
+}
+
+/** A member of the ISR must not silently drop more than it was asked to. The next start cuts the log at the damage, and reports that. */
+async function leaveToRecovery(log: LogCore, error: DamagedSegmentError): Promise<void> {
+  log.reads.reportDamage(error)
+  await log.dependencies.host.logLost(log.topicPartition)
+  log.checkpointer.lowerTo(error.segment.baseOffset)
+  await log.dependencies.host.persistRecoveryPoints()
 }
 
 /**

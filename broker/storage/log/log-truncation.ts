@@ -12,6 +12,7 @@ import { LogSegment } from '../segment/log-segment.ts'
 import type { LogSegments } from '../segment/log-segments.ts'
 import type { RemoteHistory } from './remote-tier.ts'
 import { replayProducers } from '../producer/replay-producers.ts'
+import { expectIntact } from '../segment/segment-damage.ts'
 import { scanSegment, type ScanOptions } from '../segment/segment-scan.ts'
 
 /** The end of the last batch that ends at or below `offset`, which is not below the first segment. */
@@ -54,14 +55,18 @@ export async function scanToOffset(
 
 /**
  * Cuts off the batches that reach `offset`, which is not below the first segment. Returns where the log ends now: at the
- * end of a batch, at or below `offset`.
+ * end of a batch, at or below `offset`. `nextOffset` is where it ended before.
+ *
+ * @throws `DamagedSegmentError` if a batch that is to stay is found damaged.
  */
 export async function cutLogAt(
   { folder, segments, producers, epochs }: LogParts,
   offset: number,
+  nextOffset: number,
   indexIntervalBytes: number,
   pool: FilePool,
 ): Promise<number> {
+  const segmentEndOffset = segments.baseOffsets().find((each, i) => i > 0 && each >= offset) ?? nextOffset
   // From the newest to the oldest, each removal durable before the next.
   while (segments.count > 1 && segments.active.baseOffset >= offset) {
     const { active } = segments
@@ -70,10 +75,9 @@ export async function cutLogAt(
     await pool.disk.syncFolder(folder)
   }
   const { active } = segments
-  let logEndOffset = active.baseOffset
-  const { endPosition } = await active.restore(offset, indexIntervalBytes, (buffer, position) => {
-    logEndOffset = recordBatch.nextOffset(buffer, position)
-  })
+  const kept = await active.restore(offset, indexIntervalBytes, segmentEndOffset)
+  expectIntact(active, kept, offset)
+  const { endPosition, nextOffset: logEndOffset } = kept
   // Their file may wait: a start reads the epochs behind the recovery point from the batches.
   epochs.truncateFromEnd(logEndOffset)
   await active.withFile(async (file) => {

@@ -45,6 +45,8 @@ export interface ReadOptions {
   readonly minOneMessage: boolean
   /** No batch that reaches this offset is returned: high watermark, last stable offset or log end. */
   readonly upperBoundOffset: number
+  /** Consumers check CRCs themselves, so only the lengths and offsets of their batches are checked throughout. */
+  readonly isForConsumer?: boolean
   readonly acceptsRegion?: boolean | undefined
   /** A read of tiered records starts their download and returns nothing, rather than wait for it. */
   readonly mayMiss?: boolean

@@ -1,6 +1,8 @@
 /** Finds records of a log by their timestamps (ListOffsets). */
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { RecordCursor } from '../../protocol/records/record.ts'
+import type { Expectations } from '../segment/batch-checker.ts'
+import { expectIntact } from '../segment/segment-damage.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type { TimestampAndOffset } from './log-types.ts'
 import type { RemoteTier } from './remote-tier.ts'
@@ -15,6 +17,7 @@ export interface TimeSearchRange {
   /** Resolves once the segment files hold all appends so far. */
   readonly whenWritten: () => Promise<void>
   readonly indexIntervalBytes: number
+  readonly expectationsAt: (segment: LogSegment, position: number) => Expectations
   /** Told of each segment whose indexes the search needed. */
   readonly onIndexUse: (segment: LogSegment) => void
 }
@@ -89,9 +92,9 @@ async function scanFrom(
 ): Promise<void> {
   const fromPosition = (await segment.loadIndexes(range.indexIntervalBytes)).offsetIndex.lookup(offset)
   if (segment.writtenBytes < segment.sizeBytes) await range.whenWritten()
-  await segment.withFile((file) =>
-    scanSegment(file, { fromPosition, endPosition: segment.writtenBytes, verifyCrc: false, visit }),
-  )
+  const expected = range.expectationsAt(segment, fromPosition)
+  const options = { ...expected, fromPosition, endPosition: segment.writtenBytes, verifyCrc: true, visit }
+  expectIntact(segment, await segment.withFile((file) => scanSegment(file, options)))
 }
 
 /** Of the batch's records from `logStartOffset` on; -1 if there are none. */

@@ -126,7 +126,7 @@ export class UnifiedLog {
       dependencies,
       parts,
       writer,
-      reads: new LogReadPath(this, writer, segments, dependencies, () => this.#maintenance),
+      reads: new LogReadPath(this, writer, parts, dependencies, () => this.#maintenance),
       rolls: new RollPolicy(state.config, dependencies.random),
       checkpointer: new LogCheckpointer(disk, parts, writer, state),
       requestCheckpoint: () => this.#requestCheckpoint(),
@@ -481,6 +481,11 @@ export class UnifiedLog {
   /** The segments, ascending, the active one last: a copy, for compaction. */
   segments(): LogSegment[] {
     return [...this.#core.parts.segments.all()]
+  }
+
+  /** For compaction, which reads the segment files itself. */
+  get checks(): Pick<LogReadPath, 'expectationsAt' | 'reportDamage'> {
+    return this.#core.reads
   }
 
   /** The last entry of each known producer: compaction keeps the batches from which a restart learns it. */

@@ -3,6 +3,7 @@ import * as recordBatch from '../../protocol/records/record-batch.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type { LogSegments } from '../segment/log-segments.ts'
 import type { ProducerStateManager } from './producer-state-manager.ts'
+import { expectIntact } from '../segment/segment-damage.ts'
 import { scanSegment } from '../segment/segment-scan.ts'
 
 export async function replayProducers(
@@ -15,14 +16,19 @@ export async function replayProducers(
   for (const segment of segments.from(producers.mapEndOffset)) {
     if (segment.writtenBytes === 0 || segment.baseOffset >= endOffset) continue
     const { offsetIndex } = await segment.loadIndexes(indexIntervalBytes)
-    await segment.withFile((file) =>
+    const fromPosition = offsetIndex.lookup(producers.mapEndOffset)
+    let problem: string | undefined
+    const scan = await segment.withFile((file) =>
       scanSegment(file, {
-        fromPosition: offsetIndex.lookup(producers.mapEndOffset),
+        ...segment.expectationsAt(fromPosition),
+        fromPosition,
         endPosition: segment.writtenBytes,
         verifyCrc: false,
         visit: (buffer, position) => {
           if (recordBatch.baseOffset(buffer, position) >= endOffset) return false
           if (recordBatch.nextOffset(buffer, position) <= producers.mapEndOffset) return true
+          if (!recordBatch.isValid(buffer, position)) problem = 'a batch with a wrong CRC'
+          if (problem !== undefined) return false
           producers.check(buffer, position, 'replication')
           applyBatch(producers, segment, buffer, position)
           producers.backdate(buffer, position)
@@ -30,6 +36,7 @@ export async function replayProducers(
         },
       }),
     )
+    expectIntact(segment, { ...scan, problem: problem ?? scan.problem }, endOffset)
   }
   producers.advanceTo(endOffset)
 }

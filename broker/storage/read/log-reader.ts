@@ -5,14 +5,17 @@
  * batch that holds the offset; it reads again only if that batch turns out to be larger than what was read. It reads
  * what was written whole when it began. A truncation meanwhile makes its bytes doubtful: the caller compares truncation
  * counts. A deletion doesn't, since the file stays open until the read is done.
+ *
+ * Batches are checked before they are returned. A read ends before a damaged batch, and one that starts there fails.
  */
 import { asError } from '../../../common/as-error.ts'
 import type { Block, BlockPool } from '../../../common/block-pool.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
-import { RecordsError } from '../../protocol/records/records-error.ts'
+import { BatchChecker, batchEndWithin, followingOffset, INCOMPLETE_BATCH, LOOKAHEAD_BYTES, type Expectations } from '../segment/batch-checker.ts'
 import { DroppedFileError } from '../segment/file-pool.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type { LogSegments } from '../segment/log-segments.ts'
+import { DamagedSegmentError } from '../segment/segment-damage.ts'
 
 export interface DiskReadOptions {
   readonly startOffset: number
@@ -20,6 +23,8 @@ export interface DiskReadOptions {
   readonly maxBytes: number
   readonly minOneMessage: boolean
   readonly indexIntervalBytes: number
+  /** See `ReadOptions`. */
+  readonly isForConsumer?: boolean | undefined
 }
 
 /** `found`: whole batches, undefined if there are none below the bound. */
@@ -35,27 +40,41 @@ interface StoredRecords {
 const SLACK_BYTES = 16 * 1024
 /** One read of many small batches takes no more than this, whatever the client allows. */
 const MAX_READ_BYTES = 8 * 1024 * 1024
+/** A consumer that finds a wrong CRC fetches from that batch again, so its first batch is verified if that costs little. */
+const MAX_SAMPLED_BYTES = 64 * 1024
 const HINT_COUNT = 4
 
-interface Hint {
+/** The start of a batch. */
+interface Place {
+  /** Where the batch before it ends, or a lower offset. */
   readonly offset: number
   readonly segment: LogSegment
   readonly position: number
+  /** If the place is from the index: the last offset of the batch. */
+  readonly indexedOffset?: number | undefined
+}
+
+export interface ReaderHost {
+  /** Told of each segment whose indexes a read needed. */
+  noteIndexUse(segment: LogSegment): void
+  /** For the bytes that are written by now. */
+  expectationsAt(segment: LogSegment, position: number): Expectations
 }
 
 export class LogReader {
   readonly #segments: LogSegments
   readonly #blocks: BlockPool
-  /** Told of each segment whose indexes a read needed. */
-  readonly #onIndexUse: (segment: LogSegment) => void
+  readonly #host: ReaderHost
   /** Where the last reads ended, for those that go on there. */
-  #hints: Hint[] = []
+  #hints: Place[] = []
   #nextHint = 0
+  /** A rebuild of the indexes reads the whole segment, so it is tried once. */
+  #rebuilds: WeakMap<LogSegment, Promise<unknown>> | undefined
 
-  constructor(segments: LogSegments, blocks: BlockPool, onIndexUse: (segment: LogSegment) => void) {
+  constructor(segments: LogSegments, blocks: BlockPool, host: ReaderHost) {
     this.#segments = segments
     this.#blocks = blocks
-    this.#onIndexUse = onIndexUse
+    this.#host = host
   }
 
   read(options: DiskReadOptions, done: DiskReadDone): void {
@@ -63,10 +82,10 @@ export class LogReader {
     const segment = this.#segments.floor(startOffset) ?? this.#segments.first
     const hint = this.#hints.find((each) => each.offset === startOffset)
     if (hint !== undefined && !hint.segment.file.isDropped) {
-      this.#readAt(hint.segment, hint.position, options, 0, undefined, done)
+      this.#readAt(hint, wantedBytes(options), options, done)
       return
     }
-    this.#readIn(segment, options, false, done)
+    this.#readIn(segment, options, done)
   }
 
   /** Where `offset` starts in `segment`, if a recent read ended there. */
@@ -80,102 +99,67 @@ export class LogReader {
     this.#nextHint = 0
   }
 
-  #readIn(segment: LogSegment, options: DiskReadOptions, isSecondTry: boolean, done: DiskReadDone): void {
+  #readIn(segment: LogSegment, options: DiskReadOptions, done: DiskReadDone, offset = options.startOffset): void {
     const loaded = segment.indexes
     if (loaded !== undefined) {
-      this.#onIndexUse(segment)
-      const position = loaded.offsetIndex.lookup(options.startOffset)
-      const expectedLastOffset = isSecondTry ? undefined : loaded.offsetIndex.lookupOffset(options.startOffset)
-      this.#readAt(segment, position, options, SLACK_BYTES + options.indexIntervalBytes, expectedLastOffset, done)
+      this.#host.noteIndexUse(segment)
+      const entry = loaded.offsetIndex.entryBefore(offset)
+      const place = { offset: segment.baseOffset, segment, position: entry?.position ?? 0, indexedOffset: entry?.offset }
+      this.#readAt(place, wantedBytes(options) + SLACK_BYTES + options.indexIntervalBytes, options, done)
       return
     }
     segment.loadIndexes(options.indexIntervalBytes).then(
-      () => this.#readIn(segment, options, isSecondTry, done),
+      () => this.#readIn(segment, options, done, offset),
       (error: unknown) => done(asError(error), undefined, options.startOffset),
     )
   }
 
-  #readAt(
-    segment: LogSegment,
-    position: number,
-    options: DiskReadOptions,
-    slackBytes: number,
-    expectedLastOffset: number | undefined,
-    done: DiskReadDone,
-  ): void {
+  #readAt(place: Place, bytes: number, options: DiskReadOptions, done: DiskReadDone): void {
+    const { segment, position, indexedOffset } = place
     const available = segment.writtenBytes - position
     if (available <= 0) {
       this.#goOn(segment, options, done)
       return
     }
-    const wanted = Math.max(Math.min(options.maxBytes, MAX_READ_BYTES), recordBatch.RECORD_BATCH_OVERHEAD) + slackBytes
-    const { block, target } = this.#take(Math.min(available, wanted))
+    const expected = this.#host.expectationsAt(segment, position)
+    const epochs = options.isForConsumer === true ? undefined : expected.epochs
+    const checker = new BatchChecker({ ...expected, epochs, startOffset: place.offset, indexedOffset: undefined })
+    const fail = (at: number, offset: number, problem: string): void =>
+      done(new DamagedSegmentError(segment, position + at, offset, problem), undefined, options.startOffset)
+    const { block, target } = this.#take(Math.min(available, bytes + LOOKAHEAD_BYTES))
     readInto(segment, target, position, (error, bytesRead) => {
       if (error !== null) {
         block.release()
-        done(error, undefined, options.startOffset)
+        if ('code' in error && error.code === 'EIO') fail(0, options.startOffset, error.message)
+        else done(error, undefined, options.startOffset)
         return
       }
       const chunk = target.subarray(0, bytesRead)
-      const found = tryFindBatches(chunk, options, expectedLastOffset)
-      if (found instanceof Error) {
-        block.release()
-        const canRebuild = expectedLastOffset !== undefined && segment !== this.#segments.active
-        if (canRebuild) this.#readWithNewIndexes(segment, options, done)
-        else done(found, undefined, options.startOffset)
+      if (indexedOffset !== undefined) {
+        if (!beginsWithBatch(chunk, indexedOffset)) {
+          block.release()
+          this.#readWithoutEntry(segment, indexedOffset, options, done)
+          return
+        }
+        checker.nextOffset = recordBatch.baseOffset(chunk, 0)
+      }
+      const { start, end, nextOffset, isOver, problem } = findBatches(chunk, bytes, checker, options)
+      if (end > start) {
+        this.leaveHint(nextOffset, segment, position + end)
+        done(null, { records: chunk.subarray(start, end), block }, nextOffset)
         return
       }
-      if (found.end > found.start) {
-        this.leaveHint(found.nextOffset, segment, position + found.end)
-        done(null, { records: chunk.subarray(found.start, found.end), block }, found.nextOffset)
-        return
-      }
+      const batchBytes = bytesRead >= recordBatch.LOG_OVERHEAD ? recordBatch.sizeInBytes(chunk, 0) : Infinity
+      const next = { offset: checker.nextOffset, segment, position: position + start }
       block.release()
-      if (found.isOver) {
-        done(null, undefined, options.startOffset)
-      } else if (position + found.start >= segment.writtenBytes) {
-        this.#goOn(segment, options, done)
-      } else if (bytesRead < target.length) {
-        done(new Error(`${segment.file.path} is shorter than it was`), undefined, options.startOffset)
-      } else if (found.start > 0) {
-        this.#readAt(segment, position + found.start, options, 0, undefined, done)
-      } else {
-        this.#readLargeBatch(segment, position, found.batchBytes, options, done)
-      }
-    })
-  }
-
-  /** The batch at `position` holds the offset and has more bytes than were read. */
-  #readLargeBatch(
-    segment: LogSegment,
-    position: number,
-    batchBytes: number,
-    options: DiskReadOptions,
-    done: DiskReadDone,
-  ): void {
-    const fits = batchBytes <= options.maxBytes || options.minOneMessage
-    if (!fits) {
-      done(null, undefined, options.startOffset)
-      return
-    }
-    const { block, target } = this.#take(batchBytes)
-    readInto(segment, target, position, (error, bytesRead) => {
-      if (error !== null || bytesRead < batchBytes) {
-        block.release()
-        done(error ?? new Error(`${segment.file.path} is shorter than it was`), undefined, options.startOffset)
-        return
-      }
-      const nextOffset = recordBatch.nextOffset(target, 0)
-      if (nextOffset <= options.startOffset) {
-        block.release()
-        this.#readAt(segment, position + batchBytes, options, 0, undefined, done)
-      } else if (nextOffset > options.upperBoundOffset) {
-        block.release()
-        done(null, undefined, options.startOffset)
-      } else {
-        this.leaveHint(nextOffset, segment, position + batchBytes)
-        done(null, { records: target, block }, nextOffset)
-      }
+      if (problem !== undefined) fail(start, next.offset, problem)
+      else if (isOver) done(null, undefined, options.startOffset)
+      else if (bytesRead < target.length) fail(start, next.offset, 'the file is shorter than it was')
+      else if (start > 0) this.#readAt(next, wantedBytes(options), options, done)
+      else if (batchBytes > available) fail(0, next.offset, INCOMPLETE_BATCH)
+      else if (spansIndexEntry(next, batchBytes)) fail(0, next.offset, 'a batch with a wrong length')
+      else if (batchBytes <= options.maxBytes || options.minOneMessage) this.#readAt(next, batchBytes, options, done)
+      else done(null, undefined, options.startOffset)
     })
   }
 
@@ -193,15 +177,20 @@ export class LogReader {
     }
     const next = this.#segments.next(segment)
     if (next === undefined) done(null, undefined, options.startOffset)
-    else this.#readAt(next, 0, options, 0, undefined, done)
+    else this.#readAt({ offset: next.baseOffset, segment: next, position: 0 }, wantedBytes(options), options, done)
   }
 
-  /** The index led to bytes that are no batch: it is the index that is wrong, if anything can be read at all. */
-  #readWithNewIndexes(segment: LogSegment, options: DiskReadOptions, done: DiskReadDone): void {
-    this.forgetHints()
-    segment.rebuildIndexes(options.indexIntervalBytes).then(
-      () => this.#readIn(segment, options, true, done),
-      (error: unknown) => done(asError(error), undefined, options.startOffset),
+  /** An index entry disagrees with its batch. A read from the entry before it finds out which of the two is damaged. */
+  #readWithoutEntry(segment: LogSegment, indexedOffset: number, options: DiskReadOptions, done: DiskReadDone): void {
+    const rebuilds = (this.#rebuilds ??= new WeakMap())
+    if (segment !== this.#segments.active && !rebuilds.has(segment))
+      rebuilds.set(segment, segment.rebuildIndexes(options.indexIntervalBytes))
+    Promise.resolve(rebuilds.get(segment)).then(
+      () => this.#readIn(segment, options, done, indexedOffset - 1),
+      (error: unknown) => {
+        rebuilds.set(segment, Promise.resolve())
+        done(asError(error), undefined, options.startOffset)
+      },
     )
   }
 
@@ -216,61 +205,52 @@ interface Found {
   readonly start: number
   readonly end: number
   readonly nextOffset: number
-  /** The batch at `start` reaches the bound, or doesn't fit: there is no answer. */
+  /** The batch at `end` reaches the bound, or doesn't fit. */
   readonly isOver: boolean
-  /** Bytes of the batch at `start` if it is incomplete in the chunk. */
-  readonly batchBytes: number
+  /** What is wrong with the batch at `end`. */
+  readonly problem: string | undefined
 }
 
-/** As {@link findBatches}; an error if the bytes are no batches, or not those that the index promised. */
-function tryFindBatches(
-  chunk: Buffer,
-  options: DiskReadOptions,
-  expectedLastOffset: number | undefined,
-): Found | RecordsError {
-  try {
-    if (expectedLastOffset !== undefined && chunk.length >= recordBatch.RECORD_BATCH_OVERHEAD) {
-      recordBatch.batchEnd(chunk, 0)
-      if (recordBatch.lastOffset(chunk, 0) !== expectedLastOffset) {
-        return new RecordsError('CORRUPT_MESSAGE', `the offset index is wrong about offset ${expectedLastOffset}`)
-      }
-    }
-    return findBatches(chunk, options)
-  } catch (error) {
-    if (error instanceof RecordsError) return error
-    throw error
-  }
+function wantedBytes({ maxBytes }: DiskReadOptions): number {
+  return Math.max(Math.min(maxBytes, MAX_READ_BYTES), recordBatch.RECORD_BATCH_OVERHEAD)
 }
 
-/** The whole batches in `chunk` from the one that holds the offset, within bound and size. */
-function findBatches(chunk: Buffer, options: DiskReadOptions): Found {
-  const { startOffset, upperBoundOffset, maxBytes, minOneMessage } = options
+/** A damaged length must not have each retry allocate and read most of a segment. */
+function spansIndexEntry({ segment, position }: Place, batchBytes: number): boolean {
+  if (batchBytes <= MAX_READ_BYTES) return false
+  return (segment.indexes?.offsetIndex.entryBeforePosition(position + batchBytes - 1)?.position ?? 0) > position
+}
+
+function beginsWithBatch(chunk: Buffer, lastOffset: number): boolean {
+  return chunk.length >= recordBatch.RECORD_BATCH_OVERHEAD && recordBatch.lastOffset(chunk, 0) === lastOffset
+}
+
+/** The whole, good batches in the first `limit` bytes of `chunk`, from the one that holds the offset, within bound and size. */
+function findBatches(chunk: Buffer, limit: number, checker: BatchChecker, options: DiskReadOptions): Found {
+  const { startOffset, upperBoundOffset, maxBytes, minOneMessage, isForConsumer = false } = options
   let start = 0
   let end = 0
   let nextOffset = startOffset
-  for (let position = 0; ;) {
-    const batchEnd = recordBatch.batchEnd(chunk, position)
-    if (batchEnd < 0) {
-      const isSized = chunk.length - position >= recordBatch.LOG_OVERHEAD
-      const batchBytes = isSized ? recordBatch.sizeInBytes(chunk, position) : 0
-      return {
-        start: end > start ? start : position,
-        end: end > start ? end : position,
-        nextOffset,
-        isOver: false,
-        batchBytes,
-      }
+  for (;;) {
+    const batchEnd = batchEndWithin(chunk, end, limit)
+    if (typeof batchEnd === 'string') return { start, end, nextOffset, isOver: false, problem: batchEnd }
+    if (batchEnd < 0) return { start, end, nextOffset, isOver: false, problem: undefined }
+    const isFirst = end === start
+    const problem = checker.problemAt(chunk, end, !isForConsumer || (isFirst && batchEnd - end <= MAX_SAMPLED_BYTES))
+    if (problem !== undefined) {
+      // Damage before the wanted offset is passed over.
+      const following = followingOffset(chunk, end)
+      if (following <= checker.nextOffset || following > startOffset)
+        return { start, end, nextOffset, isOver: false, problem }
+      checker.nextOffset = following
     }
-    const after = recordBatch.nextOffset(chunk, position)
+    const after = checker.nextOffset
     if (after > startOffset) {
-      const isFirst = end === start
-      if (isFirst) start = end = position
       const isTooLarge = batchEnd - start > maxBytes && !(isFirst && minOneMessage)
-      if (after > upperBoundOffset || isTooLarge) return { start, end, nextOffset, isOver: true, batchBytes: 0 }
-      end = batchEnd
+      if (after > upperBoundOffset || isTooLarge) return { start, end, nextOffset, isOver: true, problem: undefined }
       nextOffset = after
-    }
-    position = batchEnd
+    } else start = batchEnd
+    end = batchEnd
   }
 }
 

@@ -68,7 +68,7 @@ export async function loadLog(input: LoadInput, dependencies: UnifiedLogDependen
   const present = await dropSegmentsBelow(folder, found, logStartOffset, dependencies)
   const epochs = await openEpochs(folder, names, present, dependencies)
   const knownEpochs = epochs.entries()
-  const clean = input.isClean ? await readEnd(present, config) : undefined
+  const clean = input.isClean ? await readEnd(present, input) : undefined
   const end = clean ?? (await recover({ ...input, recoveryPoint }, present, epochs, dependencies))
 
   const lostBelowRecoveryPoint = lossOf(input, logStartOffset, end)
@@ -235,13 +235,12 @@ async function dropSegmentsBelow(
 }
 
 /** The end of a log that was closed cleanly; undefined if it does not look like that. */
-async function readEnd(segments: LogSegment[], config: LogConfig): Promise<RecoveredLog | undefined> {
+async function readEnd(segments: LogSegment[], { config, recoveryPoint }: LoadInput): Promise<RecoveredLog | undefined> {
   const active = segments.at(-1)
   if (active === undefined) return undefined
-  let logEndOffset = active.baseOffset
-  const { isComplete } = await active.restore(Infinity, config.indexIntervalBytes, (buffer, position) => {
-    logEndOffset = recordBatch.nextOffset(buffer, position)
-  })
+  // A clean stop leaves the recovery point at the end of the log.
+  const endOffset = recoveryPoint > 0 ? recoveryPoint : undefined
+  const { isComplete, nextOffset: logEndOffset } = await active.restore(Infinity, config.indexIntervalBytes, endOffset)
   return isComplete ? { segments, logEndOffset, checkedBytes: 0, gap: undefined, removedSegments: [] } : undefined
 }
 
@@ -261,12 +260,15 @@ async function recover(
     topicPartition,
     segments,
     recoveryPoint: input.recoveryPoint,
+    highWatermark: input.highWatermark > input.logStartOffset ? input.highWatermark : 0,
     indexIntervalBytes: input.config.indexIntervalBytes,
     epochs,
     rewriteInPlaceBytes: dependencies.rewriteInPlaceBytes,
     // Compaction leaves gaps on purpose; the topic's policy may have changed since.
     mayHaveGaps: input.config.cleanupPolicy.compact || input.cleanerCheckpoint !== undefined,
     logger,
+    reportDamage: (error) => dependencies.damage.report(topicPartition, error),
+    reportLoss: () => dependencies.host.logLost(topicPartition),
   })
 }
 

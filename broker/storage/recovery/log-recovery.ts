@@ -15,7 +15,7 @@
  * 3. Cut the older segment at the position, and fsync it. A crash before leaves both; so at each unclean start the segment
  *    before the one that holds the recovery point is cut where that one starts.
  * 4. Behind the first bad byte everything goes, later segments included, the newest first; so does what follows a hole
- *    above the recovery point.
+ *    above the recovery point. Unless the bad bytes look like a torn write, the loss is made known first.
  */
 import { isNoSpace, type Disk } from '../../../common/disk.ts'
 import type { Logger } from '../../../common/logger.ts'
@@ -24,9 +24,11 @@ import { datasync, writeFully } from '../../../common/disk-calls.ts'
 import type { FilePool } from '../segment/file-pool.ts'
 import type { LeaderEpochFileCache } from '../log/leader-epoch-cache.ts'
 import type { OffsetRange } from '../log/log-parts.ts'
-import { mayFollow } from '../validation/log-validator.ts'
 import { LogSegment, MAX_RELATIVE_OFFSET, segmentFileName } from '../segment/log-segment.ts'
+import { followingOffset } from '../segment/batch-checker.ts'
+import { DamagedSegmentError } from '../segment/segment-damage.ts'
 import { scanSegment } from '../segment/segment-scan.ts'
+import { isTornWrite } from './torn-write.ts'
 
 export const RECOVERY_SUFFIX = '.log.recovered'
 
@@ -37,6 +39,8 @@ export interface RecoveryInput {
   /** Ascending, with nothing loaded. */
   readonly segments: readonly LogSegment[]
   readonly recoveryPoint: number
+  /** As checkpointed; 0 if it is only the log start, which may lie inside a batch. */
+  readonly highWatermark: number
   readonly indexIntervalBytes: number
   /** Holds nothing at or past the recovery point; gets what the batches say. */
   readonly epochs: LeaderEpochFileCache
@@ -45,6 +49,9 @@ export interface RecoveryInput {
   /** Offsets may be missing between batches. */
   readonly mayHaveGaps: boolean
   readonly logger: Logger
+  readonly reportDamage: (error: DamagedSegmentError) => void
+  /** Records that may have been acknowledged are about to be cut off. Durable when it resolves. */
+  readonly reportLoss: () => Promise<void>
 }
 
 export interface RecoveredLog {
@@ -115,12 +122,15 @@ class Recovery {
 
   /** Step 3 of a recovery that did not get that far. */
   async #cutOverlap(segment: LogSegment, offset: number): Promise<void> {
-    this.#logEndOffset = segment.baseOffset
-    const { endPosition } = await segment.restore(offset, this.#input.indexIntervalBytes, (buffer, at) => {
-      this.#logEndOffset = recordBatch.nextOffset(buffer, at)
-    })
+    const { endPosition, nextOffset, problem } = await segment.restore(offset, this.#input.indexIntervalBytes)
+    this.#logEndOffset = nextOffset
     if (endPosition === segment.writtenBytes) return
-    await this.#cut(segment, endPosition)
+    if (nextOffset === offset) await this.#cut(segment, endPosition)
+    else {
+      // A cut would leave a hole, which followers would copy. Readers stop at the damage instead.
+      this.#input.reportDamage(new DamagedSegmentError(segment, endPosition, nextOffset, problem ?? OVERLAP))
+      this.#logEndOffset = offset
+    }
     segment.seal()
   }
 
@@ -139,14 +149,14 @@ class Recovery {
     const { recoveryPoint, indexIntervalBytes } = this.#input
     let position = 0
     if (segment.baseOffset < recoveryPoint) {
-      const trusted = await segment.restore(recoveryPoint, indexIntervalBytes, (buffer, at) => {
-        this.#logEndOffset = recordBatch.nextOffset(buffer, at)
-      })
+      const trusted = await segment.restore(recoveryPoint, indexIntervalBytes)
+      this.#logEndOffset = trusted.nextOffset
       position = trusted.endPosition
       // The recovery point may lie in the first batch, where the log begins since records were deleted: then all is tail.
       const isTail = position === 0 && segment.writtenBytes > 0 && trusted.problem === undefined
       if (!isTail) this.#kept.push(segment)
       if (trusted.problem !== undefined) {
+        await this.#reportIfDamaged(segment, position, trusted.problem)
         await this.#cut(segment, position)
         return `below the recovery point: ${trusted.problem}`
       }
@@ -226,6 +236,8 @@ class Recovery {
       scanSegment(file, {
         fromPosition,
         endPosition: tailEnd,
+        startOffset: this.#logEndOffset,
+        mayBeginEarlier: this.#kept.length === 0 && target.sizeBytes === 0,
         verifyCrc: true,
         visit: (buffer, position) => {
           refusal = this.#refusalOf(buffer, position, nextBaseOffset, target)
@@ -241,14 +253,20 @@ class Recovery {
         ...(write === undefined ? {} : { visitRun: write }),
       }),
     )
+    const isOverlap = refusal === OVERLAP && this.#logEndOffset === nextBaseOffset
+    const problem = isOverlap ? undefined : (refusal ?? result.problem)
+    if (problem !== undefined) await this.#reportIfDamaged(segment, result.endPosition, problem)
     this.#checkedBytes += tailEnd - fromPosition
     target.writtenBytes = target.sizeBytes
     target.durableBytes = target.sizeBytes
-    const isOverlap = refusal === OVERLAP
-    return {
-      endPosition: result.endPosition,
-      problem: isOverlap ? undefined : (refusal ?? result.problem),
-    }
+    return { endPosition: result.endPosition, problem }
+  }
+
+  /** The checkpoints show most losses, but not that of the last seconds' records. */
+  async #reportIfDamaged(segment: LogSegment, position: number, problem: string): Promise<void> {
+    if (await segment.withFile((file) => isTornWrite(file, position, segment.writtenBytes))) return
+    this.#input.reportDamage(new DamagedSegmentError(segment, position, this.#logEndOffset, problem))
+    await this.#input.reportLoss()
   }
 
   #newSegment(segment: LogSegment, baseOffset: number): LogSegment {
@@ -260,13 +278,28 @@ class Recovery {
 
   /** The base offset and the leader epoch lie outside of the CRC: only the order shows that they are wrong. */
   #refusalOf(buffer: Buffer, position: number, nextBaseOffset: number, target: LogSegment): string | undefined {
-    const isFirst = this.#kept.length === 0 && target.sizeBytes === 0
-    if (!mayFollow(buffer, position, this.#logEndOffset, isFirst)) return 'offsets decrease'
     if (recordBatch.lastOffset(buffer, position) >= nextBaseOffset) return OVERLAP
     if (!target.canHold(recordBatch.lastOffset(buffer, position))) return 'an offset outside the range of its segment'
+    const endOffset = recordBatch.nextOffset(buffer, position)
+    const following = followingOffset(buffer, position)
+    const isLastAfterGap = following < 0 && recordBatch.baseOffset(buffer, position) > this.#logEndOffset
+    if (isLastAfterGap && endOffset !== nextBaseOffset && !this.#mayJumpTo(endOffset)) return 'offsets jump'
     const latestEpoch = this.#input.epochs.latestEpoch() ?? -1
     const leaderEpoch = recordBatch.partitionLeaderEpoch(buffer, position)
-    return leaderEpoch >= 0 && leaderEpoch < latestEpoch ? 'leader epochs decrease' : undefined
+    if (leaderEpoch === recordBatch.NO_PARTITION_LEADER_EPOCH) return undefined
+    // A log that ended with a raised epoch would outrank the intact replicas.
+    const next = position + recordBatch.sizeInBytes(buffer, position)
+    const isRaised =
+      leaderEpoch > latestEpoch && following >= endOffset && recordBatch.partitionLeaderEpoch(buffer, next) < leaderEpoch
+    return leaderEpoch < latestEpoch || isRaised ? 'leader epochs decrease' : undefined
+  }
+
+  /** No batch follows to confirm the gap. The checkpointed offsets were ends of batches. */
+  #mayJumpTo(endOffset: number): boolean {
+    const { recoveryPoint, highWatermark, mayHaveGaps } = this.#input
+    const known = [recoveryPoint, highWatermark]
+    if (known.includes(endOffset)) return true
+    return mayHaveGaps && !known.some((offset) => offset > this.#logEndOffset && offset < endOffset)
   }
 
   /** Puts the recovered tail in the place of the old one. */

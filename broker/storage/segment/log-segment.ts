@@ -14,6 +14,7 @@ import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { datasync, fileOf, writeFully } from '../../../common/disk-calls.ts'
 import type { FilePool, PooledFile } from './file-pool.ts'
 import { DroppedFileError, PooledFile as Pooled } from './file-pool.ts'
+import type { Expectations } from './batch-checker.ts'
 import { OffsetIndex } from './offset-index.ts'
 import { scanSegment, type ScanResult } from './segment-scan.ts'
 import { TimeIndex } from './time-index.ts'
@@ -56,6 +57,8 @@ export class LogSegment {
   transactionIndex: TransactionIndex | undefined
   /** After a sendfile, socket buffers may still refer to the file's cached pages, and a truncation would zero some of them. */
   sharesPagesWithSockets = false
+  /** False while `maxTimestamp` rests on bytes from the disk whose checksum nobody has verified. */
+  isMaxTimestampConfirmed = true
   /** NaN stands for undefined, for the same reason as in `lastModifiedMs`. */
   #maxTimestamp = -1
   #bytesSinceIndexEntry = 0
@@ -147,6 +150,13 @@ export class LogSegment {
     return lastOffset - this.baseOffset <= MAX_RELATIVE_OFFSET
   }
 
+  /** For a scan that begins at `position`: 0, or that of an index entry. */
+  expectationsAt(position: number): Expectations {
+    const entry = this.#indexes?.offsetIndex.entryBeforePosition(position)
+    const indexedOffset = position > 0 && entry?.position === position ? entry.offset : undefined
+    return { startOffset: this.baseOffset, mayBeginEarlier: true, indexedOffset }
+  }
+
   /** Whether the next batch may need an entry for which there is no room. */
   isIndexFull(segmentIndexBytes: number, indexIntervalBytes: number): boolean {
     const indexes = this.#indexes
@@ -209,13 +219,17 @@ export class LogSegment {
     this.#indexes = undefined
   }
 
-  /** Makes ready to grow: reads what the files hold, drops entries at or above `beforeOffset`, and notes the batches after the last entry. */
+  /**
+   * Makes ready to grow: reads what the files hold, drops entries at or above `beforeOffset`, and notes the batches after the last entry.
+   * A batch that reaches `endOffset` counts as damaged.
+   */
   async restore(
     beforeOffset: number,
     indexIntervalBytes: number,
-    visit?: (buffer: Buffer, position: number) => void,
+    endOffset?: number,
   ): Promise<ScanResult> {
     this.#isGrowing = true
+    this.isMaxTimestampConfirmed = false
     const indexes = await this.#settledIndexes()
     if (indexes.offsetIndex.lastOffset >= beforeOffset) {
       indexes.offsetIndex.truncateTo(beforeOffset)
@@ -230,20 +244,19 @@ export class LogSegment {
     this.maxTimestamp = indexes.timeIndex.lastTimestamp
     this.offsetOfMaxTimestamp = Math.max(indexes.timeIndex.lastOffset, this.baseOffset)
     this.#bytesSinceIndexEntry = 0
-    if (this.writtenBytes === 0) return { endPosition: 0, isComplete: true, problem: undefined }
+    if (this.writtenBytes === 0) return { endPosition: 0, nextOffset: this.baseOffset, isComplete: true, problem: undefined }
     const fromPosition = indexes.offsetIndex.lastPosition
     let isPromised = fromPosition === 0
-    const result = await this.#scan(fromPosition, (buffer, position, filePosition) => {
+    const result = await this.#scan(fromPosition, endOffset, (buffer, position, filePosition) => {
       isPromised ||= recordBatch.lastOffset(buffer, position) === indexes.offsetIndex.lastOffset
       if (!isPromised || recordBatch.lastOffset(buffer, position) >= beforeOffset) return false
       this.#noteScanned(buffer, position, filePosition, indexIntervalBytes)
-      visit?.(buffer, position)
       return true
     })
     if (isPromised) return result
     // The last entry leads to no batch, or to another: it's the index that is wrong, so it is built anew.
     this.assumeNoIndexes()
-    return await this.restore(beforeOffset, indexIntervalBytes, visit)
+    return await this.restore(beforeOffset, indexIntervalBytes, endOffset)
   }
 
   /** Makes the segment end at `position`, in memory. */
@@ -281,8 +294,10 @@ export class LogSegment {
     this.#persistedTimeIndexBytes = this.#indexes?.timeIndex.sizeBytes ?? 0
   }
 
-  /** Builds the indexes of a segment that grows no more anew from its batches. */
+  /** Builds the indexes of a segment that grows no more anew from its batches, unless damage hides some of those. */
   async rebuildIndexes(indexIntervalBytes: number): Promise<SegmentIndexes> {
+    const { isComplete } = await this.#scan(0, undefined, () => true)
+    if (!isComplete || this.#isGrowing) return await this.loadIndexes(indexIntervalBytes)
     this.#loading ??= this.#rebuild(indexIntervalBytes).finally(() => {
       this.#loading = undefined
     })
@@ -335,14 +350,18 @@ export class LogSegment {
 
   async #scan(
     fromPosition: number,
+    endOffset: number | undefined,
     visit: (buffer: Buffer, position: number, filePosition: number) => boolean,
   ): Promise<ScanResult> {
     const endPosition = this.writtenBytes
-    const visitInReach = (buffer: Buffer, position: number, filePosition: number): boolean => {
-      const lastOffset = recordBatch.lastOffset(buffer, position)
-      return lastOffset >= this.baseOffset && this.canHold(lastOffset) && visit(buffer, position, filePosition)
+    const options = {
+      fromPosition,
+      endPosition,
+      ...this.expectationsAt(fromPosition),
+      endOffset: Math.min(endOffset ?? Infinity, this.baseOffset + MAX_RELATIVE_OFFSET + 1),
+      verifyCrc: false,
+      visit,
     }
-    const options = { fromPosition, endPosition, verifyCrc: false, visit: visitInReach }
     if (endPosition > WHOLE_READ_BYTES) return await this.withFile((file) => scanSegment(file, options))
     // A start with thousands of small logs: one operation instead of open, read and close.
     const content = await this.#disk.readFile(this.path('.log'))
@@ -368,6 +387,7 @@ export class LogSegment {
     const lacksTime = indexes.timeIndex.entryCount === 0 && this.writtenBytes > 0
     if (isMissing || lacksTime) return await this.#rebuild(indexIntervalBytes)
     this.#indexes = indexes
+    this.isMaxTimestampConfirmed = false
     this.maxTimestamp = indexes.timeIndex.lastTimestamp
     this.offsetOfMaxTimestamp = Math.max(indexes.timeIndex.lastOffset, this.baseOffset)
     return indexes
@@ -380,9 +400,10 @@ export class LogSegment {
     this.#persistedTimeIndexBytes = 0
     this.#mustCutIndexFiles = true
     this.maxTimestamp = -1
+    this.isMaxTimestampConfirmed = false
     this.offsetOfMaxTimestamp = this.baseOffset
     this.#bytesSinceIndexEntry = 0
-    await this.#scan(0, (buffer, position, filePosition) => {
+    await this.#scan(0, undefined, (buffer, position, filePosition) => {
       this.noteBatch(buffer, position, filePosition, indexIntervalBytes)
       return true
     })

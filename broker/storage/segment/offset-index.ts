@@ -50,12 +50,6 @@ export class OffsetIndex {
     return entry < 0 ? 0 : this.#positionAt(entry)
   }
 
-  /** The offset of the entry that {@link lookup} takes: the last one of the batch there; undefined if it takes none. */
-  lookupOffset(offset: number): number | undefined {
-    const entry = this.#floor(offset)
-    return entry < 0 ? undefined : this.#offsetAt(entry)
-  }
-
   /** The last entry at or below `offset`. */
   entryBefore(offset: number): { offset: number; position: number } | undefined {
     return this.#entry(this.#floor(offset))

@@ -410,7 +410,7 @@ export class UnexpectedAppendOffsetError extends Error {
  * Whether a batch may come where a follower's log ends at `endOffset`. The first one of the log may begin before that: DeleteRecords
  * moves the start of a log into the middle of a batch, and batches are kept whole.
  */
-export function mayFollow(buffer: Buffer, position: number, endOffset: number, isFirst: boolean): boolean {
+function mayFollow(buffer: Buffer, position: number, endOffset: number, isFirst: boolean): boolean {
   if (recordBatch.baseOffset(buffer, position) >= endOffset) return true
   return isFirst && recordBatch.nextOffset(buffer, position) > endOffset
 }

@@ -1,0 +1,208 @@
+import assert from 'node:assert/strict'
+import { MemoryDisk } from '../../common/testing/memory-disk.ts'
+import { ErrorCode } from '../protocol/error-codes.ts'
+import { encodeBatch } from '../protocol/records/encode-batch.ts'
+import type { LogManager } from './log-manager.ts'
+import type { UnifiedLog } from './log/unified-log.ts'
+import { segmentFileName } from './segment/log-segment.ts'
+import { InlineKernel } from './testing/inline-kernel.ts'
+import { append, errorLogger, ManualTime, openLog, openManager, read, readAll, type OpenOptions } from './testing/log-fixture.ts'
+
+const NOW_MS = new ManualTime().wallMs()
+const HOUR_MS = 3_600_000
+const BATCH_COUNT = 12
+const PER_SEGMENT = 4
+const BATCH_BYTES = batch(0).length
+const CONFIG = { segmentBytes: PER_SEGMENT * BATCH_BYTES, indexIntervalBytes: BATCH_BYTES + 1 }
+
+/** A byte of a batch, and the bits to flip. Whether the field rises or falls depends on the batch. */
+const FLIPS = {
+  'the sign of the base offset': [0, 0x80],
+  'a high bit of the base offset': [5, 1],
+  'a low bit of the base offset': [7, 2],
+  'a high bit of the length': [8, 0x40],
+  'a low bit of the length': [11, 1],
+  'the leader epoch': [14, 1],
+  'the magic': [16, 2],
+  'the last offset delta': [26, 1],
+  'a value': [BATCH_BYTES - 2, 1],
+} as const
+type Flip = readonly [byte: number, mask: number]
+
+interface Opened {
+  readonly disk: MemoryDisk
+  readonly manager: LogManager
+  readonly log: UnifiedLog
+  readonly errors: ReturnType<typeof errorLogger>['errors']
+}
+
+function batch(index: number): Buffer {
+  const records = ['a', 'b'].map((key) => ({ timestamp: NOW_MS - 100 + index, key, value: index.toString(16) }))
+  return encodeBatch({ records, producerId: 1, producerEpoch: 0, baseSequence: 2 * index })
+}
+
+async function open(disk: MemoryDisk, options: OpenOptions = {}): Promise<Opened> {
+  const { logger, errors } = errorLogger()
+  const config = { ...CONFIG, ...options.config }
+  const manager = await openManager(disk, { ...options, config, logger, blockBytes: 4096 })
+  return { disk, manager, errors, log: await openLog(manager, config) }
+}
+
+function fileOf(index: number, suffix = '.log'): string {
+  return `/data/t-0/${segmentFileName(2 * (index - (index % PER_SEGMENT)), suffix)}`
+}
+
+function damage(disk: MemoryDisk, index: number, [byte, mask]: Flip): MemoryDisk {
+  disk.flip(fileOf(index), (index % PER_SEGMENT) * BATCH_BYTES + byte, mask)
+  return disk
+}
+
+function assertNamed({ errors }: Opened, index: number): void {
+  const position = (index % PER_SEGMENT) * BATCH_BYTES
+  const named = errors.filter(({ message }) => message.startsWith('a segment is damaged'))
+  assert.equal(named.length, 1, `batch ${index}`)
+  assert.partialDeepStrictEqual(named[0]?.fields, { topicPartition: 't-0', file: fileOf(index), offset: 2 * index, position })
+}
+
+describe('a damaged log', () => {
+  /** Three segments of four batches, of two records each. After the crash, the last three batches are in no checkpoint. */
+  let stopped: MemoryDisk
+  let crashed: MemoryDisk
+  let content: Buffer
+
+  before(async () => {
+    const { disk, manager, log } = await open(new MemoryDisk({ wallMs: () => NOW_MS }))
+    for (let i = 0; i < BATCH_COUNT; i++) {
+      append(log, batch(i), Math.floor(i / 6))
+      await (i <= 8 ? manager.checkpointAll() : log.flush())
+    }
+    content = await readAll(log)
+    crashed = disk.copy()
+    log.updateHighWatermark(log.logEndOffset)
+    await manager.close({ brokerEpoch: 1 })
+    stopped = disk.copy()
+  })
+
+  for (const [field, flip] of Object.entries(FLIPS)) {
+    describe(`with a flip in ${field}`, () => {
+      it('is read up to the damaged batch, which is named once', async () => {
+        for (const index of [4, 5, 6, 7, 11]) {
+          const opened = await open(stopped.copy())
+          damage(opened.disk, index, flip)
+          const failure = { ok: false, errorCode: ErrorCode.KAFKA_STORAGE_ERROR }
+          assert.partialDeepStrictEqual(await read(opened.log, 2 * index + 1), failure, `batch ${index}`)
+          for (const maxBytes of [1, 1000]) {
+            const good = await read(opened.log, 2 * index - 2, { maxBytes })
+            assert.deepEqual(good.ok && good.buffers, [content.subarray((index - 1) * BATCH_BYTES, index * BATCH_BYTES)])
+            assert.partialDeepStrictEqual(await read(opened.log, 2 * index, { maxBytes }), failure)
+          }
+          assertNamed(opened, index)
+        }
+      })
+
+      it('is not compacted', async () => {
+        for (const index of [1, 3]) {
+          const config = { cleanupPolicy: { compact: true, delete: false } }
+          const opened = await open(stopped.copy(), { config, cleanerKernel: new InlineKernel() })
+          damage(opened.disk, index, flip)
+          await opened.manager.compact()
+          damage(opened.disk, index, flip)
+          assert.deepEqual(await readAll(opened.log), content)
+          assertNamed(opened, index)
+        }
+      })
+
+      it('reports the loss if recovery cuts off records that no checkpoint covers', async () => {
+        // Nothing contradicts a higher epoch in the last batch.
+        for (const index of field === 'the leader epoch' ? [9, 10] : [9, 10, 11]) {
+          const opened = await open(damage(crashed.copy(), index, flip))
+          assert.deepEqual(await readAll(opened.log), content.subarray(0, index * BATCH_BYTES))
+          assert.deepEqual(opened.manager.losses.tails, ['t-0'])
+          assertNamed(opened, index)
+        }
+      })
+
+      it('gets no hole from recovery', async () => {
+        const { log } = await open(damage(crashed.copy(), 7, flip))
+        assert.equal((await read(log, 14)).ok, false)
+        assert.deepEqual(await readAll(log, 16), content.subarray(8 * BATCH_BYTES))
+      })
+
+      it('fails a search by time rather than skip records', async () => {
+        const { log } = await open(damage(stopped.copy(), 3, flip))
+        await assert.rejects(log.offsetForTimestamp(NOW_MS - 97), /is damaged at offset 6/)
+      })
+
+      if (field === 'the leader epoch') return
+
+      it('does not take its end from the damaged batch after a clean stop', async () => {
+        const { log, manager } = await open(damage(stopped.copy(), 11, flip))
+        assert.deepEqual([log.logEndOffset, manager.losses.tails], [22, ['t-0']])
+      })
+
+      it('reports the loss if a truncation meets the damage', async () => {
+        const { log, disk } = await open(damage(stopped.copy(), 5, flip))
+        await assert.rejects(log.truncateTo(14), /is damaged at offset 10/)
+        const again = await open(disk.kill())
+        assert.deepEqual([again.log.logEndOffset, again.manager.losses.tails], [10, ['t-0']])
+      })
+    })
+  }
+
+  it('serves the records after the damage, and is healthy once the segment is deleted', async () => {
+    const { log, manager } = await open(damage(stopped.copy(), 1, FLIPS['a value']))
+    assert.equal((await read(log, 2, { isForConsumer: true })).ok, false)
+    assert.deepEqual(await readAll(log, 4), content.subarray(2 * BATCH_BYTES))
+    assert.equal(manager.damagedSegments.length, 1)
+    await log.deleteRecordsBefore(8)
+    assert.deepEqual(manager.damagedSegments, [])
+  })
+
+  it('names a segment that the disk cannot read, once a minute', async () => {
+    const time = new ManualTime()
+    const opened = await open(stopped.copy(), { time })
+    opened.disk.setFault(({ operation, path }) => (operation === 'read' && path === fileOf(4) ? 'EIO' : undefined))
+    for (let i = 0; i < 3; i++) assert.equal((await read(opened.log, 8)).ok, false)
+    assertNamed(opened, 4)
+    time.advance(60_000)
+    await read(opened.log, 8)
+    assert.equal(opened.errors.length, 2)
+  })
+
+  it('takes a torn write for no loss', async () => {
+    const tail = content.subarray(8 * BATCH_BYTES)
+    for (const kept of [0, 10, 30, 70]) {
+      const end = 2 * BATCH_BYTES + kept
+      for (const torn of [tail.subarray(0, end), Buffer.from(tail).fill(0, end, 3 * BATCH_BYTES)]) {
+        const disk = crashed.copy()
+        disk.poke(fileOf(8), torn)
+        const { log, manager, errors } = await open(disk)
+        assert.deepEqual([log.logEndOffset, manager.losses.tails, errors], [20, [], []])
+      }
+    }
+  })
+
+  it('deletes nothing by a damaged log start offset', async () => {
+    const disk = stopped.copy()
+    const file = '/data/log-start-offset-checkpoint'
+    disk.poke(file, Buffer.from(String(disk.peek(file)).replace('t 0 0', 't 0 8')))
+    const { log, errors } = await open(disk)
+    assert.deepEqual(await readAll(log), content)
+    assert.deepEqual(errors.map(({ fields }) => fields), [{ file }])
+  })
+
+  it('does not expire records by a damaged time index', async () => {
+    const disk = stopped.copy()
+    const entry = disk.peek(fileOf(0, '.timeindex'))?.subarray(-12) ?? Buffer.alloc(0)
+    disk.poke(fileOf(0, '.timeindex'), entry.fill(0, 2, 3))
+    const { log } = await open(disk, { config: { retentionMs: HOUR_MS } })
+    assert.equal(await log.deleteOldSegments(), 0)
+  })
+
+  it('does not expire the records that damage hides from a rebuilt index', async () => {
+    const disk = damage(stopped.copy(), 1, FLIPS['the magic'])
+    await disk.remove(fileOf(0, '.timeindex'))
+    const { log } = await open(disk, { config: { retentionMs: 99 } })
+    assert.equal(await log.deleteOldSegments(), 0)
+  })
+})
