@@ -169,6 +169,7 @@ function addLogMetrics(registry: Registry, { broker: { logs } }: MetricsSources)
   gauge(registry, 'kafka_log_logmanager_offlinelogdirectorycount', 'Log directories that failed', () =>
     logs.isOffline ? 1 : 0,
   )
+  gauge(registry, 'ottla_damaged_segments', 'Segments found damaged or unreadable', () => logs.damagedSegments.length)
   gauge(registry, 'ottla_data_volume_size_bytes', 'Size of the data volume', () => logs.volume.totalBytes)
   gauge(registry, 'ottla_data_volume_free_bytes', 'Bytes free on the data volume', () => logs.volume.freeBytes)
   gauge(

@@ -6,7 +6,16 @@ import type { LogManager } from './log-manager.ts'
 import type { UnifiedLog } from './log/unified-log.ts'
 import { segmentFileName } from './segment/log-segment.ts'
 import { InlineKernel } from './testing/inline-kernel.ts'
-import { append, errorLogger, ManualTime, openLog, openManager, read, readAll, type OpenOptions } from './testing/log-fixture.ts'
+import {
+  append,
+  errorLogger,
+  ManualTime,
+  openLog,
+  openManager,
+  read,
+  readAll,
+  type OpenOptions,
+} from './testing/log-fixture.ts'
 
 const NOW_MS = new ManualTime().wallMs()
 const HOUR_MS = 3_600_000
@@ -61,7 +70,12 @@ function assertNamed({ errors }: Opened, index: number): void {
   const position = (index % PER_SEGMENT) * BATCH_BYTES
   const named = errors.filter(({ message }) => message.startsWith('a segment is damaged'))
   assert.equal(named.length, 1, `batch ${index}`)
-  assert.partialDeepStrictEqual(named[0]?.fields, { topicPartition: 't-0', file: fileOf(index), offset: 2 * index, position })
+  assert.partialDeepStrictEqual(named[0]?.fields, {
+    topicPartition: 't-0',
+    file: fileOf(index),
+    offset: 2 * index,
+    position,
+  })
 }
 
 describe('a damaged log', () => {
@@ -93,7 +107,9 @@ describe('a damaged log', () => {
           assert.partialDeepStrictEqual(await read(opened.log, 2 * index + 1), failure, `batch ${index}`)
           for (const maxBytes of [1, 1000]) {
             const good = await read(opened.log, 2 * index - 2, { maxBytes })
-            assert.deepEqual(good.ok && good.buffers, [content.subarray((index - 1) * BATCH_BYTES, index * BATCH_BYTES)])
+            assert.deepEqual(good.ok && good.buffers, [
+              content.subarray((index - 1) * BATCH_BYTES, index * BATCH_BYTES),
+            ])
             assert.partialDeepStrictEqual(await read(opened.log, 2 * index, { maxBytes }), failure)
           }
           assertNamed(opened, index)
@@ -188,7 +204,10 @@ describe('a damaged log', () => {
     disk.poke(file, Buffer.from(String(disk.peek(file)).replace('t 0 0', 't 0 8')))
     const { log, errors } = await open(disk)
     assert.deepEqual(await readAll(log), content)
-    assert.deepEqual(errors.map(({ fields }) => fields), [{ file }])
+    assert.deepEqual(
+      errors.map(({ fields }) => fields),
+      [{ file }],
+    )
   })
 
   it('does not expire records by a damaged time index', async () => {

@@ -410,14 +410,14 @@ describe('a data dir', () => {
 
   it('reads checkpoints that are whole', () => {
     assert.deepEqual(
-      [...parseOffsetCheckpoint('0\n2\na 0 5\na-b 10 7\n')],
+      [...(parseOffsetCheckpoint('0\n2\na 0 5\na-b 10 7\n') ?? [])],
       [
         ['a-0', 5],
         ['a-b-10', 7],
       ],
     )
     for (const content of ['', '1\n1\na 0 5\n', '0\n2\na 0 5\n', '0\n1\na 0 x\n', '0\n1\na 0 5 6\n', '0\n1\na 0 5']) {
-      assert.equal(parseOffsetCheckpoint(content).size, 0, JSON.stringify(content))
+      assert.equal(parseOffsetCheckpoint(content), undefined, JSON.stringify(content))
     }
   })
 })

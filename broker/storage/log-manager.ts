@@ -495,10 +495,7 @@ export class LogManager {
     for (const name of new Set([...recoveryPoints.keys(), ...highWatermarks.keys()])) {
       const recoveryPoint = offsetOf(recoveryPoints, name)
       if (Math.max(recoveryPoint, offsetOf(highWatermarks, name)) === 0 || present.has(name)) continue
-      logger.error(
-        { log: name, recoveryPoint },
-        'the directory of a log is missing, with all its records',
-      )
+      logger.error({ log: name, recoveryPoint }, 'the directory of a log is missing, with all its records')
       await this.#openLostLogs.add(name, true)
     }
   }

@@ -119,6 +119,12 @@ const CASES: readonly Case[] = [
     silent: [9, 30],
   },
   {
+    alert: 'OttlaDamagedSegment',
+    series: { [`ottla_damaged_segments{${OF_BROKER}}`]: '0x9 1x5' },
+    fires: [11],
+    silent: [9],
+  },
+  {
     alert: 'OttlaCompactionFails',
     series: {
       [`kafka_log_logcleanermanager_uncleanable_partitions_count{${OF_BROKER}}`]: '0x9 1x80',

@@ -42,7 +42,7 @@ export function compareReplicas(partition: string, brokerFolders: readonly strin
 
 function cleanedEnd(brokerFolder: string, partition: string): number {
   const file = join(brokerFolder, checkpointFiles.cleanerCheckpoint)
-  return parseOffsetCheckpoint(existsSync(file) ? readFileSync(file, 'utf8') : '').get(partition) ?? 0
+  return parseOffsetCheckpoint(existsSync(file) ? readFileSync(file, 'utf8') : '')?.get(partition) ?? 0
 }
 
 function readLog(folder: string, isCompacted: boolean): Log {

@@ -487,9 +487,8 @@ describe('log cleaner', () => {
     disk.poke(path, bytes)
     const again = await open(disk)
     await settle(again)
-    const before = await readAll(again.log)
     await again.manager.compact()
-    assert.deepEqual(await readAll(again.log), before)
+    assert.deepEqual(disk.peek(path), bytes)
     assert.equal(again.manager.cleanerStats.uncleanablePartitionsCount, 1)
   })
 
@@ -512,7 +511,10 @@ describe('log cleaner', () => {
     await world.manager.compact()
     assert.deepEqual(
       errors.map(({ message }) => message),
-      ['could not compact a log; retrying'],
+      [
+        'a segment is damaged; check the disk, and rebuild this replica from another',
+        'could not compact a log; retrying',
+      ],
     )
     assert.equal(world.manager.cleanerStats.uncleanablePartitionsCount, 1)
     assert.equal(world.manager.cleanerStats.uncleanableBytes, world.log.sizeBytes)

@@ -11,7 +11,14 @@
 import { asError } from '../../../common/as-error.ts'
 import type { Block, BlockPool } from '../../../common/block-pool.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
-import { BatchChecker, batchEndWithin, followingOffset, INCOMPLETE_BATCH, LOOKAHEAD_BYTES, type Expectations } from '../segment/batch-checker.ts'
+import {
+  BatchChecker,
+  batchEndWithin,
+  followingOffset,
+  INCOMPLETE_BATCH,
+  LOOKAHEAD_BYTES,
+  type Expectations,
+} from '../segment/batch-checker.ts'
 import { DroppedFileError } from '../segment/file-pool.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type { LogSegments } from '../segment/log-segments.ts'
@@ -104,7 +111,12 @@ export class LogReader {
     if (loaded !== undefined) {
       this.#host.noteIndexUse(segment)
       const entry = loaded.offsetIndex.entryBefore(offset)
-      const place = { offset: segment.baseOffset, segment, position: entry?.position ?? 0, indexedOffset: entry?.offset }
+      const place = {
+        offset: segment.baseOffset,
+        segment,
+        position: entry?.position ?? 0,
+        indexedOffset: entry?.offset,
+      }
       this.#readAt(place, wantedBytes(options) + SLACK_BYTES + options.indexIntervalBytes, options, done)
       return
     }

@@ -235,7 +235,10 @@ async function dropSegmentsBelow(
 }
 
 /** The end of a log that was closed cleanly; undefined if it does not look like that. */
-async function readEnd(segments: LogSegment[], { config, recoveryPoint }: LoadInput): Promise<RecoveredLog | undefined> {
+async function readEnd(
+  segments: LogSegment[],
+  { config, recoveryPoint }: LoadInput,
+): Promise<RecoveredLog | undefined> {
   const active = segments.at(-1)
   if (active === undefined) return undefined
   // A clean stop leaves the recovery point at the end of the log.

@@ -290,7 +290,9 @@ class Recovery {
     // A log that ended with a raised epoch would outrank the intact replicas.
     const next = position + recordBatch.sizeInBytes(buffer, position)
     const isRaised =
-      leaderEpoch > latestEpoch && following >= endOffset && recordBatch.partitionLeaderEpoch(buffer, next) < leaderEpoch
+      leaderEpoch > latestEpoch &&
+      following >= endOffset &&
+      recordBatch.partitionLeaderEpoch(buffer, next) < leaderEpoch
     return leaderEpoch < latestEpoch || isRaised ? 'leader epochs decrease' : undefined
   }
 

@@ -223,11 +223,7 @@ export class LogSegment {
    * Makes ready to grow: reads what the files hold, drops entries at or above `beforeOffset`, and notes the batches after the last entry.
    * A batch that reaches `endOffset` counts as damaged.
    */
-  async restore(
-    beforeOffset: number,
-    indexIntervalBytes: number,
-    endOffset?: number,
-  ): Promise<ScanResult> {
+  async restore(beforeOffset: number, indexIntervalBytes: number, endOffset?: number): Promise<ScanResult> {
     this.#isGrowing = true
     this.isMaxTimestampConfirmed = false
     const indexes = await this.#settledIndexes()
@@ -244,7 +240,8 @@ export class LogSegment {
     this.maxTimestamp = indexes.timeIndex.lastTimestamp
     this.offsetOfMaxTimestamp = Math.max(indexes.timeIndex.lastOffset, this.baseOffset)
     this.#bytesSinceIndexEntry = 0
-    if (this.writtenBytes === 0) return { endPosition: 0, nextOffset: this.baseOffset, isComplete: true, problem: undefined }
+    if (this.writtenBytes === 0)
+      return { endPosition: 0, nextOffset: this.baseOffset, isComplete: true, problem: undefined }
     const fromPosition = indexes.offsetIndex.lastPosition
     let isPromised = fromPosition === 0
     const result = await this.#scan(fromPosition, endOffset, (buffer, position, filePosition) => {

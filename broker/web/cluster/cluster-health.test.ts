@@ -87,6 +87,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   RunningOutOfSpace: broker({ logs: { volume: { totalBytes: 100, freeBytes: 14 } } }),
   OfflineLogDirectory: broker({ logs: { isOffline: true } }),
   DiskFull: broker({ logs: { isBelowFloor: true } }),
+  DamagedSegment: broker({ logs: { damagedSegments: [{ message: 'a batch with a wrong CRC' }] } }),
   CompactionFails: broker({ logs: { cleanerStats: { uncleanablePartitionsCount: 1 } } }),
   UncleanElection: () => ({ broker: { replicas: { uncleanElections: 1, lastUncleanElectionMs: Date.now() } } }),
   ConsumerGroupLag: (minute) => lagging({ committed: [committed('t', 0, 9 * minute)] }),

@@ -24,6 +24,8 @@ function* brokerProblems(sources: ApiSources): Generator<Problem> {
   if (history.failure !== undefined) yield own('ScrapeProblem', 'could not run all checks', history.failure)
   if (logs.isBelowFloor)
     yield own('DiskFull', 'refuses producers: its free disk space is below ottla.disk.free.bytes.min')
+  const [damage] = logs.damagedSegments
+  if (damage !== undefined) yield own('DamagedSegment', 'has damaged or unreadable records', damage.message)
   const { deadThreadCount, uncleanablePartitionsCount } = logs.cleanerStats
   if (deadThreadCount + uncleanablePartitionsCount > 0) yield own('CompactionFails', 'cannot compact all of its logs')
   if (replicas.uncleanElections > 0 && clock.wallMs() - replicas.lastUncleanElectionMs < 15 * MINUTE_MS)

@@ -12,6 +12,7 @@ export const SEVERITY_BY_CODE = {
   RunningOutOfSpace: 'warning',
   OfflineLogDirectory: 'critical',
   UncleanElection: 'critical',
+  DamagedSegment: 'critical',
   CompactionFails: 'warning',
   ScrapeProblem: 'warning',
   ConsumerGroupLag: 'warning',

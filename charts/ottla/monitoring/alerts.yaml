@@ -102,6 +102,15 @@ groups:
             operator's log names the partitions.
           runbook: docs/operate/monitoring.md#ottlauncleanelection
 
+      - alert: OttlaDamagedSegment
+        expr: ottla_damaged_segments > 0
+        labels: { severity: critical }
+        annotations:
+          summary: '{{ $labels.pod }} has damaged or unreadable records'
+          description: >-
+            Consumers, followers and uploads stop at the damage. The broker's log names the partition, the file and the offset.
+          runbook: docs/operate/monitoring.md#ottladamagedsegment
+
       - alert: OttlaCompactionFails
         expr: kafka_log_logcleaner_deadthreadcount > 0 or kafka_log_logcleanermanager_uncleanable_partitions_count > 0
         for: 1h
