@@ -523,7 +523,7 @@ describe('log cleaner', () => {
     await world.manager.compact()
     world.time.advance(60_000)
     await world.manager.compact()
-    assert.equal(errors.length, 1, 'it is told once')
+    assert.equal(errors.filter(({ message }) => message.startsWith('could not compact')).length, 1, 'it is told once')
     await new Promise<void>((resolve) => file.writev([good], 8, () => resolve()))
     await file.close()
     world.time.advance(3_600_000)

@@ -83,6 +83,7 @@ export class LogReadPath {
   }
 
   truncationEnds(): void {
+    this.#dependencies.damage.forgetRemoved()
     this.#reader.forgetHints()
     this.#changes++
     if (this.#state === 'truncating') this.#state = 'open'

@@ -45,7 +45,7 @@ export interface ReadOptions {
   readonly minOneMessage: boolean
   /** No batch that reaches this offset is returned: high watermark, last stable offset or log end. */
   readonly upperBoundOffset: number
-  /** Consumers check CRCs themselves, so only the lengths and offsets of their batches are checked throughout. */
+  /** Consumers check CRCs themselves, so of most of their batches only the fields outside the CRC are checked. */
   readonly isForConsumer?: boolean
   readonly acceptsRegion?: boolean | undefined
   /** A read of tiered records starts their download and returns nothing, rather than wait for it. */

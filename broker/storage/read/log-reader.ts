@@ -134,8 +134,7 @@ export class LogReader {
       return
     }
     const expected = this.#host.expectationsAt(segment, position)
-    const epochs = options.isForConsumer === true ? undefined : expected.epochs
-    const checker = new BatchChecker({ ...expected, epochs, startOffset: place.offset, indexedOffset: undefined })
+    const checker = new BatchChecker({ ...expected, startOffset: place.offset, indexedOffset: undefined })
     const fail = (at: number, offset: number, problem: string): void =>
       done(new DamagedSegmentError(segment, position + at, offset, problem), undefined, options.startOffset)
     const { block, target } = this.#take(Math.min(available, bytes + LOOKAHEAD_BYTES))

@@ -4,6 +4,7 @@ import {
   CorruptEpochCheckpointError,
   LEADER_EPOCH_CHECKPOINT,
   LeaderEpochFileCache,
+  type EpochEntry,
 } from '../log/leader-epoch-cache.ts'
 import type { LogConfig } from '../log/log-config.ts'
 import { recoverLog, RECOVERY_SUFFIX, type RecoveredLog } from './log-recovery.ts'
@@ -70,6 +71,7 @@ export async function loadLog(input: LoadInput, dependencies: UnifiedLogDependen
   const knownEpochs = epochs.entries()
   const clean = input.isClean ? await readEnd(present, input) : undefined
   const end = clean ?? (await recover({ ...input, recoveryPoint }, present, epochs, dependencies))
+  dependencies.damage.forgetRemoved()
 
   const lostBelowRecoveryPoint = lossOf(input, logStartOffset, end)
   if (lostBelowRecoveryPoint !== undefined) {
@@ -110,7 +112,7 @@ export async function loadLog(input: LoadInput, dependencies: UnifiedLogDependen
       isMarkedTiered,
       logStartOffset,
       logEndOffset,
-      highWatermark: input.highWatermark,
+      highWatermark: Math.min(input.highWatermark, confirmedEnd(end, epochs.latestEntry(), knownEpochs)),
       recoveryPoint: Math.min(trustedEnd, logEndOffset),
       tailBytes: end.checkedBytes,
       // What follows the end of the log will be new, whatever was there once.
@@ -273,6 +275,15 @@ async function recover(
     reportDamage: (error) => dependencies.damage.report(topicPartition, error),
     reportLoss: () => dependencies.host.logLost(topicPartition),
   })
+}
+
+/**
+ * An epoch that only the last batch knows of may be a flipped bit. That batch stays, but must not count as committed: the log
+ * would outrank the intact replicas, and refuse to follow them (R19).
+ */
+function confirmedEnd(end: RecoveredLog, latest: EpochEntry | undefined, checkpointed: readonly EpochEntry[]): number {
+  const isNew = latest !== undefined && latest.epoch > (checkpointed.at(-1)?.epoch ?? 0)
+  return isNew && latest.startOffset === end.lastBaseOffset ? latest.startOffset : end.logEndOffset
 }
 
 /**

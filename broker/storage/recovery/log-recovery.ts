@@ -57,6 +57,8 @@ export interface RecoveryInput {
 export interface RecoveredLog {
   readonly segments: LogSegment[]
   readonly logEndOffset: number
+  /** Where the last of the checked batches begins. */
+  readonly lastBaseOffset?: number | undefined
   /** Bytes of the tail that were checked. */
   readonly checkedBytes: number
   /** Offsets below the recovery point that are missing though what follows is there. */
@@ -75,6 +77,7 @@ class Recovery {
   readonly #disk: Disk
   readonly #kept: LogSegment[] = []
   #logEndOffset = 0
+  #lastBaseOffset: number | undefined
   #checkedBytes = 0
   #gap: OffsetRange | undefined
   readonly #removedSegments: number[] = []
@@ -114,6 +117,7 @@ class Recovery {
     return {
       segments: this.#kept,
       logEndOffset: this.#logEndOffset,
+      lastBaseOffset: this.#lastBaseOffset,
       checkedBytes: this.#checkedBytes,
       gap: this.#gap,
       removedSegments: this.#removedSegments,
@@ -242,7 +246,8 @@ class Recovery {
         visit: (buffer, position) => {
           refusal = this.#refusalOf(buffer, position, nextBaseOffset, target)
           if (refusal !== undefined) return false
-          this.#noteGapBefore(recordBatch.baseOffset(buffer, position))
+          this.#lastBaseOffset = recordBatch.baseOffset(buffer, position)
+          this.#noteGapBefore(this.#lastBaseOffset)
           target.noteBatch(buffer, position, target.sizeBytes, indexIntervalBytes)
           target.sizeBytes += recordBatch.sizeInBytes(buffer, position)
           const leaderEpoch = recordBatch.partitionLeaderEpoch(buffer, position)

@@ -52,8 +52,13 @@ export class SegmentDamage {
 
   /** One error for each segment. */
   current(): DamagedSegmentError[] {
+    this.forgetRemoved()
+    return [...this.#reports.values()].map(({ error }) => error)
+  }
+
+  /** Call it after a cut, before the segment grows again. */
+  forgetRemoved(): void {
     for (const [segment, { error }] of this.#reports)
       if (segment.file.isDropped || error.position >= segment.writtenBytes) this.#reports.delete(segment)
-    return [...this.#reports.values()].map(({ error }) => error)
   }
 }
