@@ -2,6 +2,8 @@
 import type { Random } from '../common/random.ts'
 import { BalancingRun, drawBalancingConfigs } from './balancing-run.ts'
 import type { PartRun, SimCluster } from './cluster.ts'
+import { GROUP_BROKER_CONFIGS } from './groups/application.ts'
+import { GroupsRun } from './groups/groups-run.ts'
 import { MirroringRun } from './mirroring/mirroring-run.ts'
 import { Mixing } from './mixing.ts'
 import { ProducersRun } from './producers/producers-run.ts'
@@ -32,6 +34,7 @@ const PARTS = {
   mixed: { Run: Mixing, isDrawn: (seed) => seed % 27 === 0, needs: ['transactions', 'mirrored', 'shares', 'tiered'] },
   shares: { Run: ShareRun, isDrawn: (seed) => seed % 16 >= 13, brokerConfigs: () => SHARE_BROKER_CONFIGS },
   streams: { Run: StreamsRun, isDrawn: (seed) => seed % 7 === 5, brokerConfigs: () => STREAMS_BROKER_CONFIGS },
+  groups: { Run: GroupsRun, isDrawn: (seed) => seed % 7 === 2, brokerConfigs: () => GROUP_BROKER_CONFIGS },
   tiered: {
     Run: TieringRun,
     isDrawn: (seed) => seed % 4 === 3,

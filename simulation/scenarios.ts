@@ -4,6 +4,7 @@ import { simulateBackup } from './backup/backup-run.ts'
 import type { PartRun, SimCluster } from './cluster.ts'
 import { CUTS, runCutDrill } from './cut-drill.ts'
 import { DELETION_DRILLS, runDeletionDrill } from './deletion-drills.ts'
+import { GROUP_DRILLS, GroupsRun } from './groups/groups-run.ts'
 import { MIRRORING_DRILLS } from './mirroring/drills.ts'
 import { MirroringRun } from './mirroring/mirroring-run.ts'
 import { OUTAGES, runOutageDrill } from './outage-drill.ts'
@@ -34,6 +35,7 @@ export const DRILLS: ReadonlyMap<string, Scenario> = new Map([
   ...family('recovery', BUCKET_DRILLS, runBucketDrill),
   ...family('producers', PRODUCER_DRILLS, ofPart('sequences', ProducersRun, PRODUCER_DRILL_CONFIGS)),
   ...family('transactions', TRANSACTION_DRILLS, ofPart('transactions', TransactionRun)),
+  ...family('groups', GROUP_DRILLS, ofPart('groups', GroupsRun)),
   ...family('share', SHARE_DRILLS, ofPart('shares', ShareRun)),
   ...family('tiering', TIERING_DRILLS, ofPart('tiered', TieringRun, TIERING_DRILL_CONFIGS)),
   ...family('mirroring', MIRRORING_DRILLS, ofPart('mirrored', MirroringRun)),
