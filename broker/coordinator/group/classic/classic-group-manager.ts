@@ -226,6 +226,8 @@ export class ClassicGroupManager {
     this.#isLoaded = true
     for (const group of this.#classicGroups()) {
       for (const member of group.allMembers) this.#rebalancer.expectHeartbeat(group, member)
+      // No member has joined yet, so this writes no record.
+      if (group.needsRebalance) this.#rebalancer.rebalance(group, 'the group was downgraded to the classic protocol')
     }
   }
 

@@ -28,6 +28,8 @@ export type ClassicGroupState = 'Empty' | 'PreparingRebalance' | 'CompletingReba
 export class ClassicGroup implements Group {
   readonly type = 'classic'
   readonly groupId: string
+  /** Its record is from a downgrade, so the partitions of the member that left may have no owner. Read after a load. */
+  needsRebalance = false
   readonly #members = new Map<string, ClassicMember>()
   /** Member id by instance id. */
   readonly #staticMembers = new Map<string, string>()
@@ -59,6 +61,7 @@ export class ClassicGroup implements Group {
   static fromRecord(groupId: string, value: GroupMetadataValue, nowMs: number): ClassicGroup {
     const group = new ClassicGroup(groupId, value.currentStateTimestamp >= 0 ? value.currentStateTimestamp : nowMs)
     group.#state = value.members.length > 0 ? 'Stable' : 'Empty'
+    group.needsRebalance = value.members.length > 0 && value.currentStateTimestamp < 0
     group.#protocolType = value.protocolType
     group.#generationId = value.generation
     for (const member of value.members) {

@@ -116,8 +116,8 @@ export class GroupUpdater {
     for (const { memberId, classic } of group.allMembers) {
       if (classic === null && !leaving.has(memberId)) return undefined
     }
-    const { topics, clock, logger, timer, groups } = this.#context
-    const records = downgradeRecords(group, leaving, topics, clock.wallMs())
+    const { topics, logger, timer, groups } = this.#context
+    const records = downgradeRecords(group, leaving, topics)
     if (records === undefined) return undefined
     const { groupId } = group
     logger.info({ groupId }, 'downgraded a consumer group to the classic protocol')

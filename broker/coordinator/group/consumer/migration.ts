@@ -71,7 +71,6 @@ export function downgradeRecords(
   group: ConsumerGroup,
   leaving: ReadonlySet<string>,
   topics: TopicDirectory,
-  nowMs: number,
 ): GroupRecord[] | undefined {
   const members = [...group.allMembers].flatMap(({ memberId, classic, ...member }) =>
     leaving.has(memberId) || classic === null ? [] : [{ ...member, memberId, classic }],
@@ -88,7 +87,8 @@ export function downgradeRecords(
         generation: group.groupEpoch,
         protocol: protocolName,
         leader: members[0]?.memberId ?? null,
-        currentStateTimestamp: nowMs,
+        // It has never been Stable: whoever loads this record starts a rebalance.
+        currentStateTimestamp: -1,
         members: members.map((member) => {
           const metadata = metadataFor({ protocols: member.classic.supportedProtocols }, protocolName)
           return {
