@@ -2,6 +2,7 @@
 import { BACKUP_MUTATIONS } from './backup/mutations.ts'
 import { CORE_MUTATIONS } from './core/mutations.ts'
 import { DELETION_MUTATIONS } from './deletion-mutations.ts'
+import { GROUP_MUTATIONS } from './groups/mutations.ts'
 import { JOURNAL_MUTATIONS } from './journal-mutations.ts'
 import { LIVENESS_MUTATIONS } from './liveness-mutations.ts'
 import { MIRRORING_MUTATIONS } from './mirroring/mutations.ts'
@@ -18,6 +19,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...BACKUP_MUTATIONS,
   ...CORE_MUTATIONS,
   ...DELETION_MUTATIONS,
+  ...GROUP_MUTATIONS,
   ...JOURNAL_MUTATIONS,
   ...LIVENESS_MUTATIONS,
   ...MIRRORING_MUTATIONS,

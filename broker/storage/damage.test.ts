@@ -170,7 +170,7 @@ describe('a damaged log', () => {
     assert.equal((await read(log, 2, { isForConsumer: true })).ok, false)
     assert.deepEqual(await readAll(log, 4), content.subarray(2 * BATCH_BYTES))
     assert.equal(manager.damagedSegments.length, 1)
-    await log.deleteRecordsBefore(8)
+    await log.deleteRecordsBefore(8, 'test')
     assert.deepEqual(manager.damagedSegments, [])
   })
 

@@ -72,6 +72,7 @@ export class SimConsumer {
     let coordinator: number | undefined
     while (!this.isLeaving) {
       coordinator ??= await client.coordinator(this.history.groupId)
+      const reported = this.partitions
       const code = coordinator === undefined ? undefined : await membership.poll(coordinator)
       if (code === undefined) coordinator = undefined
       else if (code !== ErrorCode.NONE) {
@@ -84,7 +85,7 @@ export class SimConsumer {
       await client.sleep(randomInt(client.random, 1, 2 * HEARTBEAT_MS))
       if (coordinator === undefined) continue
       for (const holding of this.#holdings) await this.#consume(coordinator, membership, holding)
-      if (code === ErrorCode.NONE) await this.#commitLost(coordinator, membership)
+      if (code === ErrorCode.NONE) await this.#commitLost(coordinator, membership, reported)
     }
     this.hold([])
     if (coordinator !== undefined) await membership.leave(coordinator)
@@ -114,10 +115,10 @@ export class SimConsumer {
     if (found?.errorCode === ErrorCode.NONE) this.history.resume(holding, Math.max(Number(found.committedOffset), 0))
   }
 
-  /** Repeats commits of an earlier epoch, as a request that was delayed across a rebalance. */
-  async #commitLost(coordinator: number, { epoch }: Identity): Promise<void> {
+  /** Repeats commits of an earlier epoch, as a request that was delayed across a rebalance. What it last reported is still its own. */
+  async #commitLost(coordinator: number, { epoch }: Identity, reported: readonly number[]): Promise<void> {
     for (const [partition, commit] of this.#commits) {
-      if (this.partitions.includes(partition) || commit.epoch >= epoch) continue
+      if ([...reported, ...this.partitions].includes(partition) || commit.epoch >= epoch) continue
       this.#commits.delete(partition)
       if (!(await this.#commit(coordinator, commit))) continue
       const detail = `${this.name} at epoch ${epoch} committed partition ${partition} with epoch ${commit.epoch}`

@@ -29,7 +29,7 @@ export class SimGroup {
   }
 
   async run(): Promise<void> {
-    this.#startMember()
+    this.startMember()
     while (!this.isHealed) {
       this.#changeMembers()
       await this.#admin.sleep(randomInt(this.#admin.random, 200, 5000))
@@ -38,13 +38,9 @@ export class SimGroup {
 
   /** For a healed cluster whose producers have stopped. */
   async finish(): Promise<void> {
-    const until = (invariant: string, obstacle: () => unknown): Promise<boolean> => {
-      const describe = async (): Promise<unknown> => [this.history.groupId, await obstacle()]
-      const options = { intervalMs: 500, patienceMs: 50_000, describe }
-      return this.#admin.until(invariant, async () => (await obstacle()) === undefined, options)
-    }
-    await until('a healed group is Stable and fully assigned', () => this.#findUnsettled())
-    await until('a healed group commits every record', () =>
+    if (this.#members.length === 0) return
+    await this.untilSettled()
+    await this.#until('a healed group commits every record', () =>
       PARTITIONS.find(
         (each) => this.history.committedOffset(each) !== this.#cluster.probe.leader(TOPIC, each)?.log.nextOffset,
       ),
@@ -52,27 +48,41 @@ export class SimGroup {
     for (const { client } of this.#members) client.process.kill()
   }
 
-  #startMember(formerInstanceId?: string): void {
+  async untilSettled(): Promise<void> {
+    await this.#until('a healed group is Stable and fully assigned', () => this.#findUnsettled())
+  }
+
+  /** What is left out is drawn. */
+  startMember(instanceId?: string | null, protocol = this.history.groupId): SimConsumer {
     const { random, trace } = this.#admin
-    const { groupId } = this.history
-    const name = `${groupId}-${this.#startedCount++}`
-    const instanceId = formerInstanceId ?? (random.next() < 0.4 ? `instance-${name}` : null)
-    const isClassic = groupId === 'migrating' ? random.next() < 0.6 : groupId === 'classic'
-    trace.add(
-      name,
-      `starts with the ${isClassic ? 'classic' : 'consumer'} protocol, as ${instanceId ?? 'a dynamic member'}`,
-    )
-    const member = new SimConsumer(this.#cluster, this.history, name, instanceId)
+    const name = `${this.history.groupId}-${this.#startedCount++}`
+    const drawnId = instanceId === undefined && random.next() < 0.4 ? `instance-${name}` : null
+    const member = new SimConsumer(this.#cluster, this.history, name, instanceId ?? drawnId)
+    const isClassic = protocol === 'migrating' ? random.next() < 0.6 : protocol === 'classic'
+    trace.add(name, `starts with the ${isClassic ? 'classic' : 'consumer'} protocol, instance id ${member.instanceId}`)
     this.#members.push(member)
     void member.run(isClassic ? new ClassicMembership(member) : new ConsumerMembership(member))
+    return member
+  }
+
+  removeMember(member: SimConsumer, how: 'leaves' | 'dies'): void {
+    this.#admin.trace.add(member.name, how)
+    this.#members.splice(this.#members.indexOf(member), 1)
+    if (how === 'leaves') member.isLeaving = true
+    else member.client.process.kill()
+  }
+
+  #until(invariant: string, findObstacle: () => unknown): Promise<boolean> {
+    const describe = async (): Promise<unknown> => [this.history.groupId, await findObstacle()]
+    const options = { intervalMs: 500, patienceMs: 50_000, describe }
+    return this.#admin.until(invariant, async () => (await findObstacle()) === undefined, options)
   }
 
   #changeMembers(): void {
     const { random, trace, process } = this.#admin
-    const index = randomInt(random, 0, MAX_MEMBERS - 1)
-    const member = this.#members[index]
+    const member = this.#members[randomInt(random, 0, MAX_MEMBERS - 1)]
     if (member === undefined || this.#members.length === 1) {
-      this.#startMember()
+      this.startMember()
       return
     }
     const dice = random.next()
@@ -83,11 +93,8 @@ export class SimGroup {
     }
     // Some that stall are given up, and wake up as zombies.
     if (dice < 0.25) return
-    this.#members.splice(index, 1)
-    member.isLeaving = dice < 0.75
-    trace.add(member.name, member.isLeaving ? 'leaves' : 'dies')
-    if (!member.isLeaving) member.client.process.kill()
-    if (member.instanceId !== null && random.next() < 0.7) this.#startMember(member.instanceId)
+    this.removeMember(member, dice < 0.75 ? 'leaves' : 'dies')
+    if (member.instanceId !== null && random.next() < 0.7) this.startMember(member.instanceId)
   }
 
   async #findUnsettled(): Promise<string | undefined> {
