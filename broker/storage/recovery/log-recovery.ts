@@ -287,7 +287,8 @@ class Recovery {
     if (!target.canHold(recordBatch.lastOffset(buffer, position))) return 'an offset outside the range of its segment'
     const endOffset = recordBatch.nextOffset(buffer, position)
     const following = followingOffset(buffer, position)
-    const isLastAfterGap = following < 0 && recordBatch.baseOffset(buffer, position) > this.#logEndOffset
+    const isLastAfterGap =
+      following < 0 && recordBatch.baseOffset(buffer, position) > Math.max(this.#logEndOffset, target.baseOffset)
     if (isLastAfterGap && endOffset !== nextBaseOffset && !this.#mayJumpTo(endOffset)) return 'offsets jump'
     const latestEpoch = this.#input.epochs.latestEpoch() ?? -1
     const leaderEpoch = recordBatch.partitionLeaderEpoch(buffer, position)
