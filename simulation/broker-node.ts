@@ -40,6 +40,8 @@ export interface World {
 export interface DiskFaults {
   /** Of a write or fsync, to fail. */
   errorRate: number
+  /** Of a read, to fail. */
+  readErrorRate?: number
   /** Of an operation, to take up to half a second. */
   slowRate: number
 }
@@ -241,6 +243,10 @@ export class BrokerNode {
 
   #fault({ operation, path }: DiskCall): DiskFault | undefined {
     const { random, diskFaults, trace } = this.#world
+    if (operation === 'read' && diskFaults.readErrorRate !== undefined && random.next() < diskFaults.readErrorRate) {
+      trace.add(this.name, `disk: read ${path} fails with EIO`)
+      return 'EIO'
+    }
     if (operation !== 'writev' && operation !== 'datasync') return undefined
     if (this.isDiskFull && operation === 'writev') return 'ENOSPC'
     if (random.next() >= diskFaults.errorRate) return undefined

@@ -2,6 +2,7 @@
 import type { Random } from '../common/random.ts'
 import { BalancingRun, drawBalancingConfigs } from './balancing-run.ts'
 import type { PartRun, SimCluster } from './cluster.ts'
+import { DamageRun } from './damage/damage-run.ts'
 import { GROUP_BROKER_CONFIGS } from './groups/application.ts'
 import { GroupsRun } from './groups/groups-run.ts'
 import { MirroringRun } from './mirroring/mirroring-run.ts'
@@ -35,6 +36,7 @@ const PARTS = {
   shares: { Run: ShareRun, isDrawn: (seed) => seed % 16 >= 13, brokerConfigs: () => SHARE_BROKER_CONFIGS },
   streams: { Run: StreamsRun, isDrawn: (seed) => seed % 7 === 5, brokerConfigs: () => STREAMS_BROKER_CONFIGS },
   groups: { Run: GroupsRun, isDrawn: (seed) => seed % 7 === 2, brokerConfigs: () => GROUP_BROKER_CONFIGS },
+  damaged: { Run: DamageRun, isDrawn: (seed) => seed % 11 === 7 },
   tiered: {
     Run: TieringRun,
     isDrawn: (seed) => seed % 4 === 3,

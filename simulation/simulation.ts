@@ -239,6 +239,7 @@ class Run {
       operators: this.#operators,
       hasRestores: this.#options.hasRestores === true,
       isFlushRelaxed: this.#isFlushRelaxed,
+      mayLoseDisk: !this.#parts.has('damaged'),
       hasOlderDisks: this.#parts.has('mixed'),
       restoreStore: async () => {
         const isOpen = store.restore()
@@ -275,7 +276,7 @@ class Run {
   async #runDrawnDrill(): Promise<void> {
     const cluster = this.#cluster
     const parts = this.#parts
-    if (parts.has('tiered') || parts.has('mirrored') || parts.has('balanced')) return
+    if (parts.has('tiered') || parts.has('mirrored') || parts.has('balanced') || parts.has('damaged')) return
     if (this.#brokers.length < 3 || cluster.hasMoves || cluster.hasDeletions || cluster.hasTrims) return
     if (!parts.has('transactions') && this.#random.next() < 0.5) {
       await runCutDrill(CUTS[randomInt(this.#random, 0, CUTS.length - 1)] ?? CUTS[0], cluster)

@@ -7,7 +7,12 @@ import { offsetCommitApi } from '../broker/protocol/messages/08-offset-commit.ts
 import { offsetFetchApi } from '../broker/protocol/messages/09-offset-fetch.ts'
 import { initProducerIdApi } from '../broker/protocol/messages/22-init-producer-id.ts'
 import { encodeBatch, type RecordToEncode } from '../broker/protocol/records/encode-batch.ts'
-import { batchPositions, isControlBatch, nextOffset as endOf } from '../broker/protocol/records/record-batch.ts'
+import {
+  batchPositions,
+  isControlBatch,
+  isValid,
+  nextOffset as endOf,
+} from '../broker/protocol/records/record-batch.ts'
 import { decodeRecords } from '../broker/protocol/records/record.ts'
 import { randomInt } from '../common/random.ts'
 import type { SimClient, TopicView } from './client.ts'
@@ -174,7 +179,7 @@ export class Workload {
       const records = new Map<number, string>()
       if (found?.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) return 'out of range'
       if (errorCode !== 0 || found?.errorCode !== 0) return undefined
-      const buffer = found.records ?? Buffer.alloc(0)
+      const buffer = validBatches(found.records)
       let nextOffset = offset
       for (const position of batchPositions(buffer)) nextOffset = endOf(buffer, position)
       for (const [at, value] of valuesIn(buffer)) {
@@ -301,6 +306,13 @@ export class Workload {
 function keyed(timestamp: number, value: string): RecordToEncode {
   const record = { timestamp, key: keyOfValue(value) }
   return isDeletion(value) ? { ...record, value: null, headers: [{ key: 'value', value }] } : { ...record, value }
+}
+
+/** A consumer stops at a batch with a wrong CRC, and fetches from there again. */
+export function validBatches(records: Buffer | null): Buffer {
+  if (records === null) return Buffer.alloc(0)
+  const end = batchPositions(records).find((position) => !isValid(records, position))
+  return records.subarray(0, end)
 }
 
 /** What producers have sent of whole batches, by offset. */

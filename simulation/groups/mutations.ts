@@ -67,10 +67,11 @@ export const GROUP_MUTATIONS: readonly Mutation[] = [
     invariant: 'a new owner resumes at the last commit',
   },
   {
-    name: 'an unknown consumer is told that its request is invalid',
-    file: 'broker/coordinator/group/membership/modern-group.ts',
-    find: 'ErrorCode.UNKNOWN_MEMBER_ID',
-    replace: 'ErrorCode.INVALID_REQUEST',
+    name: 'a load forgets the consumer groups',
+    file: 'broker/coordinator/group/consumer/consumer-group-manager.ts',
+    find: 'onLoaded(): void {',
+    replace:
+      'onLoaded(): void { for (const { groupId } of this.#consumerGroups()) this.#context.groups.delete(groupId)',
     scenario: 'groups/restartedCoordinators',
     invariant: 'no fault is fatal to a consumer',
   },

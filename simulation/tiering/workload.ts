@@ -9,6 +9,7 @@ import type { Partition } from '../../broker/replication/partition.ts'
 import { randomInt } from '../../common/random.ts'
 import type { SimClient } from '../client.ts'
 import type { TopicPlan } from '../topic-plan.ts'
+import { validBatches } from '../workload.ts'
 import type { TieringInvariants } from './invariants.ts'
 
 const FETCH = { ...fetchApi, apiVersion: 13 }
@@ -70,7 +71,7 @@ export function fetchFrom(
       ledger.fail('retained offsets are in range', what)
     }
     if (found?.errorCode !== ErrorCode.NONE) return undefined
-    const records = found.records ?? Buffer.alloc(0)
+    const records = validBatches(found.records)
     let nextOffset = offset
     for (const position of recordBatch.batchPositions(records)) {
       const baseOffset = recordBatch.baseOffset(records, position)
