@@ -57,6 +57,8 @@ export class BrokerNode {
   readonly storeLink: StoreLink = { isCut: false }
   /** Its disk takes no more bytes. */
   isDiskFull = false
+  /** Added to every operation of its disk. */
+  diskDelayMs = 0
   readonly #world: World
   #process: SimProcess
   #disk: MemoryDisk
@@ -234,7 +236,7 @@ export class BrokerNode {
     return {
       defer: (run) => {
         const isSlow = random.next() < diskFaults.slowRate
-        process.schedule(isSlow ? randomInt(random, 1, 500) : 0.02 + 0.2 * random.next(), run)
+        process.schedule(this.diskDelayMs + (isSlow ? randomInt(random, 1, 500) : 0.02 + 0.2 * random.next()), run)
       },
       fault: (call) => this.#fault(call),
       wallMs: () => this.#process.wallMs(),

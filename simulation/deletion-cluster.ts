@@ -12,7 +12,7 @@ import { Admin } from './admin.ts'
 import { BrokerNode, CLUSTER_ID, type World } from './broker-node.ts'
 import { SimClient } from './client.ts'
 import { NO_STORE_FAULTS } from './faulty-store.ts'
-import { Ledger } from './invariants.ts'
+import { InvariantViolation, Ledger } from './invariants.ts'
 import { SimNetwork } from './network.ts'
 import { OperatorNode } from './operator-node.ts'
 import { Scheduler } from './scheduler.ts'
@@ -139,7 +139,7 @@ export class DeletionCluster {
 
   async until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
     for (let seconds = 0; !(await holds()); seconds++) {
-      if (seconds === WAIT_SECONDS) throw new Error(`not within ${WAIT_SECONDS} s: ${what}`)
+      if (seconds === WAIT_SECONDS) throw new InvariantViolation(what, `not within ${WAIT_SECONDS} s`)
       await this.sleep(1000)
     }
   }

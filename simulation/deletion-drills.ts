@@ -18,7 +18,7 @@ const BYSTANDER = 'bystander'
 /** Longer than any scan, retry and delay on the way to erasing a directory. */
 const SETTLE_MS = 20_000
 
-const DRILLS = { brokerDown, teardown, onlyTopicsLeft, restoredRecord, strayRemoval, internalTopic }
+const DRILLS = { brokerDown, refusedRecord, teardown, onlyTopicsLeft, restoredRecord, strayRemoval, internalTopic }
 export type DeletionDrill = keyof typeof DRILLS
 export const DELETION_DRILLS = Object.keys(DRILLS) as DeletionDrill[]
 
@@ -40,7 +40,7 @@ async function survives(cluster: DeletionCluster, name: string, events: () => Pr
   const after = await cluster.bytesOnDisk(topicId)
   assert.ok(
     before.every((bytes, id) => (after[id] ?? 0) >= bytes),
-    `${name} was erased without an order: ${before.join()} bytes, now ${after.join()}`,
+    `nothing is erased without an order\n${name} had ${before.join()} bytes, now ${after.join()}`,
   )
 }
 
@@ -63,12 +63,26 @@ async function brokerDown(cluster: DeletionCluster): Promise<void> {
   await cluster.sleep(0, 300)
   victim.crash(true)
   victim.start()
-  await cluster.until('every disk is reclaimed', async () =>
-    (await cluster.bytesOnDisk(topicId)).every((bytes) => bytes === 0),
-  )
+  await untilReclaimed(cluster, topicId)
   await cluster.until(
     'the record is removed',
     async () => (await store.get('ClusterState', STATE))?.spec.deletions === undefined,
+  )
+}
+
+/** For a while, the store refuses to record a deletion. */
+async function refusedRecord(cluster: DeletionCluster): Promise<void> {
+  const topicId = await cluster.topicId(TOPIC)
+  cluster.operator.storeLink.refusedCall = 'patch ClusterState'
+  await cluster.store.delete('Topic', { namespace: LOCAL_NAMESPACE, name: TOPIC })
+  await cluster.sleep(5000)
+  cluster.operator.storeLink.refusedCall = undefined
+  await untilReclaimed(cluster, topicId)
+}
+
+function untilReclaimed(cluster: DeletionCluster, topicId: string): Promise<void> {
+  return cluster.until('every disk is reclaimed', async () =>
+    (await cluster.bytesOnDisk(topicId)).every((bytes) => bytes === 0),
   )
 }
 

@@ -30,8 +30,8 @@ export const DELETION_MUTATIONS: readonly Mutation[] = [
     file: 'operator/controllers/topics/topic-deletion.ts',
     find: 'for (const { plan } of due) plan.outcome = outcomeOf(error)',
     replace: '',
-    scenario: 'deletion/brokerDown',
-    seeds: 60,
+    scenario: 'deletion/refusedRecord',
+    invariant: 'every disk is reclaimed',
   },
   {
     name: 'a deletion record from a backup is obeyed',

@@ -38,6 +38,10 @@ export interface StoreFaults {
 export interface StoreLink {
   /** Set while this process can't reach the store. */
   isCut: boolean
+  /** Added to every request, answer and event. */
+  delayMs?: number
+  /** The calls that fail as unavailable, such as `patch ClusterState`. */
+  refusedCall?: string | undefined
   /** The kinds whose watches deliver nothing, while calls go on working. */
   silentKind?: Kind | readonly Kind[] | undefined
 }
@@ -123,7 +127,7 @@ export class FaultyStore implements ResourceStore {
   #delayMs(): number {
     return this.#random.next() < this.#faults.slowRate
       ? randomInt(this.#random, 2, 2000)
-      : 0.1 + 2 * this.#random.next()
+      : (this.#link.delayMs ?? 0) + 0.1 + 2 * this.#random.next()
   }
 
   #call<T>(what: string, isChange: boolean, run: (store: LocalStore) => Promise<T>): Promise<T> {
@@ -138,7 +142,11 @@ export class FaultyStore implements ResourceStore {
         reject(new StoreError(reason, `simulated: ${what}`))
       })
     }
-    if (this.#random.next() < this.#faults.unavailableRate) {
+    const { refusedCall } = this.#link
+    if (
+      this.#random.next() < this.#faults.unavailableRate ||
+      (refusedCall !== undefined && what.startsWith(refusedCall))
+    ) {
       fail('Unavailable', this.#delayMs())
       return promise
     }

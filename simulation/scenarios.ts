@@ -1,7 +1,8 @@
 /** Everything that the simulator can run by name, for the tests, the command line and the mutations alike. */
 import assert from 'node:assert/strict'
-import { simulateBackup } from './backup/backup-run.ts'
+import { BACKUP_DRILLS, runBackupDrill, simulateBackup } from './backup/backup-run.ts'
 import type { PartRun, SimCluster } from './cluster.ts'
+import { CORE_DRILLS, runCoreDrill } from './core/drills.ts'
 import { CUTS, runCutDrill } from './cut-drill.ts'
 import { DELETION_DRILLS, runDeletionDrill } from './deletion-drills.ts'
 import { GROUP_DRILLS } from './groups/drills.ts'
@@ -29,12 +30,14 @@ type DrillRunner<Name> = (name: Name, options: RunOptions) => Promise<Simulation
 
 /** Scripted failures. The seed varies only timing and victims. */
 export const DRILLS: ReadonlyMap<string, Scenario> = new Map([
+  ...family('core', CORE_DRILLS, runCoreDrill),
   ...family('cut', CUTS, underLoad(runCutDrill)),
   ...family('outage', OUTAGES, underLoad(runOutageDrill)),
   ...family('deletion', DELETION_DRILLS, runDeletionDrill),
   ...family('watch', WATCH_DRILLS, runWatchDrill),
   ...family('recovery', BUCKET_DRILLS, runBucketDrill),
   ...family('producers', PRODUCER_DRILLS, ofPart('sequences', ProducersRun, PRODUCER_DRILL_CONFIGS)),
+  ...family('backup', BACKUP_DRILLS, runBackupDrill),
   ...family('transactions', TRANSACTION_DRILLS, ofPart('transactions', TransactionRun)),
   ...family('groups', GROUP_DRILLS, ofPart('groups', GroupsRun)),
   ...family('share', SHARE_DRILLS, ofPart('shares', ShareRun)),

@@ -23,17 +23,4 @@ describe('simulation', () => {
     for (const seed of [1, 2, 3]) hashes.add((await simulate({ seed, brokers: 1 })).hash)
     assert.equal(hashes.size, 3)
   })
-
-  /** Each failed before a bug was fixed that it had found. */
-  for (const [seed, brokers, bug] of [
-    [52, undefined, 'a snapshot past the recovery point made the load forget all producers'],
-    [2, 3, 'a follower told its leader an offset that it had not flushed'],
-    [108, undefined, 'a commit went to a partition chosen by those known so far'],
-  ] as const) {
-    it(`passes with seed ${seed}: ${bug}`, async function () {
-      this.timeout(60_000)
-      const { violation } = await simulate({ seed, ...(brokers === undefined ? {} : { brokers }) })
-      assert.equal(violation, undefined)
-    })
-  }
 })

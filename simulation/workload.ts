@@ -211,15 +211,15 @@ export class Workload {
       if (coordinator === undefined) continue
       const isDone =
         client.random.next() < 0.5
-          ? await this.#commitOnce(client, coordinator, group, plan.name, offset)
-          : await this.#fetchCommitted(client, coordinator, group, plan.name)
+          ? await this.commitOnce(client, coordinator, group, plan.name, offset)
+          : await this.fetchCommitted(client, coordinator, group, plan.name)
       if (isDone === undefined) coordinator = undefined
       else if (isDone) offset++
     }
   }
 
   /** True once the offset is committed; undefined after an error. */
-  async #commitOnce(
+  async commitOnce(
     client: SimClient,
     coordinator: number,
     group: string,
@@ -241,7 +241,7 @@ export class Workload {
   }
 
   /** False once the committed offset was told; undefined after an error. */
-  async #fetchCommitted(
+  async fetchCommitted(
     client: SimClient,
     coordinator: number,
     group: string,

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import '../../broker/recovery/bucket/read-backup.ts'
 import { reachOf } from '../../broker/storage/remote/manifest.ts'
 import { randomInt } from '../../common/random.ts'
-import { CLUSTER_ID } from '../broker-node.ts'
+import { refuse, RESTORE } from '../recovery/bucket-steps.ts'
 import { RecoveryDrill } from '../recovery/recovery-drill.ts'
 import type { RunOptions, SimulationResult } from '../result.ts'
 import { BackedUpTable, TOPIC } from './backed-up-table.ts'
@@ -18,8 +18,9 @@ const CONFIG = {
   'log.cleaner.backoff.ms': '500',
   'log.cleaner.dedupe.buffer.size': '1048576',
 }
-const RESTORE = { restoreFrom: CLUSTER_ID, recovery: {} }
 const COMPACTED = { 'cleanup.policy': 'compact', 'delete.retention.ms': '0', 'min.cleanable.dirty.ratio': '0.1' }
+
+const RESTORED = 'a restored log has all of the backup'
 
 type Step = (table: BackedUpTable) => Promise<void>
 
@@ -27,18 +28,22 @@ const draw = ({ drill }: BackedUpTable, min: number, max: number): number => ran
 const problemsOf = ({ drill }: BackedUpTable): string[] =>
   drill.brokers.flatMap(({ broker }) => broker?.tiering?.problems.reasons ?? [])
 
+async function crash(table: BackedUpTable, durationMs = draw(table, 0, 16_000)): Promise<void> {
+  const node = table.drill.broker(draw(table, 0, 2))
+  node.crash(true)
+  await table.writeFor(durationMs)
+  node.start()
+}
+
+async function outage(table: BackedUpTable, durationMs = draw(table, 1000, 8000)): Promise<void> {
+  table.bucket.isDown = true
+  await table.writeFor(durationMs)
+  table.bucket.isDown = false
+}
+
 const FAULTS: readonly Step[] = [
-  async function crash(table) {
-    const node = table.drill.broker(draw(table, 0, 2))
-    node.crash(true)
-    await table.writeFor(draw(table, 0, 16_000))
-    node.start()
-  },
-  async function outage(table) {
-    table.bucket.isDown = true
-    await table.writeFor(draw(table, 1000, 8000))
-    table.bucket.isDown = false
-  },
+  crash,
+  outage,
   async function unreliableBucket(table) {
     Object.assign(table.bucket.faults, { throttleRate: 0.03, lostReplyRate: 0.08, slowRate: 0.2, shortReadRate: 0.03 })
     await table.writeFor(draw(table, 3000, 12_000))
@@ -79,7 +84,7 @@ async function restore(table: BackedUpTable): Promise<void> {
     drill.broker(entry.leader).start()
   }
   const { log } = await drill.until('a leader', () => table.leader)
-  assert.ok(log.nextOffset >= endOffset && log.logStartOffset >= logStartOffset, 'the log is not that of the backup')
+  assert.ok(log.nextOffset >= endOffset && log.logStartOffset >= logStartOffset, RESTORED)
   table.bucket.heal(0)
   await table.checkReplicas(false)
 }
@@ -109,7 +114,7 @@ const DISASTERS = {
       objects.set(key, content)
       table.bucket.onWrite = audit
     }
-    assert.ok((await table.checkReplicas(false)).log.nextOffset >= table.manifest.endOffset)
+    assert.ok((await table.checkReplicas(false)).log.nextOffset >= table.manifest.endOffset, RESTORED)
   },
 
   /** The metadata survives, and all volumes but perhaps an outdated one are lost. */
@@ -121,7 +126,7 @@ const DISASTERS = {
     for (const node of drill.brokers.slice(0, 2)) node.crash(true)
     for (const node of drill.brokers.slice(0, draw(table, 2, 3))) node.loseDisk()
     for (const node of drill.brokers) node.start()
-    assert.ok((await table.checkReplicas()).log.nextOffset >= table.manifest.endOffset)
+    assert.ok((await table.checkReplicas()).log.nextOffset >= table.manifest.endOffset, RESTORED)
   },
 
   async olderSnapshots(table) {
@@ -136,7 +141,11 @@ const DISASTERS = {
     if (log.nextOffset >= endOffset) return
     assert.ok(table.isCompacted, 'the newer records were not downloaded')
     while (log.nextOffset < endOffset + 20) await table.writeFor(3000)
-    assert.deepEqual([problemsOf(table), table.manifest.objects], [['LogMismatch'], objects])
+    assert.deepEqual(
+      [problemsOf(table), table.manifest.objects],
+      [['LogMismatch'], objects],
+      'another history leaves the backup alone',
+    )
     await turnOffAndOn(table)
   },
 
@@ -158,7 +167,7 @@ const DISASTERS = {
     await table.setConfig('remote.storage.enable', 'true')
     await table.drill.client.sleep(draw(table, 0, 15_000))
     await restore(table)
-    assert.ok((await table.checkReplicas()).log.nextOffset >= endOffset, 'records are in neither manifest')
+    assert.ok((await table.checkReplicas()).log.nextOffset >= endOffset, 'each record is in one of the two manifests')
     await table.setConfig('remote.log.delete.on.disable', 'true')
     await table.setConfig('remote.storage.enable', 'false')
   },
@@ -177,11 +186,48 @@ const PLANS: readonly (readonly [keyof typeof DISASTERS, isCompacted: boolean])[
   ['uncleanElection', true],
 ]
 
-async function run(table: BackedUpTable, disaster: Step): Promise<void> {
+/** Each is one disaster or lasting fault, without random faults before it. */
+const DRILLS = {
+  restore,
+  uncleanElection: DISASTERS.uncleanElection,
+  olderSnapshots: DISASTERS.olderSnapshots,
+  longOutage: (table) => outage(table, 12_000),
+  longCrash: (table) => crash(table, 25_000),
+
+  /** The cleaner has time for several passes between two objects of a copy. */
+  async slowUploads(table) {
+    table.bucket.contents.before = (call) => (call === 'upload' ? table.drill.client.sleep(1500) : undefined)
+    await table.writeFor(30_000)
+    table.bucket.contents.before = () => undefined
+  },
+
+  /** Tiering is turned on, and cannot upload before the cluster is lost. */
+  async stalledTiering(table) {
+    refuse(table.drill, (call, key) => call === 'upload' && key.endsWith('.log') && !key.includes('/backup/'))
+    await DISASTERS.restoreWhileTiering(table)
+    refuse(table.drill)
+  },
+} satisfies Record<string, Step>
+
+type BackupDrill = keyof typeof DRILLS
+export const BACKUP_DRILLS = Object.keys(DRILLS) as BackupDrill[]
+
+export function runBackupDrill(name: BackupDrill, options: RunOptions): Promise<SimulationResult> {
+  // A tiered topic cannot be compacted.
+  const isCompacted = name !== 'stalledTiering'
+  return RecoveryDrill.simulate(
+    3,
+    (drill) => run(new BackedUpTable(drill, isCompacted), DRILLS[name], 0),
+    options,
+    CONFIG,
+  )
+}
+
+async function run(table: BackedUpTable, disaster: Step, faultCount = 3): Promise<void> {
   await table.drill.applyTopic(TOPIC, { partitions: 1, config: table.isCompacted ? COMPACTED : {} })
   await table.drill.until('the first upload', () => table.writeFor(2000).then(() => table.manifest.objectCount > 0))
   await table.writeFor(3000)
-  for (let round = 0; round < 3; round++) {
+  for (let round = 0; round < faultCount; round++) {
     await FAULTS[draw(table, 0, FAULTS.length - 1)]?.(table)
     await table.writeFor(draw(table, 0, 4000))
   }

@@ -85,7 +85,7 @@ export class TableHistory {
     assert.deepEqual(
       found,
       wanted,
-      `${what} up to ${contents.endOffset} has ${found?.join(' ')}, not ${wanted?.join(' ')}`,
+      `${what} gives the table of its end offset\nup to ${contents.endOffset} it has ${found?.join(' ')}, not ${wanted?.join(' ')}`,
     )
   }
 

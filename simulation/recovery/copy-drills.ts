@@ -254,6 +254,31 @@ export const COPY_DRILLS = {
     assert.deepEqual(problemsOf(drill), [])
   },
 
+  /** The cluster loses the bucket to a restored one between an upload and the write of its manifest. */
+  async replacedDuringUpload(old) {
+    await fill(old)
+    const bucket = bucketOf(old)
+    const upload = Promise.withResolvers<undefined>()
+    let isHeld = false
+    bucket.contents.before = (call, key) => {
+      if (isHeld || call !== 'upload' || !key.endsWith('.log')) return undefined
+      isHeld = true
+      return upload.promise
+    }
+    await old.write('orders')
+    await old.until('an upload', () => isHeld)
+    const drill = await old.installAnother({ restoreFrom: CLUSTER_ID, recovery: {} })
+    await old.until('the fence', () => problemsOf(old).includes('Fenced'))
+    await drill.loseKubernetes(SETTLE_MS)
+    const swaps: string[] = []
+    bucket.contents.before = (call, key) => {
+      if (call === 'swap' && key.endsWith('/manifest')) swaps.push(key)
+    }
+    upload.resolve(undefined)
+    await old.client.sleep(SETTLE_MS)
+    assert.deepEqual(swaps, [], 'only the owner writes manifests')
+  },
+
   /** Fences a clone beside the original, for good. */
   clonedMachines: (original) => clone(original, true),
 
