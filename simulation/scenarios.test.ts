@@ -3,10 +3,20 @@ import { describeFailure } from './failure.ts'
 import { MUTATIONS } from './mutations.ts'
 import { DRILLS, runScenario, SCENARIOS } from './scenarios.ts'
 
-/** The gate runs every drill, with `npm run simulate -- --drills`. Here are the core's, and the first of each other family. */
-const QUICK = [...Map.groupBy(DRILLS.keys(), (name) => name.split('/')[0])].flatMap(([family, names]) =>
-  family === 'core' ? names : names.slice(0, 1),
-)
+/** The gate runs every drill, with `npm run simulate -- --drills`. These take a fraction of a second each. */
+const QUICK = [
+  ...DRILLS.keys().filter((name) => name.startsWith('core/')),
+  'backup/restore',
+  'deletion/brokerDown',
+  'mirroring/forcedPromotion',
+  'outage/absent',
+  'producers/reusedSequences',
+  'recovery/lossOfEverything',
+  'share/deposedLeader',
+  'tiering/outage',
+  'transactions/lostPrepare',
+  'watch/staleEntries',
+]
 
 describe('scenarios', function () {
   this.timeout(60_000)

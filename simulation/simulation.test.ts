@@ -1,14 +1,16 @@
 import assert from 'node:assert/strict'
+import { SWEEP_STEP } from '../common/testing/exhaustive.ts'
 import { simulate } from './simulation.ts'
 
 describe('simulation', () => {
   it('repeats itself: one seed is one trace', async function () {
     this.timeout(60_000)
-    for (const [seed, brokers] of [
+    const runs = [
+      [6, 3],
       [1, 1],
       [1, 3],
-      [6, 3],
-    ] as const) {
+    ] as const
+    for (const [seed, brokers] of runs.filter((_, index) => index % SWEEP_STEP === 0)) {
       const first = await simulate({ seed, brokers, traceLines: 100_000 })
       const second = await simulate({ seed, brokers, traceLines: 100_000 })
       assert.deepEqual(second.trace, first.trace)

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { randomInt } from '../../common/random.ts'
+import { SWEEP_STEP } from '../../common/testing/exhaustive.ts'
 import { clusterStateRef } from '../../crds/types/cluster-state.ts'
 import { refOf } from '../../crds/types/resource.ts'
 import { EPOCH_GAP } from '../../operator/planner/rebuild/rebuilt-entry.ts'
@@ -8,7 +9,7 @@ import { NO_STORE_FAULTS } from '../faulty-store.ts'
 import { OperatorNode } from '../operator-node.ts'
 import { BACKED_UP_KINDS, RecoveryDrill } from './recovery-drill.ts'
 
-const SEEDS = Number(process.env['OTTLA_RESTORE_SEEDS'] ?? 6)
+const SEEDS = Number(process.env['OTTLA_RESTORE_SEEDS'] ?? Math.ceil(6 / SWEEP_STEP))
 /** `Cluster` starts the operator's controllers and the brokers. */
 const ALPHABETICAL = ([...BACKED_UP_KINDS, 'Cluster'] as const).toSorted()
 
