@@ -80,7 +80,7 @@ cluster:
   # To restore a lost cluster from it, add tieredStorage.restoreFrom: see docs/operate/backup.md.
   # For Mirrors, list the addresses that they may connect to: see docs/security/kubernetes.md.
   # mirrorHosts: ['b-*.kafka.example.com:9093']
-  # To decode records in the console, name a schema registry: see docs/use/console.md.
+  # To decode records in the console, name a schema registry: see docs/use/schemas.md.
   # schemaRegistry: { url: 'https://registry.example.com', credentialsSecretName: registry-login }
 
 # Saves the Cluster's resources, its Secrets and these values to the bucket of cluster.tieredStorage: see docs/operate/backup.md.

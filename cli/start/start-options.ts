@@ -66,7 +66,7 @@ export const START_OPTIONS = {
   '--set KEY=VALUE...': "a broker config by Kafka's name, such as log.retention.hours=24",
   '--override KEY=VALUE...': 'the same as --set',
   '--config FILE':
-    "same as FILE: Kafka's server.properties, or YAML with host, advertisedHost, port, httpPort, httpsPort, dataDir, tieredStorageDir, tieredStorage, restoreFrom, readOnly, schemaRegistry, brokers, logLevel, config (a map), security, listeners and users (docs/security/authentication.md), and mirrors and mirrorHosts, which are reread when the file changes (docs/start/standalone.md)",
+    "same as FILE: Kafka's server.properties, or YAML with host, advertisedHost, port, httpPort, httpsPort, dataDir, tieredStorageDir, tieredStorage, restoreFrom, readOnly, schemaRegistry, brokers, logLevel, config (a map), security, listeners and users (docs/security/authentication.md), and mirrors and mirrorHosts, which are reread when the file changes (docs/operate/mirroring.md)",
   '--container':
     "act like Apache's, Confluent's and Bitnami's images: read KAFKA_* variables, listen on all addresses, and keep data in /var/lib/kafka/data",
   '--allow-security-downgrade':
