@@ -37,8 +37,9 @@ class FakeServer implements StandaloneServer {
     return this.failToJoin === undefined ? Promise.resolve() : Promise.reject(this.failToJoin)
   }
 
-  serve(): void {
+  serve(): Promise<void> {
     assert.equal(this.isClosed, false)
+    return Promise.resolve()
   }
 
   async close(): Promise<void> {

@@ -28,7 +28,7 @@ export interface StandaloneServer extends Ports {
   readonly broker: Broker
   listen(): Promise<void>
   join(): Promise<void>
-  serve(): void
+  serve(): Promise<void>
   close(options?: CloseOptions): Promise<void>
 }
 
