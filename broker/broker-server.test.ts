@@ -71,8 +71,7 @@ describe('a broker with its ports', () => {
       await waitFor('the failure', ANSWER_TIMEOUT_MS, () => server.broker.logs.isOffline || undefined)
       assert.equal(await liveness(), 503)
     } finally {
-      await server.close()
-      await controllers.close()
+      await assert.rejects(server.close(), /not closed cleanly/).finally(() => controllers.close())
     }
   })
 

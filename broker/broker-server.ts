@@ -289,6 +289,8 @@ export class BrokerServer {
       await this.#server.close(isImmediate ? 0 : CLOSE_GRACE_MS)
       groupTimer.cancel()
       await this.#broker.close()
+      if (!isImmediate && this.#broker.logs.isOffline)
+        throw new Error('the data directory is offline, so its logs were not closed cleanly')
     } finally {
       this.#consolePeers.close()
       // A port that stays open keeps the process alive, although it has said that it stopped.

@@ -1,11 +1,9 @@
 import { constants } from 'node:os'
 import type { Result } from './command.ts'
-import { endEarly } from './early-end.ts'
+import { endEarly, REPEAT_MS } from './early-end.ts'
 import { CommandFailure } from './errors.ts'
 
 const SIGNALS = ['SIGINT', 'SIGTERM'] as const
-/** npm passes on the Ctrl-C that the terminal has already sent to its child. */
-const REPEAT_MS = 500
 
 /**
  * Runs the last part of a command, which must clean up after Ctrl-C: the first signal aborts `work`, and another ends the process.

@@ -34,6 +34,18 @@ describe('a service', () => {
     assert.deepEqual(await stopWhile(''), { code: 0, lines: ['begun', 'closed', 'returned'] })
   })
 
+  it('takes a signal that npm repeats for one, and a later one for an order to exit', async () => {
+    const repeatedAfter = (ms: number): string =>
+      `performance.now = () => 0; closers.push(() => { performance.now = () => ${ms}; process.emit('SIGTERM') })`
+    assert.deepEqual(await stopWhile(repeatedAfter(10)), { code: 0, lines: ['begun', 'closed', 'returned'] })
+    assert.deepEqual(await stopWhile(repeatedAfter(1000)), { code: 1, lines: ['begun'] })
+  })
+
+  it('fails if a part of an interrupted start does not stop cleanly', async () => {
+    const start = 'closers.push(() => { throw new Error() }); await new Promise(() => {})'
+    assert.deepEqual(await stopWhile(start), { code: 1, lines: ['begun', 'closed'] })
+  })
+
   it('undoes what had begun when it is stopped while it starts, and starts no further', async () => {
     assert.deepEqual(await stopWhile('await new Promise(() => {})'), { code: 0, lines: ['begun', 'closed'] })
   })

@@ -5,7 +5,7 @@
 import { limitHeapGrowth } from '../../common/heap.ts'
 import type { Logger } from '../../common/logger.ts'
 import type { Result } from './command.ts'
-import { endEarly } from './early-end.ts'
+import { endEarly, REPEAT_MS } from './early-end.ts'
 
 const UNDO_LIMIT_MS = 5000
 
@@ -41,16 +41,17 @@ export async function runService({ logger, run, explain }: Service): Promise<Res
     isClean = await closeAll(closers.reverse(), logger)
   }
   logger.info({}, 'stopped')
+  const exitCode = isClean ? 0 : 1
   // What is left of the start must not go on.
-  if (!start.isDone) process.exit(0)
-  return { exitCode: isClean ? 0 : 1 }
+  if (!start.isDone) process.exit(exitCode)
+  return { exitCode }
 }
 
 /** What had begun is undone in order if that is quick. Else the next start recovers as after a kill, which costs less than to wait. */
 function endSoon(logger: Logger): void {
   setTimeout(() => {
-    logger.info({}, 'timed out cleaning up after an interrupted start')
-    process.exit(0)
+    logger.warn({}, 'timed out cleaning up after an interrupted start')
+    process.exit(1)
   }, UNDO_LIMIT_MS).unref()
 }
 
@@ -71,9 +72,10 @@ async function closeAll(closers: readonly Closer[], logger: Logger): Promise<boo
 function nextStopSignal(logger: Logger): Promise<string> {
   const { promise, resolve: stop } = Promise.withResolvers<string>()
   for (const signal of ['SIGTERM', 'SIGINT'] as const) {
-    let count = 0
+    let firstAtMs: number | undefined
     process.on(signal, () => {
-      if (++count === 1) stop(signal)
+      firstAtMs ??= performance.now()
+      if (performance.now() - firstAtMs <= REPEAT_MS) stop(signal)
       else {
         logger.warn({ signal }, 'exiting immediately, without a clean shutdown')
         process.exit(1)
