@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { LongProcess } from '../common/testing/process.ts'
+import { LongProcess, runProgram } from '../common/testing/process.ts'
 
 /** Sends the signal when the first module of the program is loaded. */
 const PRELOADED = `
@@ -22,6 +22,21 @@ describe('the ottla program', () => {
     const { signal } = await new LongProcess(process.execPath, ['--import', preload, main, 'start', ...options]).exit
     assert.equal(signal, null)
     await rm(folder, { recursive: true })
+  })
+
+  it('fails if a file takes only a part of its output', async () => {
+    const cwd = await mkdtemp(join(tmpdir(), 'ottla-main-'))
+    const args = [
+      '-c',
+      'ulimit -f 1; "$@" --help > output',
+      'sh',
+      process.execPath,
+      join(import.meta.dirname, 'main.ts'),
+    ]
+    const { status, stderr } = await runProgram('sh', args, { cwd, env: { NODE_DISABLE_COMPILE_CACHE: '1' } })
+    await rm(cwd, { recursive: true })
+    assert.match(stderr, /^ottla: cannot write the output: EFBIG/)
+    assert.equal(status, 1)
   })
 
   it('says where it is so that it can be copied, also with an IPv6 address', async () => {

@@ -19,5 +19,6 @@ process.on('SIGTERM', endEarly)
 process.on('SIGINT', endEarly)
 module.enableCompileCache()
 process.env['UV_THREADPOOL_SIZE'] ??= '16'
-const { runProgram } = await import('./program.ts')
+const { checkOutput, runProgram } = await import('./program.ts')
+checkOutput()
 process.exitCode = await runProgram(process.argv.slice(2))

@@ -1,10 +1,11 @@
 /** The commands of the `ottla` program, each loaded when it is asked for, and how what ends one becomes an exit code. */
+import { fstatSync, writeFileSync } from 'node:fs'
 import { isNoSpace } from '../common/disk.ts'
+import { VERSION } from '../common/version.ts'
 import { line } from './client/output.ts'
 import type { Arguments } from './shared/arguments.ts'
 import { lookUp, parseArguments, type Action, type CommandTable } from './shared/command.ts'
 import { CommandFailure, UsageError } from './shared/errors.ts'
-import { VERSION } from '../common/version.ts'
 
 export const COMMANDS: CommandTable = {
   start: {
@@ -129,16 +130,30 @@ function print(text: string): 0 {
   return 0
 }
 
-/** A reader such as `head` may leave early; if it failed, its own exit code says so. */
-function endOnOutputError(error: NodeJS.ErrnoException): void {
-  if (error.code === 'EPIPE') return
-  process.stderr.write(`ottla: cannot write the output: ${error.message}\n`)
-  process.exit(EXIT_FAILURE)
+/** Ends the process when a write to standard output fails. */
+export function checkOutput(): void {
+  // Node ignores a short write to a file, which is how a full disk cuts off the last one.
+  if (fstatSync(1).isFile()) {
+    process.stdout._write = (bytes: Buffer, _encoding, done) => {
+      try {
+        writeFileSync(1, bytes)
+      } catch (error) {
+        done(error as Error)
+        return
+      }
+      done()
+    }
+  }
+  process.stdout.on('error', (error: NodeJS.ErrnoException) => {
+    // A reader such as `head` may leave early; if it failed, its own exit code says so.
+    if (error.code === 'EPIPE') return
+    process.stderr.write(`ottla: cannot write the output: ${error.message}\n`)
+    process.exit(EXIT_FAILURE)
+  })
 }
 
 /** Runs the command that `args` name; resolves with the exit code. */
 export async function runProgram(args: readonly string[]): Promise<number> {
-  process.stdout.on('error', endOnOutputError)
   try {
     return await runCommand(args)
   } catch (error) {

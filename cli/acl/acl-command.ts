@@ -1,11 +1,12 @@
+import { ErrorCode } from '../../broker/protocol/error-codes.ts'
 import { createAclsApi } from '../../broker/protocol/messages/30-create-acls.ts'
 import { deleteAclsApi } from '../../broker/protocol/messages/31-delete-acls.ts'
 import { counted } from '../../broker/web/health/problems.ts'
-import { clientCommand, type Invocation } from '../client/actions.ts'
-import type { Result } from '../shared/command.ts'
+import { clientCommand, type ClientAction, type Invocation } from '../client/actions.ts'
 import { checked } from '../client/client.ts'
 import { CONFIRM_OPTIONS, confirmed } from '../client/confirm.ts'
-import { table } from '../client/output.ts'
+import { someOf, table, warn } from '../client/output.ts'
+import type { Result } from '../shared/command.ts'
 import { aclFilter, aclsToAdd, aclView, requireFilter, type Binding } from './acl-selection.ts'
 import { aclText, listAcls } from './list-acls.ts'
 
@@ -20,9 +21,9 @@ const ACL_OPTIONS = {
   '--resource-pattern-type TYPE': 'literal or prefixed',
   '--host ADDRESS...': "the client's IP address",
 }
-const FILTER_OPTIONS = { '--principal User:NAME...': 'who is allowed or denied', ...ACL_OPTIONS }
+const FILTER_OPTIONS = { '--principal User:NAME...': 'who is allowed or denied' }
 
-export const aclCommand = clientCommand({
+const ACTIONS: Readonly<Record<string, ClientAction>> = {
   list: {
     summary: 'Lists the ACLs that have exactly the given values.',
     options: FILTER_OPTIONS,
@@ -33,7 +34,7 @@ export const aclCommand = clientCommand({
   },
   add: {
     summary: 'Adds an ACL for each combination of the values; by default literal, and for every host.',
-    options: { ...ACL_OPTIONS, ...CONFIRM_OPTIONS },
+    options: CONFIRM_OPTIONS,
     run: addAcls,
   },
   delete: {
@@ -41,7 +42,9 @@ export const aclCommand = clientCommand({
     options: { ...FILTER_OPTIONS, ...CONFIRM_OPTIONS },
     run: deleteAcls,
   },
-})
+}
+
+export const aclCommand = clientCommand(ACTIONS, ACL_OPTIONS)
 
 async function findAcls({ args, client }: Invocation): Promise<Binding[]> {
   const matches = aclFilter(args)
@@ -58,7 +61,7 @@ function addAcls(invocation: Invocation): Promise<Result> {
     apply: async () => {
       const creations = acls.map((acl) => ({ ...acl, resourcePatternType: acl.patternType }))
       const { results } = await client.send('any', [createAclsApi, 1, 3], { creations })
-      for (const [index, acl] of acls.entries()) checked(results[index], aclText(acl))
+      checkResults(acls, results)
     },
   })
 }
@@ -82,10 +85,23 @@ async function deleteAcls(invocation: Invocation): Promise<Result> {
         hostFilter: acl.host,
       }))
       const { filterResults } = await invocation.client.send('any', [deleteAclsApi, 1, 3], { filters })
-      for (const [index, subject] of acls.map(aclText).entries())
-        for (const each of checked(filterResults[index], subject).matchingAcls) checked(each, subject)
+      checkResults(
+        acls,
+        filterResults.map((each) => each.matchingAcls.find(({ errorCode }) => errorCode !== ErrorCode.NONE) ?? each),
+      )
+      const unmatched = acls.filter((_, index) => filterResults[index]?.matchingAcls.length === 0).map(aclText)
+      if (unmatched.length > 0)
+        invocation.client.incomplete(`the broker did not find ${someOf(unmatched)}; check with ottla acl list`)
     },
   })
+}
+
+/** The broker applies each ACL by itself, so a refusal of one leaves the others changed. */
+function checkResults(acls: readonly Binding[], results: readonly { readonly errorCode: number }[]): void {
+  const failed = acls.filter((_, index) => results[index]?.errorCode !== ErrorCode.NONE)
+  if (failed.length > 0 && failed.length < acls.length)
+    warn(`the change was applied to all but ${someOf(failed.map(aclText))}`)
+  for (const [index, acl] of acls.entries()) checked(results[index], aclText(acl))
 }
 
 function aclTable(acls: readonly Binding[]): string {

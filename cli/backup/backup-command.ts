@@ -1,7 +1,8 @@
 import type { ObjectStore } from '../../broker/storage/remote/object-store.ts'
-import { BUCKET_OPTIONS, parseBucket, withBucket } from '../shared/bucket-options.ts'
+import { warn } from '../client/output.ts'
 import type { Arguments } from '../shared/arguments.ts'
-import type { Command, Result } from '../shared/command.ts'
+import { BUCKET_OPTIONS, parseBucket, withBucket } from '../shared/bucket-options.ts'
+import { EXIT_INCOMPLETE, type Command, type Result } from '../shared/command.ts'
 import { UsageError } from '../shared/errors.ts'
 import { withKubernetes } from '../shared/kubernetes-session.ts'
 import { parseYamlMap } from '../shared/yaml-file.ts'
@@ -42,11 +43,13 @@ export const backupCommand: Command = {
 
 async function backUp(args: Arguments): Promise<Result> {
   const path = fileOperand(args, TO_FILE, TO_BUCKET)
-  const { objects, warnings } = await (path === undefined ? toBucket(args) : toFile(path, args))
+  const { objects, warnings, isPartial } = await (path === undefined ? toBucket(args) : toFile(path, args))
   const counts = [...Map.groupBy(objects, ({ kind }) => kind)].map(([kind, { length }]) => [kind, length] as const)
   const summary = `Saved ${counts.map((each) => each.join(' ')).join(', ')}\n`
   process.stderr.write([...warnings.map((each) => `Warning: ${each}`), summary].join('\n'))
-  return path === '-' ? {} : { json: { saved: Object.fromEntries(counts), warnings } }
+  if (isPartial) warn('the backup was written, but is partial: see the warnings')
+  const exitCode = isPartial ? EXIT_INCOMPLETE : 0
+  return path === '-' ? { exitCode } : { json: { saved: Object.fromEntries(counts), isPartial, warnings }, exitCode }
 }
 
 async function toFile(path: string, args: Arguments): Promise<Collection> {

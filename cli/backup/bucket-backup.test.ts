@@ -6,8 +6,8 @@ import { listResourceBackups } from '../../broker/recovery/bucket/resource-backu
 import { MemoryObjectStore } from '../../broker/storage/remote/testing/memory-object-store.ts'
 import { FakeApi } from '../../operator/kubernetes/testing/fake-api.ts'
 import { ApiError } from '../../store/kubernetes/api-error.ts'
-import { chooseClusterId, parseBucket } from '../shared/bucket-options.ts'
 import { runCommand } from '../program.ts'
+import { chooseClusterId, parseBucket } from '../shared/bucket-options.ts'
 import { formatBackup, type Backup } from './backup-file.ts'
 import { downloadBackup } from './download-backup.ts'
 import { drillOf } from './drill.ts'
@@ -146,8 +146,10 @@ describe('backups in the bucket', () => {
     bucket.objects.set(second, Buffer.alloc(0))
     assert.deepEqual(await password(), { key: 'key0' })
     assert.doesNotMatch(printed.join(), /no backup has/)
+    assert.deepEqual((await download(partial)).missing, [])
     bucket.objects.delete(first)
     assert.equal(await password(), undefined)
+    assert.deepEqual((await download(partial)).missing, ['Secret kafka/db'])
     assert.match(printed.join(), /no backup has the contents of Secret kafka\/db/)
   })
 

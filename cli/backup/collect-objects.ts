@@ -35,6 +35,8 @@ export interface Collection {
   readonly warnings: readonly string[]
   /** Secrets that a resource needs, and namespaces that were left out, by {@link nameOf}. */
   readonly missing: ReadonlySet<string>
+  /** Something is `missing`, or a resource was skipped. */
+  readonly isPartial: boolean
 }
 
 /** Users last, so that little time passes before their verifiers are read. */
@@ -77,18 +79,24 @@ export async function collectObjects(api: ApiClient, scope: BackupScope): Promis
     missing.add(namespaceName(name))
     return []
   }
+  const skipped: string[] = []
   let resources: StoredObject[] = []
   for (const kind of RESOURCE_KINDS) {
     for (const { metadata } of namespaces) {
-      const items = await listKind(api, kind, metadata.name, warnings).catch(skipForbidden(metadata.name))
-      resources = resources.concat(items.filter((item) => isLive(item) && isSavable(item, warnings)).toSorted(byAge))
+      const items = await listKind(api, kind, metadata.name, skipped).catch(skipForbidden(metadata.name))
+      resources = resources.concat(items.filter((item) => isLive(item) && isSavable(item, skipped)).toSorted(byAge))
     }
   }
   let secrets: StoredObject[] = []
   for (const [name, ofNamespace] of Map.groupBy(resources, ({ metadata }) => metadata.namespace)) {
     secrets = secrets.concat(await readSecrets(api, ofNamespace, missing, warnings).catch(skipForbidden(name)))
   }
-  return { objects: [...namespaces, ...volumes, ...secrets, ...resources].map(toSaved), warnings, missing }
+  return {
+    objects: [...namespaces, ...volumes, ...secrets, ...resources].map(toSaved),
+    warnings: [...warnings, ...skipped],
+    missing,
+    isPartial: missing.size + skipped.length > 0,
+  }
 }
 
 /** A backup is also taken before an upgrade, and with a role that was written before there were Mirrors. */

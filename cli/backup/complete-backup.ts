@@ -10,7 +10,7 @@ import { grantedNamespaceOf, nameOf, namespaceName, type SavedObject } from './s
 
 /** `former`: the objects in the file `path`. Pure. Errors: CommandFailure. */
 export function completeBackup(
-  { objects: collected, missing, warnings: earlier }: Collection,
+  { objects: collected, missing, warnings: earlier, isPartial }: Collection,
   path: string,
   former: readonly SavedObject[],
   maxBytes = MAX_OBJECTS_BYTES,
@@ -40,7 +40,12 @@ export function completeBackup(
         `${isKept ? `Its earlier copy in ${path} is kept. ` : ''}Remove its largest Secrets or annotations`,
     )
   }
-  return { objects, warnings, missing: new Set([...missing, ...[...tooLarge].map(namespaceName)]) }
+  return {
+    objects,
+    warnings,
+    missing: new Set([...missing, ...[...tooLarge].map(namespaceName)]),
+    isPartial: isPartial || tooLarge.size > 0,
+  }
 }
 
 /** With the separator of each. */

@@ -63,7 +63,7 @@ export async function downloadBackup(bucket: ObjectStore, download: Download): P
     missing = missing.difference(new Set(former.objects.map(nameOf)).difference(new Set(former.missing)))
   }
   for (const lost of missing) print(`Warning: no backup has the contents of ${lost}`)
-  return { ...backup, objects: [...objects.values()] }
+  return { ...backup, objects: [...objects.values()], missing: [...missing] }
 }
 
 /** age does not tell who wrote a file, so one that has more than `ottla backup` uploads is refused. */

@@ -1,8 +1,9 @@
 import type { ObjectRef } from '../../crds/types/resource.ts'
 import type { ApiClient } from '../../store/kubernetes/api-client.ts'
-import { BUCKET_OPTIONS, chooseClusterId, parseBucket, withBucket } from '../shared/bucket-options.ts'
+import { someOf, warn } from '../client/output.ts'
 import type { Arguments, Values } from '../shared/arguments.ts'
-import { progressPrinter, type Command, type Result } from '../shared/command.ts'
+import { BUCKET_OPTIONS, chooseClusterId, parseBucket, withBucket } from '../shared/bucket-options.ts'
+import { EXIT_INCOMPLETE, progressPrinter, type Command, type Result } from '../shared/command.ts'
 import { UsageError } from '../shared/errors.ts'
 import { withKubernetes } from '../shared/kubernetes-session.ts'
 import { linesText } from '../shared/text-table.ts'
@@ -113,14 +114,26 @@ async function restore(whole: Backup, fromBucket: string | undefined, args: Argu
         onlyCluster(backup).metadata.annotations ?? {}
       print(`Wrote ${valuesPath}${release && home ? `, for the Helm release ${release} in the namespace ${home}` : ''}`)
     }
-    return await carryOut(api, steps, args)
+    return await carryOut(api, steps, args, backup.missing)
   })
 }
 
-async function carryOut(api: ApiClient, steps: readonly RestoreStep[], args: Arguments): Promise<Result> {
+/** `missing`: what the backup lacks. */
+async function carryOut(
+  api: ApiClient,
+  steps: readonly RestoreStep[],
+  args: Arguments,
+  missing: readonly string[] = [],
+): Promise<Result> {
   await runSteps(api, steps, args.has('dry-run'), progressPrinter(args))
   const listed = steps.map(({ action, object, detail }) => ({ action, object: nameOf(object), detail }))
-  return { json: { steps: listed, applied: !args.has('dry-run') } }
+  // A drill's operator rewrites the Users' Secrets with its own addresses.
+  const left = args.has('drill') ? [] : steps.filter(({ isIncomplete }) => isIncomplete)
+  const unrestored = [...missing, ...left.map(({ object }) => nameOf(object))]
+  const json = { steps: listed, unrestored, applied: !args.has('dry-run') }
+  if (unrestored.length === 0) return { json }
+  warn(`the restore leaves out ${someOf(unrestored)}: see above. If that is acceptable, go on with the next step`)
+  return { json, exitCode: EXIT_INCOMPLETE }
 }
 
 function parseClusterRef(text: string, values: Values<typeof OPTIONS>): ObjectRef {

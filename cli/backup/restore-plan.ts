@@ -76,7 +76,7 @@ export async function planRestore(api: ApiClient, backup: Backup, options: Resto
     refuseTerminating(claims)
     // A Cluster that exists has created any PVC that it lacked.
     const steps = options.hasVolumes && !live.has(nameOf(saved)) ? await planVolumes(api, backup, cluster, claims) : []
-    volumeSteps.push(...steps, ...claims.flatMap((claim) => replacedVolume(backup, claim)))
+    volumeSteps.push(...steps, ...claims.flatMap((claim) => replacedVolume(backup, claim, options)))
     const hasBucket = (options.restoreFrom ?? cluster.spec.tieredStorage?.restoreFrom) !== undefined
     const hasVolumes = options.restoreFrom === undefined && claims.length + steps.length > 0
     if ((hasVolumes || hasBucket) && !(await isServing(api, cluster)))
@@ -168,7 +168,12 @@ function bucketStep(object: SavedObject, live: StoredObject | undefined, restore
   const field = (object as Cluster).spec.tieredStorage?.drillFrom === undefined ? 'restoreFrom' : 'drillFrom'
   const detail = `${field}: ${restoreFrom}`
   if (spec.tieredStorage === undefined)
-    return { action: 'skip', object, detail: `it has no tieredStorage: set that in the Helm values, with ${detail}` }
+    return {
+      action: 'skip',
+      object,
+      detail: `it has no tieredStorage: set that in the Helm values, with ${detail}`,
+      isIncomplete: true,
+    }
   if (live === undefined) {
     const tieredStorage = { ...spec.tieredStorage, [field]: restoreFrom }
     return { action: 'create', object: { ...object, spec: { ...spec, tieredStorage } }, detail }
@@ -192,7 +197,7 @@ function stepFor(object: SavedObject, situation: Situation): RestoreStep {
   const user = kind === 'User' ? object : situation.users.get(name)
   if (user === undefined) return { action: isSame ? 'unchanged' : 'differs', object }
   if (!isSame && !situation.overwritesUsers)
-    return { action: 'differs', object, detail: '--overwrite-users replaces it' }
+    return { action: 'differs', object, detail: '--overwrite-users replaces it', isIncomplete: true }
   // The User was deleted while no operator ran, and the operator would take its credential for revoked.
   const isLeftOver = !situation.live.has(nameOf(user)) && live.metadata.annotations?.[HOLDER_ANNOTATION] !== undefined
   const patch = [
@@ -237,13 +242,15 @@ function refuseReplacedCa({ createdAt, objects }: Backup, cluster: Cluster, live
 }
 
 /** Shows up a Cluster that was created before the restore, and so got empty volumes. */
-function replacedVolume({ objects }: Backup, claim: StoredObject): RestoreStep[] {
-  const { volumeName } = claim.spec as { readonly volumeName?: string }
+function replacedVolume({ objects }: Backup, claim: StoredObject, { hasVolumes }: RestoreOptions): RestoreStep[] {
+  const { volumeName, dataSource } = claim.spec as { readonly volumeName?: string; readonly dataSource?: object }
+  // A PVC from a snapshot has the records on another volume.
+  const isIncomplete = hasVolumes && dataSource === undefined
   return objects.flatMap(({ metadata: { name }, spec }) => {
     const { claimRef } = (spec ?? {}) as { readonly claimRef?: SavedObject['metadata'] }
     const isOfClaim = claimRef !== undefined && nameOf({ ...claim, metadata: claimRef }) === nameOf(claim)
     return isOfClaim && name !== volumeName
-      ? [{ action: 'differs', object: claim, detail: `its volume was ${name}` }]
+      ? [{ action: 'differs', object: claim, detail: `its volume was ${name}`, isIncomplete }]
       : []
   })
 }

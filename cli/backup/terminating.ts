@@ -1,4 +1,5 @@
 /** An object that is being deleted cannot be restored yet. After a loss, whatever would finish its deletion may be gone too. */
+import { someOf } from '../client/output.ts'
 import { CommandFailure } from '../shared/errors.ts'
 import { nameOf, type StoredObject } from './saved-object.ts'
 
@@ -10,10 +11,9 @@ export function refuseTerminating(objects: Iterable<StoredObject>): void {
   const terminating = [...objects].filter(({ metadata }) => metadata.deletionTimestamp !== undefined)
   if (terminating.length === 0) return
   const names = terminating.map(nameOf).sort()
-  const more = names.length > MAX_NAMED ? ` and ${names.length - MAX_NAMED} more` : ''
   throw new CommandFailure(
     [
-      `${names.slice(0, MAX_NAMED).join(', ')}${more} ${names.length > 1 ? 'are' : 'is'} being deleted. Nothing was changed.`,
+      `${someOf(names, MAX_NAMED)} ${names.length > 1 ? 'are' : 'is'} being deleted. Nothing was changed.`,
       ...[...new Set(terminating.flatMap(waysOut))].slice(0, 2 * MAX_NAMED),
       'Repeat the command when the deletion has finished',
     ].join('\n'),

@@ -58,7 +58,7 @@ export async function uploadBackup(
 
   const { clusterId } = before.spec
   const timeline = createHash('sha256').update(timelineOf(before)).digest('hex').slice(0, 8)
-  const key = resourceBackupKey(clusterId, { createdAtMs: nowMs, timeline, isPartial: saved.missing.size > 0 })
+  const key = resourceBackupKey(clusterId, { createdAtMs: nowMs, timeline, isPartial: saved.isPartial })
   await bucket.upload(key, [content])
   if ((await bucket.get(key, content.length))?.content.equals(content) !== true) {
     await bucket.delete(key)

@@ -15,11 +15,11 @@ import { anyAddress } from '../shared/any-address.ts'
 import { loadKubeconfig, parseWriteTimeoutMs } from '../shared/api-access.ts'
 import type { Arguments } from '../shared/arguments.ts'
 import type { Command, Result } from '../shared/command.ts'
-import { BROKER_OPTIONS, parseBrokerOptions } from './broker-options.ts'
-import { runBroker, type OpenBrokerStore } from './run-broker.ts'
 import { runService } from '../shared/service.ts'
 import { asUsageError } from '../shared/start-errors.ts'
 import { CLUSTER, releaseTopicsAtTheEnd } from '../shared/topic-release.ts'
+import { BROKER_OPTIONS, parseBrokerOptions } from './broker-options.ts'
+import { runBroker, type OpenBrokerStore } from './run-broker.ts'
 
 const KAFKA_PORT = 9092
 const HTTP_PORT = 8080

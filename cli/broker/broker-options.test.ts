@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { Arguments } from '../shared/arguments.ts'
-import { BROKER_OPTIONS, parseBrokerFile, parseBrokerOptions } from './broker-options.ts'
 import { UsageError } from '../shared/errors.ts'
+import { BROKER_OPTIONS, parseBrokerFile, parseBrokerOptions } from './broker-options.ts'
 
 const ARGS = ['--config', '/etc/ottla/broker.yaml', '--data-dir', '/var/lib/ottla']
 const POD = { POD_NAME: 'my-ottla-12', POD_NAMESPACE: 'kafka', POD_UID: 'u' }

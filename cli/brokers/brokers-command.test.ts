@@ -2,11 +2,11 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type Server } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import type { BrokerState } from '../../broker/web/broker-control.ts'
 import type { BrokerSummary } from '../../broker/web/api/brokers.ts'
-import { brokerTable } from './brokers-command.ts'
-import { CommandFailure, UsageError } from '../shared/errors.ts'
+import type { BrokerState } from '../../broker/web/broker-control.ts'
 import { exitCodeOf, runCommand } from '../program.ts'
+import { CommandFailure, UsageError } from '../shared/errors.ts'
+import { brokerTable } from './brokers-command.ts'
 
 const summary = (brokerId: number, state: BrokerState, more: Partial<BrokerSummary> = {}): BrokerSummary => ({
   brokerId,
@@ -98,9 +98,15 @@ describe('ottla brokers', () => {
   })
 
   it('start one, and say why it did not start', async () => {
-    answers = [[202, {}], listing(summary(1, 'starting')), listing(summary(1, 'running'))]
+    answers = [
+      [202, {}],
+      listing(summary(1, 'starting')),
+      listing(summary(1, 'fenced')),
+      listing(summary(1, 'running')),
+    ]
     assert.equal(await run(['start', '1', '--http', http]), 0)
     assert.equal(output, 'Broker 1 is running.\n')
+    assert.equal(asked.length, 4, 'a fenced broker serves nobody yet')
     answers = [[202, {}], listing(summary(1, 'stopped', { problem: 'port 9093 is in use' }))]
     await assert.rejects(run(['start', '1', '--http', http]), fails(1, /is stopped.*port 9093 is in use/))
     answers = [[202, {}], listing(summary(1, 'stopped'))]

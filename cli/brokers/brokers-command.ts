@@ -38,7 +38,7 @@ async function changeBroker(client: WebClient, change: 'stop' | 'start', id: str
   const { state, problem } = await settled(client, Number(id))
   const wanted = change === 'stop' ? 'stopped' : 'running'
   if (problem !== null) throw new CommandFailure(`broker ${id} is ${state}, but not cleanly: ${problem}`)
-  if (state !== wanted && state !== 'fenced') throw new CommandFailure(`broker ${id} is ${state}: it was changed again`)
+  if (state !== wanted) throw new CommandFailure(`broker ${id} is ${state}: it was changed again`)
   return { json: { brokerId: Number(id), state }, text: `Broker ${id} is ${wanted}.\n` }
 }
 
@@ -48,7 +48,7 @@ async function settled(client: WebClient, brokerId: number): Promise<BrokerSumma
     const brokers = await listBrokers(client)
     const broker = brokers.find((each) => each.brokerId === brokerId)
     if (broker === undefined) throw new CommandFailure(`broker ${brokerId} is no longer listed`)
-    if (broker.state !== 'starting' && broker.state !== 'stopping') return broker
+    if (broker.state === 'running' || broker.state === 'stopped') return broker
     if (performance.now() > endMs)
       throw new CommandFailure(`broker ${brokerId} is still ${broker.state}; gave up waiting`)
     await sleep(POLL_INTERVAL_MS)

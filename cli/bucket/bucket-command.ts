@@ -1,14 +1,14 @@
 /** `ottla bucket`: checks, before a disaster, that the bucket can bring a cluster back. */
 import { systemClock } from '../../common/clock.ts'
-import { BUCKET_OPTIONS, chooseClusterId, parseBucket, withBucket } from '../shared/bucket-options.ts'
 import type { Arguments } from '../shared/arguments.ts'
-import type { Command, Result } from '../shared/command.ts'
+import { BUCKET_OPTIONS, chooseClusterId, parseBucket, withBucket } from '../shared/bucket-options.ts'
+import { EXIT_INCOMPLETE, type Command, type Result } from '../shared/command.ts'
 import { interruptibly } from '../shared/interruptibly.ts'
 import { timers, type PollContext } from '../shared/polling.ts'
 import { linesText } from '../shared/text-table.ts'
 import { DEFAULT_HTTP, WebClient, webUrl } from '../shared/web-client.ts'
 import { flush, httpTarget, type FlushTarget } from './flush.ts'
-import { verifyBucket } from './verify.ts'
+import { verifyBucket, type Verdict } from './verify.ts'
 import { verdictText } from './verify-text.ts'
 
 const DEFAULT_TIMEOUT_SECONDS = 600
@@ -29,7 +29,7 @@ export const bucketCommand: Command = {
     },
     verify: {
       summary: `Downloads and checks all that a restore would use, and prints what it would give back. It only reads, and needs no
-      cluster. It exits with 1 if an object is damaged or missing.`,
+      cluster. It exits with 1 if an object is damaged or missing, and 3 if the newest 'ottla backup' is partial.`,
       options: {
         ...BUCKET_OPTIONS,
         '--cluster-id ID': 'needed if the bucket has several clusters',
@@ -70,5 +70,10 @@ async function verifyCommand(args: Arguments): Promise<Result> {
   const verdict = await withBucket(parseBucket(args.values(BUCKET_OPTIONS)), async (bucket) =>
     verifyBucket(bucket, await chooseClusterId(bucket, args.text('cluster-id')), context, maxAgeMs),
   )
-  return { json: verdict, jsonIndent: 2, text: verdictText(verdict), exitCode: verdict.problems.length > 0 ? 1 : 0 }
+  return { json: verdict, jsonIndent: 2, text: verdictText(verdict), exitCode: exitCodeOfVerdict(verdict) }
+}
+
+export function exitCodeOfVerdict({ problems, resourceBackups: [newest] }: Verdict): number {
+  if (problems.length > 0) return 1
+  return newest?.isPartial ? EXIT_INCOMPLETE : 0
 }

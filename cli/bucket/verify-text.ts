@@ -1,4 +1,5 @@
 /** What `ottla bucket verify` prints. Pure. */
+import { someOf } from '../client/output.ts'
 import { bytesText, linesText, textTable } from '../shared/text-table.ts'
 import type { PartitionVerdict, TopicVerdict, Verdict } from './verify.ts'
 
@@ -7,7 +8,6 @@ const AGE_UNITS = [
   ['h', 3600],
   ['min', 60],
 ] as const
-const MAX_NAMED_PARTITIONS = 10
 
 export function verdictText(verdict: Verdict): string {
   const { clusterId, startedAtMs, topics, offsetsSavedAtMs, problems } = verdict
@@ -57,10 +57,7 @@ function topicRow({ name, tiered, backedUp, partitions }: TopicVerdict, isDamage
 function absenceWarning({ name, partitions }: TopicVerdict): string[] {
   const absent = partitions.filter((each) => each.lacksManifest).map(({ partition }) => `${name}-${partition}`)
   if (absent.length === 0) return []
-  const more = absent.splice(MAX_NAMED_PARTITIONS).length
-  return [
-    `Warning: the bucket has nothing of ${absent.join(', ')}${more > 0 ? ` and ${more} more` : ''}: no record was uploaded yet, or the folder was deleted`,
-  ]
+  return [`Warning: the bucket has nothing of ${someOf(absent)}: no record was uploaded yet, or the folder was deleted`]
 }
 
 function ageText(ageMs: number): string {

@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict'
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import { encodeObject } from '../../broker/recovery/bucket/backup-objects.ts'
+import { resourceBackupKey } from '../../broker/recovery/bucket/resource-backups.ts'
 import { encodeDocument } from '../../broker/storage/remote/document.ts'
 import { extentName, NO_MANIFEST } from '../../broker/storage/remote/manifest.ts'
 import { ObjectStoreError } from '../../broker/storage/remote/object-store.ts'
 import { MemoryObjectStore } from '../../broker/storage/remote/testing/memory-object-store.ts'
 import type { PollContext } from '../shared/polling.ts'
+import { exitCodeOfVerdict } from './bucket-command.ts'
 import { verifyBucket } from './verify.ts'
 import { verdictText } from './verify-text.ts'
 
@@ -80,6 +82,16 @@ describe('ottla bucket verify', () => {
     ])
       assert.match(text, line)
     assert.deepEqual(await problems(599_000), ['TooOld the metadata was saved 600 s ago'])
+  })
+
+  it('exits with 3 while the newest backup of the resources is partial', async () => {
+    for (const [index, isPartial] of [true, false].entries()) {
+      bucket.objects.set(
+        resourceBackupKey('c', { createdAtMs: index * 1000, timeline: '0'.repeat(8), isPartial }),
+        Buffer.alloc(1),
+      )
+      assert.equal(exitCodeOfVerdict(await verifyBucket(bucket, 'c', context)), isPartial ? 3 : 0)
+    }
   })
 
   it('names every object that is changed, cut or deleted, and no other', async () => {

@@ -1,8 +1,8 @@
 /** Runs an action of a command that speaks the Kafka protocol, such as `topic list`: its connection and its errors. */
 import { SourceError } from '../../broker/peers/source-error.ts'
 import { ErrorCode, errorInfo, KafkaError } from '../../broker/protocol/error-codes.ts'
-import type { Arguments } from '../shared/arguments.ts'
-import type { Action, Command, Result } from '../shared/command.ts'
+import type { Arguments, Options } from '../shared/arguments.ts'
+import { EXIT_INCOMPLETE, type Action, type Command, type Result } from '../shared/command.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { Client, isRetriable } from './client.ts'
 import { CLIENT_OPTIONS, clientSettings } from './client-settings.ts'
@@ -25,11 +25,12 @@ const MAY_PASS: readonly number[] = [
   ErrorCode.UNKNOWN_MEMBER_ID,
 ]
 
-export function clientCommand(declared: Readonly<Record<string, ClientAction>>): Command {
+/** `options`: of all its actions. */
+export function clientCommand(declared: Readonly<Record<string, ClientAction>>, options?: Options): Command {
   const actions: Record<string, Action> = {}
   for (const [verb, action] of Object.entries(declared))
     actions[verb] = { ...action, run: (args) => withClient(args, action.run) }
-  return { actions, options: CLIENT_OPTIONS, notes: 'See also docs/use/commands.md.' }
+  return { actions, options: { ...options, ...CLIENT_OPTIONS }, notes: 'See also docs/use/commands.md.' }
 }
 
 /** The action must declare {@link CLIENT_OPTIONS}. */
@@ -37,7 +38,8 @@ export async function withClient(args: Arguments, run: ClientAction['run']): Pro
   const settings = await clientSettings(args, process.env)
   const client = new Client(settings)
   try {
-    return await run({ args, name: args.operands[0] ?? '', client, settings })
+    const result = await run({ args, name: args.operands[0] ?? '', client, settings })
+    return client.isIncomplete && !result.exitCode ? { ...result, exitCode: EXIT_INCOMPLETE } : result
   } catch (error) {
     if (!(error instanceof KafkaError || error instanceof SourceError)) throw error
     const mayPass = isRetriable(error) || (error instanceof KafkaError && MAY_PASS.includes(error.code))

@@ -62,6 +62,8 @@ export async function allFinished<T>(work: readonly Promise<T>[]): Promise<T[]> 
 export class Client {
   /** For a request's own timeout field: the broker's error says more than a silence. */
   readonly brokerTimeoutMs: number
+  /** See {@link incomplete}. */
+  isIncomplete = false
   readonly #options: ClientSettings & SessionOptions
   readonly #connections = new Map<string, Connection>()
   readonly #coordinators = new Map<string, Endpoint>()
@@ -141,6 +143,12 @@ export class Client {
         await sleep(backoffMs(retries, 20, 500))
       }
     }
+  }
+
+  /** Names something that the command leaves out. It goes on with the rest, but does not exit with 0. */
+  incomplete(message: string): void {
+    this.isIncomplete = true
+    warn(message)
   }
 
   close(): void {

@@ -1,8 +1,9 @@
 /** Questions on the terminal, and the preview and confirmation of a destructive change. */
+import type { Options } from '../shared/arguments.ts'
+import type { Result } from '../shared/command.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import type { Invocation } from './actions.ts'
-import type { Result } from '../shared/command.ts'
-import type { Options } from '../shared/arguments.ts'
+import { someOf, warn } from './output.ts'
 
 export const CONFIRM_OPTIONS: Options = {
   '--dry-run': 'only show what would change',
@@ -28,6 +29,20 @@ export async function confirmed({ args }: Invocation, { json, preview, question,
   }
   await apply()
   return { json: { ...json, applied: true }, text: 'Done.\n' }
+}
+
+/** Stops at the first failure, and names what was changed before it. */
+export async function applyInTurn<T>(
+  items: readonly T[],
+  nameOf: (item: T) => string,
+  apply: (item: T) => Promise<void>,
+): Promise<void> {
+  for (const [index, item] of items.entries()) {
+    await apply(item).catch((error: unknown) => {
+      if (index > 0) warn(`the change was applied only to ${someOf(items.slice(0, index).map(nameOf))}`)
+      throw error
+    })
+  }
 }
 
 /** Ctrl-D gives an empty answer. */

@@ -26,6 +26,11 @@ export function warn(message: string): void {
   process.stderr.write(line(`ottla: ${message}`))
 }
 
+/** For a message, which must stay short. */
+export function someOf(names: readonly string[], max = 10): string {
+  return names.slice(0, max).join(', ') + (names.length > max ? ` and ${names.length - max} more` : '')
+}
+
 /** The same order in every locale. */
 export function sortedBy<T>(items: Iterable<T>, keyOf: (item: T) => string): T[] {
   return [...items].sort((a, b) => Number(keyOf(a) > keyOf(b)) - Number(keyOf(a) < keyOf(b)))

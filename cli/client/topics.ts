@@ -4,7 +4,7 @@ import { EARLIEST, LATEST, listOffsetsApi } from '../../broker/protocol/messages
 import type { MetadataResponse } from '../../broker/protocol/messages/03-metadata.ts'
 import { UsageError } from '../shared/errors.ts'
 import { allFinished, checked, type Client } from './client.ts'
-import { printable } from './output.ts'
+import { printable, someOf } from './output.ts'
 
 /** Its partitions are in order. */
 export type Topic = MetadataResponse['topics'][number] & { readonly name: string }
@@ -121,6 +121,15 @@ export function listOffsets(
     for (const key of asked.map(keyOf)) if (!offsets.has(key)) checked(undefined, key)
     return offsets
   })
+}
+
+/** For a command that shows offsets which it read with `skipsOffline`. */
+export function reportUnknownEnds(
+  client: Client,
+  partitions: readonly (TopicPartition & { readonly endOffset: number | null })[],
+): void {
+  const unknown = new Set(partitions.filter(({ endOffset }) => endOffset === null).map(keyOf))
+  if (unknown.size > 0) client.incomplete(`found no leader for ${someOf([...unknown])}, so the end offsets are unknown`)
 }
 
 export async function offsetRanges(

@@ -33,7 +33,7 @@ async function minIsrsOf(client: Client, topics: readonly string[]): Promise<Map
   }))
   const { results } = await client.send('any', [describeConfigsApi, 1, 4], { resources })
   if (results.some(({ errorCode }) => errorCode !== ErrorCode.NONE))
-    warn('min.insync.replicas was not checked for every topic: that needs DescribeConfigs')
+    client.incomplete('min.insync.replicas was not checked for every topic: that needs DescribeConfigs')
   return new Map(
     results.flatMap(({ resourceName, configs }) => configs.map(({ value }) => [resourceName, Number(value)])),
   )
@@ -43,7 +43,7 @@ async function brokerFacts(client: Client, brokerId: number): Promise<BrokerFact
   try {
     const { results } = await client.send(brokerId, [describeLogDirsApi, 1, 4], { topics: [] })
     if (results.length === 0)
-      warn(`the disks of broker ${brokerId} were not checked: that needs Describe on the cluster`)
+      client.incomplete(`the disks of broker ${brokerId} were not checked: that needs Describe on the cluster`)
     const volumes = results.map(({ errorCode, totalBytes, usableBytes }) => ({
       totalBytes,
       freeBytes: usableBytes,

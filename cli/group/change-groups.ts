@@ -4,10 +4,8 @@ import { deleteGroupsApi } from '../../broker/protocol/messages/42-delete-groups
 import { alterShareGroupOffsetsApi } from '../../broker/protocol/messages/91-alter-share-group-offsets.ts'
 import { counted } from '../../broker/web/health/problems.ts'
 import type { Invocation } from '../client/actions.ts'
-import type { Result } from '../shared/command.ts'
-import type { Arguments } from '../shared/arguments.ts'
 import { checked, type Client } from '../client/client.ts'
-import { confirmed } from '../client/confirm.ts'
+import { applyInTurn, confirmed } from '../client/confirm.ts'
 import { commitOffsets, type Position } from '../client/group-offsets.ts'
 import { printable, table, warn } from '../client/output.ts'
 import {
@@ -19,6 +17,8 @@ import {
   type OffsetRange,
   type TopicPartition,
 } from '../client/topics.ts'
+import type { Arguments } from '../shared/arguments.ts'
+import type { Result } from '../shared/command.ts'
 import { UsageError } from '../shared/errors.ts'
 import { findGroup, inOrder, positionsOf, type Group } from './groups.ts'
 
@@ -108,13 +108,17 @@ export async function deleteGroups(invocation: Invocation): Promise<Result> {
       groups.map((each) => [each.groupId, each.type, each.topics]),
     ),
     question: `Delete ${counted(groups.length, 'group')}, with all offsets?`,
-    apply: async () => {
-      for (const { groupId: group } of groups)
-        checked(
-          (await client.send({ group }, [deleteGroupsApi, 0, 2], { groupsNames: [group] })).results[0],
-          `group ${group}`,
-        )
-    },
+    apply: () =>
+      applyInTurn(
+        groups,
+        ({ groupId }) => groupId,
+        async ({ groupId: group }) => {
+          checked(
+            (await client.send({ group }, [deleteGroupsApi, 0, 2], { groupsNames: [group] })).results[0],
+            `group ${group}`,
+          )
+        },
+      ),
   })
 }
 

@@ -1,11 +1,13 @@
 import pLimit from 'p-limit'
 import type { TaskIds } from '../../broker/coordinator/group/group.ts'
 import { ErrorCode, KafkaError } from '../../broker/protocol/error-codes.ts'
+import { GROUP_METADATA_TOPIC } from '../../crds/types/topic.ts'
 import { clientCommand, type Invocation } from '../client/actions.ts'
-import type { Result } from '../shared/command.ts'
+import type { Client } from '../client/client.ts'
 import { CONFIRM_OPTIONS } from '../client/confirm.ts'
 import { printable, table, warn } from '../client/output.ts'
-import { byTopic } from '../client/topics.ts'
+import { byTopic, reportUnknownEnds } from '../client/topics.ts'
+import type { Result } from '../shared/command.ts'
 import { UsageError } from '../shared/errors.ts'
 import { deleteGroups, resetGroup } from './change-groups.ts'
 import { allGroups, findGroup, lagText, membersOf, positionsOf, withLag, type GroupLag } from './groups.ts'
@@ -54,8 +56,10 @@ async function listGroups({ args, client }: Invocation): Promise<Result> {
   const isWanted = (each: { topic: string }): boolean => topic === undefined || each.topic === topic
   const unreadable = (error: unknown): undefined => {
     if (!(error instanceof KafkaError && UNREADABLE.includes(error.code))) throw error
-    warn(error.message)
+    if (error.code === ErrorCode.GROUP_ID_NOT_FOUND) warn(error.message)
+    else client.incomplete(error.message)
   }
+  await checkCoordinators(client)
   const read = await limit.map(await allGroups(client), async (group) => {
     const positions = await positionsOf(client, group).catch(unreadable)
     const members = positions && (group.state === 'Empty' ? [] : await membersOf(client, group).catch(unreadable))
@@ -66,7 +70,24 @@ async function listGroups({ args, client }: Invocation): Promise<Result> {
     client,
     read.filter(({ positions, assigned = [] }) => topic === undefined || positions.length + assigned.length > 0),
   )
+  reportUnknownEnds(
+    client,
+    groups.flatMap(({ partitions }) => partitions),
+  )
   return { json: { groups: groups.map((group) => ({ ...group, partitions: undefined })) }, text: summary(groups) }
+}
+
+/** No broker lists the groups of an offline partition. */
+async function checkCoordinators(client: Client): Promise<void> {
+  const { topics } = await client.metadata(null)
+  const partitions = topics.flatMap((topic) => topic.partitions)
+  // Asking by name puts a denial in the audit log, so that waits for a sign of an outage.
+  if (partitions.every(({ leaderId, offlineReplicas }) => leaderId >= 0 && offlineReplicas.length === 0)) return
+  const [offsets] = (await client.metadata([GROUP_METADATA_TOPIC])).topics
+  if (offsets?.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED)
+    client.incomplete(`groups may be missing: replicas are offline, and you may not describe ${GROUP_METADATA_TOPIC}`)
+  else if (offsets?.partitions.some(({ leaderId }) => leaderId < 0))
+    client.incomplete(`groups may be missing: a partition of ${GROUP_METADATA_TOPIC} has no leader`)
 }
 
 async function describeGroup({ client, name }: Invocation): Promise<Result> {
@@ -77,6 +98,12 @@ async function describeGroup({ client, name }: Invocation): Promise<Result> {
   const groups = await withLag(client, [
     { ...found, positions, assigned: members?.flatMap(({ assignment }) => assignment) },
   ])
+  if (members === null)
+    client.incomplete(`the members of a ${found.type} group are not shown: that needs a newer ottla`)
+  reportUnknownEnds(
+    client,
+    groups.flatMap(({ partitions }) => partitions),
+  )
   const offsetRows = groups
     .flatMap(({ partitions }) => partitions)
     .map((each) => [each.topic, each.partition, each.offset, each.endOffset, lagText(each)])

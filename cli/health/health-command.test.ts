@@ -2,8 +2,9 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { runCommand } from '../program.ts'
+import { CommandFailure, UsageError } from '../shared/errors.ts'
+import { Ottla } from '../shared/testing/run-ottla.ts'
 
 describe('ottla health', () => {
   it('fails with the reason while the broker starts, and when nothing listens', async () => {
@@ -17,6 +18,15 @@ describe('ottla health', () => {
       )
     await fails(/is not ready: starting \/readyz$/).finally(() => server.close())
     await fails(/cannot reach .*ECONNREFUSED/)
+  })
+
+  it('takes no other web server for a ready broker', async () => {
+    const bodies = ['ok\n', '<!doctype html>']
+    await using server = createServer((_request, response) => response.end(bodies.shift()))
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    const ottla = new Ottla('--http', `127.0.0.1:${(server.address() as AddressInfo).port}`)
+    assert.deepEqual(await ottla.json('health'), { isReady: true })
+    await ottla.exits(1, 'health', /not an Ottla web port/)
   })
 
   it('refuses unknown options and addresses', async () => {

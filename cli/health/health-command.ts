@@ -19,13 +19,15 @@ export const healthCommand: Command = {
 async function checkReady(args: Arguments): Promise<Result> {
   const http = args.text('http') ?? DEFAULT_HTTP
   const url = URL.parse('/readyz', http.includes('://') ? http : `http://${http}`)
-  if (url?.protocol !== 'http:') throw new UsageError(`--http takes the HOST:PORT of the HTTP port, not '${http}'`)
+  if (url?.protocol !== 'http:') throw new UsageError('--http takes the HOST:PORT of the HTTP port')
   const { status, reason } = await probe(url).catch((error: unknown) => {
     const { message, code = message } = asError(error) as NodeJS.ErrnoException
     const problem = code === 'ABORT_ERR' ? `no response in ${TIMEOUT_MS} ms` : code
     throw new CommandFailure(`cannot reach ${url.host} (${problem}); --http names another web port`, { cause: error })
   })
   if (status !== 200) throw new CommandFailure(`the broker at ${url.host} is not ready: ${reason}`)
+  // Many web servers answer any path with their home page.
+  if (reason !== 'ok') throw new CommandFailure(`${url.host} is not an Ottla web port; --http names another`)
   return { json: { isReady: true }, text: 'ready\n' }
 }
 

@@ -22,6 +22,8 @@ describe('ottla hook', () => {
       }
       assert.equal(await applyCrds({ apply } as unknown as ApiClient, folder), 1)
       assert.deepEqual(applied, ['CustomResourceDefinition a'])
+      await rm(join(folder, 'a.yaml'))
+      await assert.rejects(applyCrds({ apply } as unknown as ApiClient, folder), /no CRD was applied/)
     } finally {
       await rm(folder, { recursive: true })
     }

@@ -15,14 +15,14 @@ import {
   type V1Pod,
 } from '@kubernetes/client-node'
 import { parse } from 'yaml'
+import type { ObjectRef } from '../../crds/types/resource.ts'
 import { createApiClient, type ApiClient, type ApiInput, type ApiKind } from '../../store/kubernetes/api-client.ts'
 import { LibraryTransport } from '../../store/kubernetes/library-transport.ts'
-import type { ObjectRef } from '../../crds/types/resource.ts'
 import { StoreError } from '../../store/resource-store.ts'
 import { loadKubeconfig } from '../shared/api-access.ts'
 import type { Arguments } from '../shared/arguments.ts'
 import type { Command, Result } from '../shared/command.ts'
-import { CommandFailure } from '../shared/errors.ts'
+import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { releaseTopics } from '../shared/topic-release.ts'
 
 export const hookCommand: Command = {
@@ -87,9 +87,10 @@ async function withApi<T>(work: (client: ApiClient, library: Configuration) => P
   }
 }
 
-/** Applies the CRDs that lie in a folder, a file each; answers how many. Errors: StoreError. */
+/** Applies the CRDs that lie in a folder, a file each; answers how many. Errors: UsageError, StoreError. */
 export async function applyCrds(client: Pick<ApiClient, 'apply'>, folder: string): Promise<number> {
   const files = (await readdir(folder)).filter((name) => name.endsWith('.yaml'))
+  if (files.length === 0) throw new UsageError(`${folder} has no .yaml file, so no CRD was applied`)
   for (const file of files) await client.apply(CRD, parse(await readFile(join(folder, file), 'utf8')) as ApiInput)
   return files.length
 }

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { createApiClient } from '../../store/kubernetes/api-client.ts'
 import { answerJson, startFakeApiServer, type FakeApiServer } from '../../store/testing/fake-api-server.ts'
-import { kubernetesTarget } from './kubernetes-target.ts'
 import { runCommand } from '../program.ts'
+import { Ottla } from '../shared/testing/run-ottla.ts'
+import { kubernetesTarget } from './kubernetes-target.ts'
 import { previewText } from './rebalance-text.ts'
 
 describe('ottla rebalance', () => {
@@ -32,6 +33,24 @@ describe('ottla rebalance', () => {
         name: 'UsageError',
         message,
       })
+    }
+  })
+
+  it('exits with 0 only if the rebalance has left nothing to do', async () => {
+    for (const [exitCode, ending] of [
+      [0, { state: 'Done' }],
+      [3, { state: 'Done', message: 'The volume of broker 0 stays over 85% full.' }],
+      [1, { state: 'Cancelled' }],
+    ] as const) {
+      const rebalance = { id: 'a', moveCount: 0, ...ending }
+      const broker = await startFakeApiServer((_request, _body, response) =>
+        answerJson(response, 200, { requests: { execute: 'a' }, rebalance }),
+      )
+      const ottla = new Ottla('--http', broker.connection.server)
+      const output = await ottla
+        .exits(exitCode, 'rebalance --execute -o json', /Following/)
+        .finally(() => broker.close())
+      assert.deepEqual(JSON.parse(output), rebalance)
     }
   })
 

@@ -1,8 +1,8 @@
 /** `ottla rebalance`, on Kubernetes and standalone. The operator plans and moves; this command only asks and reports. */
 import { systemClock } from '../../common/clock.ts'
-import { MAX_LISTED_MOVES } from '../../crds/types/cluster-balance.ts'
+import { isActive, MAX_LISTED_MOVES, type RebalanceProgress } from '../../crds/types/cluster-balance.ts'
 import type { Arguments } from '../shared/arguments.ts'
-import { progressPrinter, type Command, type Result } from '../shared/command.ts'
+import { EXIT_INCOMPLETE, progressPrinter, type Command, type Result } from '../shared/command.ts'
 import { interruptibly } from '../shared/interruptibly.ts'
 import { timers } from '../shared/polling.ts'
 import { DEFAULT_HTTP, WebClient, webUrl } from '../shared/web-client.ts'
@@ -20,7 +20,7 @@ export const rebalanceCommand: Command = {
   As JSON, a preview has its ${MAX_LISTED_MOVES} largest moves.`,
   options: {
     '--execute':
-      'plan again, run the moves and show their progress, or follow a rebalance that is already requested; exit with 1 if it is cancelled. Ctrl-C leaves it running',
+      'plan again, run the moves and show their progress, or follow a rebalance that is already requested; exit with 1 if it is cancelled, and 3 if an obstacle remains. Ctrl-C leaves it running',
     '--cancel': 'end the running rebalance, also an automatic one, and take back its unfinished copies',
     '-n, --namespace NAME': "on Kubernetes: the Cluster's namespace, in the current context of your kubeconfig",
     '--http HOST:PORT': `otherwise: a broker's web port (default ${DEFAULT_HTTP}); log in as for 'ottla brokers'`,
@@ -46,11 +46,17 @@ async function rebalance(args: Arguments): Promise<Result> {
 async function run(context: RebalanceContext, args: Arguments): Promise<Result> {
   if (args.has('execute') || args.has('cancel')) {
     const result = await (args.has('execute') ? execute(context) : cancel(context))
-    const exitCode = args.has('execute') && result?.state !== 'Done' ? 1 : 0
+    const exitCode = args.has('execute') ? exitCodeOfRun(result) : Number(isActive(result ?? undefined))
     return { json: result, jsonIndent: 2, text: resultText(result), exitCode }
   }
   const result = await preview(context)
   return { json: result, jsonIndent: 2, text: previewText(result, context.command) }
+}
+
+/** The message of a finished rebalance names the imbalance that is left. */
+function exitCodeOfRun(result: RebalanceProgress | null): number {
+  if (result?.state !== 'Done') return 1
+  return result.message ? EXIT_INCOMPLETE : 0
 }
 
 async function withTarget<T>(

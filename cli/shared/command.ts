@@ -2,6 +2,9 @@
 import { Arguments, type Options } from './arguments.ts'
 import { linesText } from './text-table.ts'
 
+/** The command ran to its end, but left out or could not check something, which it has named. */
+export const EXIT_INCOMPLETE = 3
+
 export interface Result {
   readonly json?: object | null
   /** By default, the JSON is one line. */

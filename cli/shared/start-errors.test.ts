@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
-import { StoreError } from '../../store/resource-store.ts'
 import { DataDirError } from '../../broker/storage/log-dir.ts'
-import { UsageError } from './errors.ts'
+import { StoreError } from '../../store/resource-store.ts'
 import { exitCodeOf } from '../program.ts'
+import { UsageError } from './errors.ts'
 import { asUsageError } from './start-errors.ts'
 
 const OPTIONS = { host: '127.0.0.1', dataDir: '/data' }

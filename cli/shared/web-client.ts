@@ -42,8 +42,11 @@ export class WebClient {
 /** `127.0.0.1:8080`, `[::1]:8080` or `http://…` -> a URL without a slash at its end. */
 export function webUrl(text: string): string {
   const url = URL.parse(/^https?:\/\//i.test(text) ? text : `http://${text}`)
-  if (url === null || url.hostname === '' || url.pathname !== '/' || url.search !== '' || url.username !== '') {
-    throw new UsageError(`--http takes HOST:PORT, such as ${DEFAULT_HTTP}, not '${text}'`)
+  if (url === null || url.hostname === '' || url.pathname !== '/' || url.search !== '' || text.includes('@')) {
+    // Not quoted: it may hold a password or a token.
+    throw new UsageError(
+      `--http takes HOST:PORT, such as ${DEFAULT_HTTP}; a login goes in OTTLA_USER and OTTLA_PASSWORD, or OTTLA_TOKEN`,
+    )
   }
   return url.origin
 }

@@ -37,7 +37,7 @@ describe('--advertised-host-file', () => {
 
   it("advertises the mapped port, and listens on the container's own", async () => {
     writeFileSync(path, 'docker.example:32768\n')
-    const [listener] = (await parse(path, '--container'))?.listeners ?? []
+    const [listener] = (await parse(path, '--container')).listeners
     assert.deepEqual([listener?.port, listener?.advertised], [9092, { host: 'docker.example', port: 32768 }])
   })
 
@@ -49,7 +49,7 @@ describe('--advertised-host-file', () => {
       'listener.security.protocol.map=HOST:PLAINTEXT,DOCKER:PLAINTEXT',
     ]
     const options = await parse(path, '--container', ...configs.map((each) => `--set=${each}`))
-    const addresses = options?.listeners.map(({ port, advertised }) => `${advertised.host}:${advertised.port || port}`)
+    const addresses = options.listeners.map(({ port, advertised }) => `${advertised.host}:${advertised.port || port}`)
     assert.deepEqual(addresses, ['docker.example:32768', 'kafka:9093'])
   })
 

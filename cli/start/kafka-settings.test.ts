@@ -14,7 +14,7 @@ const TWO = '--set listener.security.protocol.map=A:PLAINTEXT,b:plaintext --set 
 const ANY = anyAddress()
 
 async function optionsOf(line: string, environment: Environment = {}): Promise<StartOptions> {
-  return (await parseStartOptions(line.split(' '), environment)) ?? assert.fail('no options')
+  return await parseStartOptions(line.split(' '), environment)
 }
 
 function addressesOf({ listeners }: StartOptions): string[] {

@@ -26,7 +26,7 @@ describe('the settings of the schema registry', () => {
 
   async function parse(value?: string, environment: Environment = {}, ...flags: string[]): Promise<unknown> {
     write('ottla.yaml', value === undefined ? '' : `schemaRegistry: ${value}`)
-    const { schemaRegistry } = (await parseStartOptions([join(root, 'ottla.yaml'), ...flags], environment)) ?? {}
+    const { schemaRegistry } = await parseStartOptions([join(root, 'ottla.yaml'), ...flags], environment)
     return schemaRegistry && { url: schemaRegistry.url, ...(await schemaRegistry.readCredentials?.()) }
   }
 

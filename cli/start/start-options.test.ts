@@ -50,7 +50,7 @@ describe('parseStartOptions', () => {
       '--brokers',
       '3',
     ])
-    assert.equal(options?.listeners[0]?.port, 9001)
+    assert.equal(options.listeners[0]?.port, 9001)
     assert.equal(options.host, '127.0.0.2')
     assert.equal(options.brokers, 3)
     assert.deepEqual(options.config, {
@@ -62,7 +62,7 @@ describe('parseStartOptions', () => {
   it('keeps all digits of whole numbers in the file', async () => {
     const path = fileOf('config: { log.flush.interval.messages: 9223372036854775807 }\n')
     const options = await parseStartOptions(['--config', path])
-    assert.deepEqual(options?.config, { 'log.flush.interval.messages': '9223372036854775807' })
+    assert.deepEqual(options.config, { 'log.flush.interval.messages': '9223372036854775807' })
   })
 
   it('takes passwords as typed, and numbers in any notation', async () => {
@@ -85,7 +85,7 @@ describe('parseStartOptions', () => {
       const file = fileOf(JSON.stringify({ dataDir: name }))
       for (const argument of [file, `--data-dir=${name}`, `--tiered-storage-dir=${name}`, `--set=log.dirs=${name}`]) {
         const options = await parseStartOptions([argument])
-        assert.equal(options?.dataDir, argument.startsWith('--tiered') ? './data' : name)
+        assert.equal(options.dataDir, argument.startsWith('--tiered') ? './data' : name)
         assert.ok(options.warning?.includes(`local directory ${JSON.stringify(resolve(name))}`), argument)
       }
     }
@@ -99,35 +99,32 @@ describe('parseStartOptions', () => {
       ['dataDir: |\n  data\n', 'data\n', /dataDir has a control character/],
     ] as const) {
       const options = await parseStartOptions([fileOf(text)])
-      assert.equal(options?.dataDir, dataDir)
+      assert.equal(options.dataDir, dataDir)
       assert.match(options.warning ?? '', warning)
     }
   })
 
   it('drops an unknown tag, and warns', async () => {
     const warned = new Promise<Error>((done) => process.once('warning', done))
-    assert.equal((await parseStartOptions([fileOf('dataDir: !env DATA')]))?.dataDir, 'DATA')
+    assert.equal((await parseStartOptions([fileOf('dataDir: !env DATA')])).dataDir, 'DATA')
     assert.match(String(await warned), /line 1; a word that starts with ! is dropped/)
   })
 
   it('warns of a variable in any value of the file', async () => {
     const path = fileOf('# ${A}\ntieredStorage: { s3: { bucket: b, prefix: "${STAGE}" } }')
-    assert.match(
-      (await parseStartOptions([path]))?.warning ?? '',
-      /: \$\{\.{3}\} at \S+:2 \(variables are not expanded/,
-    )
+    assert.match((await parseStartOptions([path])).warning ?? '', /: \$\{\.{3}\} at \S+:2 \(variables are not expanded/)
   })
 
   it('advertises what it listens on, or what it is told to', async () => {
-    assert.equal((await parseStartOptions(['--host', 'localhost']))?.advertisedHost, 'localhost')
+    assert.equal((await parseStartOptions(['--host', 'localhost'])).advertisedHost, 'localhost')
     const everywhere = await parseStartOptions(['--host', '0.0.0.0', '--advertised-host', 'kafka.example'])
-    assert.deepEqual([everywhere?.host, everywhere?.advertisedHost], ['0.0.0.0', 'kafka.example'])
+    assert.deepEqual([everywhere.host, everywhere.advertisedHost], ['0.0.0.0', 'kafka.example'])
     const path = fileOf('host: "::"\nadvertisedHost: 10.0.0.7\n')
-    assert.equal((await parseStartOptions(['--config', path]))?.advertisedHost, '10.0.0.7')
+    assert.equal((await parseStartOptions(['--config', path])).advertisedHost, '10.0.0.7')
   })
 
   it('gives up the default web port only with port 0, and never a chosen one', async () => {
-    const allows = async (...args: string[]) => (await parseStartOptions(args))?.allowsOtherHttpPort
+    const allows = async (...args: string[]) => (await parseStartOptions(args)).allowsOtherHttpPort
     assert.equal(await allows('--port', '0'), true)
     assert.equal(await allows('--port', '0', '--http-port', '8080'), undefined)
     assert.equal(await allows('--port', '9092'), undefined)

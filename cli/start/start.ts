@@ -1,11 +1,11 @@
 /** `ottla start`: runs a standalone cluster as a service, and prints its addresses. */
 import { resolve } from 'node:path'
+import { DiskCanary } from '../../broker/lifecycle/disk-canary.ts'
 import { systemClock } from '../../common/clock.ts'
 import { NodeDisk } from '../../common/disk-node.ts'
 import { createLogger, type Logger } from '../../common/logger.ts'
 import { TimingWheel } from '../../common/timing-wheel.ts'
 import { VERSION } from '../../common/version.ts'
-import { DiskCanary } from '../../broker/lifecycle/disk-canary.ts'
 import { authority } from '../../crds/rules/authority.ts'
 import type { Arguments } from '../shared/arguments.ts'
 import type { Command, Result } from '../shared/command.ts'

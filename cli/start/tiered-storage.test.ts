@@ -14,7 +14,7 @@ describe('the settings of tiered storage', () => {
     writeFileSync(join(root, 'ottla.yaml'), yaml)
     const flag = directory === undefined ? [] : ['--tiered-storage-dir', join(root, directory)]
     return (await parseStartOptions([join(root, 'ottla.yaml'), '--data-dir', join(root, 'a/data'), ...flag]))
-      ?.tieredStorage
+      .tieredStorage
   }
 
   it('take a directory beside or inside the data directory', async () => {

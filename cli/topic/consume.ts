@@ -1,9 +1,9 @@
 /** `ottla topic consume`. */
 import type { Invocation } from '../client/actions.ts'
-import type { Result } from '../shared/command.ts'
-import { MAX_INT32, type Arguments } from '../shared/arguments.ts'
 import { warn } from '../client/output.ts'
 import { findTopic, keyOf } from '../client/topics.ts'
+import { MAX_INT32, type Arguments } from '../shared/arguments.ts'
+import type { Result } from '../shared/command.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import { interruptibly } from '../shared/interruptibly.ts'
 import { Consumer, type ConsumerOptions } from './consumer.ts'
@@ -13,9 +13,10 @@ const STARTS = ['from-beginning', 'from-datetime', 'offset', 'tail']
 /** After a signal, to write the last records, commit and leave the group. */
 const STOP_MS = 5000
 
-export async function consume({ args, client, name }: Invocation): Promise<Result> {
+export async function consume(invocation: Invocation): Promise<Result> {
+  const { args, client, name } = invocation
   const options = consumerOptions(args)
-  const printer = await recordPrinter(args)
+  const printer = await recordPrinter(invocation)
   try {
     const consumer = new Consumer(client, await findTopic(client, name), printer, options)
     if (process.stderr.isTTY && ![...STARTS, 'group'].some((each) => args.has(each)))

@@ -5,7 +5,6 @@ import { fetchApi } from '../../broker/protocol/messages/01-fetch.ts'
 import { RecordsError } from '../../broker/protocol/records/records-error.ts'
 import { checked, type Client } from '../client/client.ts'
 import { fetchOffsets } from '../client/group-offsets.ts'
-import { warn } from '../client/output.ts'
 import {
   atLeaders,
   keyOf,
@@ -35,7 +34,7 @@ export interface ConsumerOptions {
 
 interface Cursor extends TopicPartition {
   offset: number
-  readonly end: number
+  end: number
 }
 
 const IDLE_WAIT_MS = 200
@@ -81,7 +80,12 @@ export class Consumer {
         await this.#commit()
         upkeepAtMs = performance.now() + UPKEEP_MS
       }
-      await this.#commit()
+      await this.#commit(true)
+      const unassigned = this.#assignedAtCount - this.#cursors.size
+      if (this.#member && this.#remaining > 0 && unassigned > 0)
+        this.#client.incomplete(
+          `other members of the group read ${unassigned} of the ${this.#assignedAtCount} partitions`,
+        )
     } finally {
       await this.#member?.leave()
     }
@@ -91,8 +95,8 @@ export class Consumer {
     return [...this.#cursors.values()].filter(({ offset, end }) => offset < end)
   }
 
-  async #commit(): Promise<void> {
-    await this.#member?.commit([...this.#cursors.values()])
+  async #commit(isLast = false): Promise<void> {
+    await this.#member?.commit([...this.#cursors.values()], isLast)
   }
 
   async #assign(): Promise<void> {
@@ -177,8 +181,10 @@ export class Consumer {
     for (const { start, end } of await offsetRanges(this.#client, [cursor])) {
       const offset = Math.min(Math.max(cursor.offset, start), end)
       if (offset !== cursor.offset)
-        warn(`${keyOf(cursor)} no longer has offset ${cursor.offset}; continuing at ${offset}`)
+        this.#client.incomplete(`${keyOf(cursor)} no longer has offset ${cursor.offset}; continuing at ${offset}`)
       cursor.offset = offset
+      // A truncated log may never reach its former end.
+      if (this.#options.exitsAtEnd) cursor.end = Math.min(cursor.end, end)
     }
   }
 }

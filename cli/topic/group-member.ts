@@ -54,14 +54,17 @@ export class GroupMember {
     }
   }
 
-  async commit(positions: readonly Position[]): Promise<void> {
+  /** `isLast`: no later commit can make up for this one. */
+  async commit(positions: readonly Position[], isLast: boolean): Promise<void> {
     if (positions.length === 0) return
     const { memberId, generationId } = this.#identity
     try {
       await commitOffsets(this.#client, this.group, positions, { memberId, generationIdOrMemberEpoch: generationId })
     } catch (error) {
       this.#expectRebalance(error)
-      warn(`group ${this.group} rebalanced before a commit, so it will read the latest records again`)
+      const message = `group ${this.group} rebalanced before a commit, so it will read the latest records again`
+      if (isLast) this.#client.incomplete(message)
+      else warn(message)
     }
   }
 

@@ -7,12 +7,19 @@ import { createPartitionsApi } from '../../broker/protocol/messages/37-create-pa
 import { incrementalAlterConfigsApi } from '../../broker/protocol/messages/44-incremental-alter-configs.ts'
 import { counted } from '../../broker/web/health/problems.ts'
 import type { Invocation } from '../client/actions.ts'
-import type { Result } from '../shared/command.ts'
-import { MAX_INT32 } from '../shared/arguments.ts'
 import { checked, type Client } from '../client/client.ts'
-import { confirmed } from '../client/confirm.ts'
-import { line, sortedBy, table, warn } from '../client/output.ts'
-import { findTopic, offsetRanges, partitionsOf, TOPIC_RESOURCE, type Topic } from '../client/topics.ts'
+import { applyInTurn, confirmed } from '../client/confirm.ts'
+import { line, someOf, sortedBy, table, warn } from '../client/output.ts'
+import {
+  findTopic,
+  offsetRanges,
+  partitionsOf,
+  reportUnknownEnds,
+  TOPIC_RESOURCE,
+  type Topic,
+} from '../client/topics.ts'
+import { MAX_INT32 } from '../shared/arguments.ts'
+import type { Result } from '../shared/command.ts'
 
 const SET_ON_TOPIC = 1
 const [SET, DELETE] = [0, 1]
@@ -28,7 +35,10 @@ function summaryOf({ name, topicId, isInternal, partitions }: Topic) {
 }
 
 export async function listTopics({ args, client }: Invocation): Promise<Result> {
-  const all = (await client.metadata(null)).topics.map((topic) => summaryOf({ ...topic, name: topic.name ?? '' }))
+  const listed = (await client.metadata(null)).topics
+  const failed = listed.filter(({ errorCode }) => errorCode !== ErrorCode.NONE).map(({ name }) => name ?? '')
+  if (failed.length > 0) client.incomplete(`the partitions of ${someOf(failed)} are unknown`)
+  const all = listed.map((topic) => summaryOf({ ...topic, name: topic.name ?? '' }))
   const topics = sortedBy(all, ({ name }) => name).filter(({ isInternal }) => !isInternal || args.has('internal'))
   const rows = topics.map((each) => [each.name, each.partitionCount, each.replicationFactor])
   return { json: { topics }, text: table('TOPIC PARTITIONS REPLICAS', rows) }
@@ -47,6 +57,11 @@ export async function describeTopic({ args, client, name }: Invocation): Promise
     endOffset: ranges.get(partition)?.end ?? null,
   }))
   const configs = await configsOf(client, name, args.has('all-configs'))
+  if (configs === null) client.incomplete(`configs are not shown: that needs DescribeConfigs on topic ${name}`)
+  reportUnknownEnds(
+    client,
+    partitions.map((each) => ({ ...each, topic: name })),
+  )
   const rows = partitions.map((each) => [
     each.partition,
     each.leader,
@@ -71,10 +86,7 @@ async function configsOf(
 ): Promise<Map<string, string | null> | null> {
   const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: name, configurationKeys: null }]
   const [result] = (await client.send('any', [describeConfigsApi, 1, 4], { resources })).results
-  if (result?.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
-    warn(`configs are not shown: that needs DescribeConfigs on topic ${name}`)
-    return null
-  }
+  if (result?.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED) return null
   const configs = checked(result, `topic ${name}`).configs.filter(
     (each) => includesInherited || each.configSource === SET_ON_TOPIC,
   )
@@ -112,7 +124,8 @@ export async function alterTopic(invocation: Invocation): Promise<Result> {
   const wantedCount = args.integer('partitions', 1, MAX_INT32)
   const oldCount = (await findTopic(client, name)).partitions.length
   const count = wantedCount ?? oldCount
-  const current = configs.length > 0 ? await configsOf(client, name, true) : null
+  const current = configs.length > 0 ? await configsOf(client, name, true) : undefined
+  if (current === null) warn(`the current values are not shown: that needs DescribeConfigs on topic ${name}`)
   const unknown = args.all('delete-config').find((config) => current?.has(config) === false)
   if (unknown !== undefined) throw args.error(`the topic has no config ${unknown}`)
   const alter = async (validateOnly: boolean): Promise<void> => {
@@ -157,12 +170,15 @@ export async function deleteTopics(invocation: Invocation): Promise<Result> {
     json: { topics },
     preview: table('TOPIC PARTITIONS RECORDS', rows),
     question: `Delete ${counted(topics.length, 'topic')}, with all records?`,
-    apply: async () => {
-      // By id: a topic that was created again since the preview stays.
-      for (const { name, topicId } of topics) {
-        const body = { topics: [{ topicId }], timeoutMs: client.brokerTimeoutMs }
-        checked((await client.send('controller', [deleteTopicsApi, 6, 6], body)).responses[0], `topic ${name}`)
-      }
-    },
+    // By id: a topic that was created again since the preview stays.
+    apply: () =>
+      applyInTurn(
+        topics,
+        ({ name }) => name,
+        async ({ name, topicId }) => {
+          const body = { topics: [{ topicId }], timeoutMs: client.brokerTimeoutMs }
+          checked((await client.send('controller', [deleteTopicsApi, 6, 6], body)).responses[0], `topic ${name}`)
+        },
+      ),
   })
 }

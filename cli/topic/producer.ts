@@ -6,11 +6,28 @@ import { initProducerIdApi } from '../../broker/protocol/messages/22-init-produc
 import { encodeBatch } from '../../broker/protocol/records/encode-batch.ts'
 import { incrementSequence } from '../../broker/protocol/records/record-batch.ts'
 import type { DecodedRecord } from '../../broker/protocol/records/record.ts'
+import type { Decoded } from '../../broker/protocol/schema.ts'
 import { partitionForKey } from '../../common/partition-for-key.ts'
 import { checked, type Client } from '../client/client.ts'
 import { atLeaders, keyOf, refreshTopic, type Topic, type TopicPartition } from '../client/topics.ts'
 
-export type ProducerRecord = Omit<DecodedRecord, 'offset'> & { readonly partition: number | undefined }
+export type ProducerRecord = Omit<DecodedRecord, 'offset'> & {
+  readonly partition: number | undefined
+  /** Its place in the input. */
+  readonly line: number
+}
+
+/** How far the input is stored after a failure. */
+export interface Progress {
+  /** The first that is not acknowledged. */
+  readonly line: number
+  /** The broker has refused that very line, and has answered for all that was sent. */
+  readonly isRefused: boolean
+  /** The partitions that got further, each with all its records up to `lastLine`. */
+  readonly ahead: readonly { readonly partition: number; readonly lastLine: number }[]
+}
+
+type PartitionResult = Decoded<typeof produceApi.response>['responses'][number]['partitionResponses'][number]
 
 interface BatchSettings {
   readonly producerId: number
@@ -21,6 +38,8 @@ interface BatchSettings {
 interface Queue extends TopicPartition {
   readonly records: ProducerRecord[]
   sequence: number
+  /** Of the last acknowledged record. */
+  lastLine: number
 }
 
 interface Batch extends TopicPartition {
@@ -32,7 +51,13 @@ interface Batch extends TopicPartition {
 }
 
 const RECORD_OVERHEAD_BYTES = 12
-const TOO_LARGE: readonly number[] = [ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.RECORD_LIST_TOO_LARGE]
+/** One record can cause these, and the broker then stores nothing of its batch. */
+const REFUSALS: readonly number[] = [
+  ErrorCode.MESSAGE_TOO_LARGE,
+  ErrorCode.RECORD_LIST_TOO_LARGE,
+  ErrorCode.INVALID_RECORD,
+  ErrorCode.INVALID_TIMESTAMP,
+]
 const METADATA_MAX_AGE_MS = 60_000
 
 export class Producer {
@@ -45,6 +70,9 @@ export class Producer {
   #refreshedAtMs = performance.now()
   /** Shrinks if the topic's limit is lower, which a producer may not be allowed to read. */
   #maxBatchBytes = 1_000_000
+  /** The earliest record that the broker has refused. Only those before it are still sent. */
+  #refusal: { readonly line: number; readonly batch: Batch; readonly result: PartitionResult } | undefined
+  #isStoppedByRefusal = false
 
   private constructor(client: Client, topic: Topic, settings: BatchSettings) {
     this.#client = client
@@ -78,10 +106,10 @@ export class Producer {
       const batches = new Set(
         this.#queues
           .values()
-          .filter(({ records }) => records.length > 0)
+          .filter(({ records }) => this.#isDue(records[0]))
           .map((queue) => this.#nextBatch(queue)),
       )
-      if (batches.size === 0) return
+      if (batches.size === 0) break
       await this.#client.retrying(async (isRetry) => {
         if (isRetry) await this.#refresh()
         await atLeaders(
@@ -91,6 +119,20 @@ export class Producer {
         )
       })
     }
+    if (this.#refusal === undefined) return
+    this.#isStoppedByRefusal = true
+    checkResult(this.#refusal.batch, this.#refusal.result)
+  }
+
+  progress(): Progress {
+    const queues = [...this.#queues.values()].sort((a, b) => a.partition - b.partition)
+    const waiting = queues.reduce((first, { records }) => Math.min(first, records[0]?.line ?? Infinity), Infinity)
+    const line = waiting < Infinity ? waiting : queues.reduce((last, { lastLine }) => Math.max(last, lastLine), 0) + 1
+    return { line, isRefused: this.#isStoppedByRefusal, ahead: queues.filter(({ lastLine }) => lastLine > line) }
+  }
+
+  #isDue(record: ProducerRecord | undefined): boolean {
+    return record !== undefined && record.line < (this.#refusal?.line ?? Infinity)
   }
 
   async #refresh(): Promise<void> {
@@ -101,7 +143,10 @@ export class Producer {
   #queue(partition: number): Queue {
     let queue = this.#queues.get(partition)
     if (queue === undefined)
-      this.#queues.set(partition, (queue = { topic: this.#topic.name, partition, records: [], sequence: 0 }))
+      this.#queues.set(
+        partition,
+        (queue = { topic: this.#topic.name, partition, records: [], sequence: 0, lastLine: 0 }),
+      )
     return queue
   }
 
@@ -110,7 +155,7 @@ export class Producer {
     let plainBytes = 0
     for (const record of queue.records) {
       const size = record.headers.reduce((sum, header) => sum + sizeOf(header), sizeOf(record))
-      if (count > 0 && plainBytes + size > this.#maxBatchBytes) break
+      if (!this.#isDue(record) || (count > 0 && plainBytes + size > this.#maxBatchBytes)) break
       plainBytes += size
       count++
     }
@@ -134,24 +179,33 @@ export class Producer {
     const results = new Map(responses[0]?.partitionResponses.map((each) => [each.index, each]))
     for (const batch of batches) {
       const { queue, count } = batch
-      const code = results.get(batch.partition)?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR
+      const result = results.get(batch.partition)
+      const code = result?.errorCode ?? ErrorCode.UNKNOWN_SERVER_ERROR
       if (code === ErrorCode.NONE || code === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
-        queue.records.splice(0, count)
+        queue.lastLine = queue.records.splice(0, count).at(-1)?.line ?? queue.lastLine
         queue.sequence = incrementSequence(queue.sequence, count)
         this.recordCount += count
-      } else if (count > 1 && TOO_LARGE.includes(code))
-        this.#maxBatchBytes = Math.min(this.#maxBatchBytes, batch.plainBytes / 2)
+      } else if (result && REFUSALS.includes(code)) this.#findRefused(batch, result)
       else continue
       pending.delete(batch)
     }
-    for (const batch of batches.filter((each) => pending.has(each))) {
-      const result = results.get(batch.partition)
-      checked(
-        result && { ...result, errorMessage: result.recordErrors[0]?.batchIndexErrorMessage ?? result.errorMessage },
-        keyOf(batch),
-      )
-    }
+    for (const batch of batches.filter((each) => pending.has(each))) checkResult(batch, results.get(batch.partition))
   }
+
+  /** If the broker names no record, smaller batches either fit or single it out. */
+  #findRefused(batch: Batch, result: PartitionResult): void {
+    const index = batch.count === 1 ? 0 : (result.recordErrors[0]?.batchIndex ?? -1)
+    const record = index < batch.count ? batch.queue.records[index] : undefined
+    if (record === undefined) this.#maxBatchBytes = Math.min(this.#maxBatchBytes, batch.plainBytes / 2)
+    else if (this.#isDue(record)) this.#refusal = { line: record.line, batch, result }
+  }
+}
+
+function checkResult(batch: Batch, result: PartitionResult | undefined): void {
+  checked(
+    result && { ...result, errorMessage: result.recordErrors[0]?.batchIndexErrorMessage ?? result.errorMessage },
+    keyOf(batch),
+  )
 }
 
 function sizeOf({ key, value }: { readonly key: Buffer | string | null; readonly value: Buffer | null }): number {

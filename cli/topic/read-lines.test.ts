@@ -14,6 +14,16 @@ describe('readLines', () => {
       assert.deepEqual(await linesOf([bytes.subarray(0, at), bytes.subarray(at)]), ['ä', '', ' b\rc ', 'last'])
   })
 
+  it('splits at a delimiter as String.split does, in chunks of any size', async () => {
+    const text = '\ufeffa\r\n-=--=-=--=b---=-c-='
+    const bytes = Buffer.from(text)
+    for (let size = 1; size <= bytes.length; size++) {
+      const chunks = [...bytes.keys()].map((at) => bytes.subarray(at * size, (at + 1) * size))
+      const parts = await Readable.from(readLines(Readable.from(chunks), String, Buffer.from('-=-'))).toArray()
+      assert.deepEqual(parts.flat(), text.split('-=-'))
+    }
+  })
+
   it('names a bad line after the good ones', async () => {
     const lines: string[] = []
     await assert.rejects(

@@ -4,9 +4,8 @@ import { RecordDecoder } from '../../broker/web/schemas/record-decoder.ts'
 import { framed, type Decoded } from '../../broker/web/schemas/wire-format.ts'
 import { systemClock } from '../../common/clock.ts'
 import { silentLogger } from '../../common/logger.ts'
-import type { Arguments } from '../shared/arguments.ts'
+import type { Invocation } from '../client/actions.ts'
 import { timers } from '../client/client.ts'
-import { warn } from '../client/output.ts'
 import { parseSchemaRegistry } from '../shared/schema-registry.ts'
 import type { OutputRecord, Role } from './record-json.ts'
 
@@ -21,7 +20,7 @@ const MAX_WARNINGS = 20
 /** The decoder's time limit is that of a web request, and includes its own start. */
 const MAX_ATTEMPTS = 5
 
-export async function registryDecoder(args: Arguments, roles: readonly Role[]): Promise<RegistryDecoder> {
+export async function registryDecoder({ args, client }: Invocation, roles: readonly Role[]): Promise<RegistryDecoder> {
   const caFile = args.text('schema-registry-ca')
   const settings = parseSchemaRegistry(
     { url: args.text('schema-registry'), ...(caFile && { caFile }) },
@@ -41,7 +40,7 @@ export async function registryDecoder(args: Arguments, roles: readonly Role[]): 
     const warning = `records with schema ${decoded.schemaId} are printed undecoded: ${decoded.error}`
     if (warnings.size < MAX_WARNINGS && !warnings.has(warning)) {
       warnings.add(warning)
-      warn(warning)
+      client.incomplete(warning)
     }
     return decoded
   }

@@ -43,6 +43,8 @@ export const topicCommand = clientCommand({
     summary: 'Writes each line of standard input as a record, idempotently and with acks=all.',
     options: {
       '--input text|json': "text: a line is a value (default); json: a record as 'consume -o json' prints it",
+      '--whole': 'write all of the input as one record, byte for byte',
+      '--delimiter TEXT': 'split at this instead of at lines, and keep all other bytes; takes \\0, \\n, \\xHH',
       '--key KEY': 'the key of records that have none',
       '--key-separator TEXT': 'split each line of text into a key and a value',
       '--header NAME=VALUE...': 'add a header to each record',
@@ -67,6 +69,7 @@ export const topicCommand = clientCommand({
       '--isolation-level LEVEL': 'read_uncommitted (default) or read_committed',
       '--key-separator TEXT': 'print the key and this text before each value',
       '--raw': 'do not escape control characters; refused on a terminal',
+      '--delimiter TEXT': "print this after each record instead of a newline; may be ''",
       '--schema-registry URL': 'decode Avro, Protobuf and JSON Schema records',
       '--schema-registry-ca FILE': "the CA of the registry's certificate, as PEM",
     },

@@ -11,11 +11,11 @@ import {
   type ScramMechanism,
 } from '../../store/verifiers/scram-verifier.ts'
 import { clientCommand, type Invocation } from '../client/actions.ts'
-import type { Result } from '../shared/command.ts'
 import { checked, type Client } from '../client/client.ts'
-import { ask, CONFIRM_OPTIONS, confirmed } from '../client/confirm.ts'
+import { applyInTurn, ask, CONFIRM_OPTIONS, confirmed } from '../client/confirm.ts'
 import { printable, sortedBy, table, warn } from '../client/output.ts'
 import { readInput, requireUnreadInput } from '../client/read-input.ts'
+import type { Result } from '../shared/command.ts'
 import { UsageError } from '../shared/errors.ts'
 
 interface User {
@@ -79,14 +79,14 @@ async function addUser(invocation: Invocation): Promise<Result> {
     question: existing && 'Replace the password?',
     apply: async () => {
       const password = await readPassword(args.text('password-file') ?? '-')
-      for (const mechanism of mechanisms) {
+      await applyInTurn(mechanisms, String, async (mechanism) => {
         const { algorithm, bytes } = SCRAM_HASHES[mechanism]
         const [salt, iterations] = [randomBytes(SCRAM_SALT_BYTES), MIN_SCRAM_ITERATIONS]
         const saltedPassword = pbkdf2Sync(password, salt, iterations, bytes, algorithm)
         await alter(invocation, {
           upsertions: [{ name, mechanism: codeOf(mechanism), iterations, salt, saltedPassword }],
         })
-      }
+      })
     },
   })
 }
@@ -109,10 +109,10 @@ async function deleteUser(invocation: Invocation): Promise<Result> {
     json: user,
     preview: userTable([user]),
     question: 'Delete the user?',
-    apply: async () => {
-      for (const mechanism of user.mechanisms)
-        await alter(invocation, { deletions: [{ name, mechanism: codeOf(mechanism) }] })
-    },
+    apply: () =>
+      applyInTurn(user.mechanisms, String, (mechanism) =>
+        alter(invocation, { deletions: [{ name, mechanism: codeOf(mechanism) }] }),
+      ),
   })
 }
 

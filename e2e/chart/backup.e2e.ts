@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { EXIT_INCOMPLETE } from '../../cli/shared/command.ts'
 import { manifests, type Manifest } from './render.ts'
 
 const RECIPIENTS = `backup.recipients=["age1${'q'.repeat(58)}"]`
@@ -30,6 +31,14 @@ describe('scheduled backups', () => {
       '* get namespaces',
       'kafka get secrets',
       'shop get secrets',
+    ])
+  })
+
+  it('fail without another try after a partial backup', async () => {
+    const rules = [{ action: 'FailJob', onExitCodes: { containerName: 'backup', values: [EXIT_INCOMPLETE] } }]
+    const template = { spec: { restartPolicy: 'Never', containers: [{ name: 'backup' }] } }
+    assert.partialDeepStrictEqual(await manifests(BUCKET, RECIPIENTS), [
+      { kind: 'CronJob', spec: { jobTemplate: { spec: { podFailurePolicy: { rules }, template } } } },
     ])
   })
 

@@ -28,11 +28,13 @@ export class Cli {
     return JSON.parse(await this.text(`${line} -o json`))
   }
 
-  async fails(line: string, exitCode: number, message: RegExp, input?: string): Promise<void> {
-    const { status, stderr } = await this.run(line, input)
+  /** Resolves with its standard output. */
+  async fails(line: string, exitCode: number, message: RegExp, input?: string): Promise<string> {
+    const { status, stdout, stderr } = await this.run(line, input)
     assert.match(stderr, message)
     assert.doesNotMatch(stderr, /\n +at /)
     assert.equal(status, exitCode, stderr)
+    return stdout
   }
 
   /** Collects its output in `lines`, and ends with the test. */

@@ -97,10 +97,14 @@ for (const [name, start] of Object.entries({ Ottla: () => Ottla.start(), Kafka: 
       await cli.fails(
         'topic produce small',
         2,
-        /after 1000 ack.*MESSAGE_TOO_LARGE/s,
+        /after 1000 ack.*refused line 1001; no later.*MESSAGE_TOO_LARGE/s,
         [...numbers(1000), 'x'.repeat(3000), 'never'].join('\n'),
       )
       assert.deepEqual(values(await java.read('small')), numbers(1000))
+      await java.createTopic('table', 1, { 'cleanup.policy': 'compact' })
+      const keyless = ['a', null, 'c'].map((key) => JSON.stringify({ key, value: String(key) })).join('\n')
+      await cli.fails('topic produce table --input json', 2, /refused line 2; no later.*INVALID_RECORD/s, keyless)
+      assert.deepEqual(values(await java.read('table')), ['a'])
       const time = new Date().toISOString()
       for (const step of ['abort', 'commit'] as const) {
         await java.begin('writer', 'small', numbered(step, 1))
@@ -113,7 +117,7 @@ for (const [name, start] of Object.entries({ Ottla: () => Ottla.start(), Kafka: 
         '999\ncommit-0\n',
       )
       await java.deleteRecords('small', 500)
-      assert.equal(await cli.text('topic consume small --offset 7 -n 1'), '500\n')
+      assert.equal(await cli.fails('topic consume small --offset 7 -n 1', 3, /no longer has offset 7/), '500\n')
     })
 
     it('share offsets with Java, show lag, and reset and delete groups', async () => {

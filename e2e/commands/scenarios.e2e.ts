@@ -136,7 +136,7 @@ describe('scenarios on Ottla', () => {
     const { stdout, stderr } = await cli.run(consume)
     assert.match(stdout, /^\{"id":9223372036854775807\}\n\\u0000/)
     assert.match(stderr, /schema 2 are printed undecoded/)
-    const json = await cli.text(`${consume} -o json`)
+    const json = await cli.fails(`${consume} -o json`, 3, /printed undecoded/)
     assert.match(json, /"decoded":\{"value":\{"schemaId":1,"data":\{"id":9223372036854775807\}/)
     assert.match(await cli.text('topic produce again --input json', json), /2 records/)
   })

@@ -97,7 +97,7 @@ describe('secured commands', () => {
       })
       await alice.fails('topic produce shop.orders', 2, /AUTHORIZATION_FAILED/, 'two')
       assert.deepEqual(values(await cluster.client.read('shop.orders')), ['one'])
-      assert.partialDeepStrictEqual(await alice.json('topic describe shop.orders'), { configs: null })
+      assert.match(await alice.fails('topic describe shop.orders -o json', 3, /DescribeConfigs/), /"configs":null/)
       await loggedIn(cluster, { ...credential, password: 'wrong' }).fails(
         'topic list',
         2,

@@ -127,7 +127,8 @@ describe('balancing of a secured cluster', () => {
     })
     console.log(`      busiest broker over the mean: ${before.toFixed(2)}, then ${(await bytesInSkew()).toFixed(2)}`)
     await drill.incident({ name: 'ottla rebalance --execute' }, async () => {
-      assert.match(await rebalance('--execute --json'), /"state": ?"Done"/)
+      // Under a changing load, some imbalance may remain.
+      assert.match(await rebalance('--execute --json || test $? = 3'), /"state": ?"Done"/)
     })
     await admin.delete()
   })

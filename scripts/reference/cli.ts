@@ -1,5 +1,6 @@
 /** The reference of the `ottla` program: the help of each command that `ottla --help` lists. */
 import { CLIENT_OPTIONS } from '../../cli/client/client-settings.ts'
+import { CONFIRM_OPTIONS } from '../../cli/client/confirm.ts'
 import { COMMANDS } from '../../cli/program.ts'
 import { BUCKET_OPTIONS } from '../../cli/shared/bucket-options.ts'
 import { commandHelp, optionList, programHelp } from '../../cli/shared/help.ts'
@@ -8,6 +9,7 @@ import { page } from './markdown.ts'
 /** The page lists these once. */
 const SHARED = Object.entries({
   'Client options': optionList(CLIENT_OPTIONS),
+  'Confirmation options': optionList(CONFIRM_OPTIONS),
   'Bucket options': optionList(BUCKET_OPTIONS),
 })
 
@@ -27,7 +29,7 @@ export async function cliReference(): Promise<string> {
   )
   return page('Command line', "the commands' --help", [
     '[Install the command](../start/standalone.md#install-the-command), or run `npm run -s ottla -- COMMAND` in a checkout.\n' +
-      'Exit code 2 means that you need to change the command or its input, and 1 that the same command may work later.',
+      'Exit code 2 means that you need to change the command or its input, 1 that the same command may work later, and 3 that it left something out.',
     block(programHelp(COMMANDS)),
     ...SHARED.map(([title, list]) => `## ${title}\n\n${block(list)}`),
     ...sections,

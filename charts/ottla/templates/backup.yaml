@@ -92,6 +92,11 @@ spec:
   jobTemplate:
     spec:
       backoffLimit: 4
+      # 3: a partial backup was written. Another try would only write the same again.
+      podFailurePolicy:
+        rules:
+          - action: FailJob
+            onExitCodes: { containerName: backup, operator: In, values: [3] }
       activeDeadlineSeconds: 1800
       template:
         metadata:

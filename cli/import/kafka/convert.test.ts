@@ -291,7 +291,7 @@ describe('ottla import kafka', () => {
       applyStandalone(await convert({ isStandalone: true, files: { credentials: [await scram(name)] } }), directory)
     try {
       await apply('first')
-      assert.deepEqual((await parseStartOptions([file]))?.security?.listeners[0]?.authentication, [mechanism])
+      assert.deepEqual((await parseStartOptions([file])).security?.listeners[0]?.authentication, [mechanism])
       assert.equal(statSync(join(directory, 'mirror.password')).mode & 0o777, 0o600)
       const edited = `${readFileSync(file, 'utf8')}# edited\n`
       writeFileSync(file, edited)

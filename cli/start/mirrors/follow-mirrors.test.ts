@@ -30,7 +30,7 @@ describe('mirrors in the config file', () => {
   async function start(yaml?: string): Promise<FollowedMirrors> {
     await followed?.close()
     const options = await parseStartOptions(yaml === undefined ? [] : [write('ottla.yaml', yaml)])
-    followed = await followMirrors(options?.mirrorKeys, { store, timers: time, logger })
+    followed = await followMirrors(options.mirrorKeys, { store, timers: time, logger })
     return followed
   }
   /** The watcher sets its next timer once it has read and applied the file. */

@@ -19,7 +19,7 @@ describe('a listener without a login on a secured data directory', () => {
 
   async function start(environment: Environment, ...args: string[]): Promise<void> {
     const options = await parseStartOptions(['--container', '--data-dir', directory, ...args], environment)
-    assert.ok(options?.security)
+    assert.ok(options.security)
     await (await startSecurity(options.security, options, { store, clock: time, timers: time, logger })).close()
   }
   /** Of the listeners A, B and C, those in `closed` require a login. */

@@ -22,7 +22,7 @@ describe('security in ottla start', () => {
   async function start(yaml: string, security = 'security: {}'): Promise<StandaloneSecurity> {
     writeFileSync(path('ottla.yaml'), `${security}\n${yaml}`)
     const options = await parseStartOptions([path('ottla.yaml'), '--data-dir', directory])
-    assert.ok(options?.security)
+    assert.ok(options.security)
     return await startSecurity(options.security, options, { store, clock: time, timers: time, logger })
   }
   beforeEach(async () => {

@@ -33,7 +33,7 @@ describe("Kafka's security configs", () => {
     return join(directory, name)
   }
   const optionsOf = async (environment: Environment, ...args: string[]): Promise<StartOptions> =>
-    (await parseStartOptions(['--container', ...args], environment)) ?? assert.fail()
+    await parseStartOptions(['--container', ...args], environment)
   const listenersOf = async (environment: Environment): Promise<readonly StartListener[]> =>
     (await optionsOf(environment)).security?.kafka?.listeners ?? assert.fail('not secured')
   const usersOf = (listener: StartListener | undefined): object => Object.fromEntries(listener?.kafka?.passwords ?? [])
