@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
+import { COMMANDS } from '../../cli/program.ts'
 import { installPackages } from '../../scripts/launchers/apt.ts'
 import { makeRunFolder, rootFolder } from '../lib/paths.ts'
 import { runProgram, runProgramOk } from '../../common/testing/process.ts'
@@ -44,11 +45,11 @@ for (const [source, install] of Object.entries(SOURCES)) {
     after(() => rmSync(folder, { recursive: true }))
 
     for (const version of SUPPORTED) {
-      it(`round-trips records, and loads every command, on Node.js ${version}`, async () => {
+      it(`round-trips records, follows the README, and loads every command, on Node.js ${version}`, async () => {
         const options = { cwd: mkdtempSync(join(folder, 'run-')), env: await withNode(version) }
         await assertRoundTrip(installed.program, ['start'], options)
         await assertReachesBucket(installed.program, ['start', 's3.yaml'], join(options.cwd, 's3.yaml'), options)
-        for (const command of ['broker', 'brokers', 'operator', 'hook']) {
+        for (const command of Object.keys(COMMANDS)) {
           assert.match((await runProgramOk(installed.program, [command, '--help'], options)).stdout, /^Usage/)
         }
       })

@@ -1,12 +1,13 @@
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
+import { assertReadmeCommands } from '../../cli/shared/testing/readme.ts'
 import { freePort } from '../../common/testing/net.ts'
 import { LongProcess, runProgramOk, type LongProcessOptions } from '../../common/testing/process.ts'
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 
-/** Runs an `ottla start` command line, produces with every codec, consumes in a group, and loads the web page. */
+/** Runs an `ottla start` command line, produces with every codec, consumes in a group, follows the README, and loads the web page. */
 export async function assertRoundTrip(
   command: string,
   args: readonly string[],
@@ -33,6 +34,7 @@ export async function assertRoundTrip(
       options,
     )
     assert.equal(own.stdout, `${stdout}own\n`)
+    await assertReadmeCommands(`127.0.0.1:${port}`, options, [command, ...topic.slice(0, -1)])
     for (const path of ['/', '/metrics', '/api/v1/topics']) {
       assert.equal((await fetch(`http://127.0.0.1:${port + 1}${path}`)).status, 200, path)
     }
