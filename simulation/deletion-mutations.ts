@@ -8,7 +8,7 @@ export const DELETION_MUTATIONS: readonly Mutation[] = [
     find: 'await findTeardown?.(namespace)',
     replace: 'undefined',
     scenario: 'deletion/teardown',
-    seeds: 20,
+    invariant: 'nothing is erased without an order',
   },
   {
     name: 'a broker erases a log because its entry is missing',
@@ -16,7 +16,7 @@ export const DELETION_MUTATIONS: readonly Mutation[] = [
     find: 'metadata.isDeletionOrdered(log.topicId)',
     replace: 'before === undefined',
     scenario: 'deletion/teardown',
-    seeds: 20,
+    invariant: 'nothing is erased without an order',
   },
   {
     name: 'a deletion record is removed after the first confirmation',
@@ -24,6 +24,7 @@ export const DELETION_MUTATIONS: readonly Mutation[] = [
     find: 'confirmations.every(',
     replace: 'confirmations.some(',
     scenario: 'deletion/brokerDown',
+    invariant: 'every disk is reclaimed',
   },
   {
     name: 'a Topic is released although its deletion was not recorded',
@@ -39,6 +40,7 @@ export const DELETION_MUTATIONS: readonly Mutation[] = [
     find: 'state?.spec.deletions?.stateUid === state?.metadata.uid',
     replace: 'true',
     scenario: 'deletion/restoredRecord',
+    invariant: 'nothing is erased without an order',
   },
   {
     name: 'a request to erase some stray data erases all of it',
@@ -46,6 +48,7 @@ export const DELETION_MUTATIONS: readonly Mutation[] = [
     find: 'groups.filter(({ data }) => ids.has(data.id))',
     replace: 'groups',
     scenario: 'deletion/strayRemoval',
+    invariant: 'only a stray id erases data',
   },
   {
     name: 'an internal topic is erased like any other',
@@ -53,5 +56,6 @@ export const DELETION_MUTATIONS: readonly Mutation[] = [
     find: 'isProtected(plan.topic)',
     replace: 'false',
     scenario: 'deletion/internalTopic',
+    invariant: 'nothing is erased without an order',
   },
 ]

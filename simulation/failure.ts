@@ -2,10 +2,10 @@
 import { AssertionError } from 'node:assert'
 import { InvariantViolation } from './invariants.ts'
 
-/** The name given to `Ledger.fail` or to a wait, or the message of a drill's assertion. Other errors have none. */
+/** The first line of the name given to `Ledger.fail` or to a wait, or of an assertion's own message. Other errors have none. */
 export function invariantOf(error: Error): string | undefined {
-  if (error instanceof InvariantViolation) return error.invariant
-  return error instanceof AssertionError && !error.generatedMessage ? error.message.split('\n')[0] : undefined
+  const message = error instanceof AssertionError && !error.generatedMessage ? error.message : undefined
+  return (error instanceof InvariantViolation ? error.invariant : message)?.split('\n')[0]
 }
 
 export function describeFailure(error: Error): string {

@@ -8,6 +8,7 @@ export const LIVENESS_MUTATIONS: readonly Mutation[] = [
     find: 'routeAroundIsolated(key, entry, brokers)',
     replace: 'brokers',
     scenario: 'cut/bothWays',
+    invariant: 'writes resume during a cut',
   },
   {
     name: 'brokers are isolated although no connected majority remains',
@@ -15,6 +16,7 @@ export const LIVENESS_MUTATIONS: readonly Mutation[] = [
     find: 'if ((links.size - aside.size) * 2 <= brokerCount) return undefined',
     replace: '',
     scenario: 'cut/all',
+    invariant: 'a cut causes no flapping',
   },
   {
     name: 'a paused broker is isolated on the first report of its peers',
@@ -22,6 +24,7 @@ export const LIVENESS_MUTATIONS: readonly Mutation[] = [
     find: 'const ONE_SIDED_SESSIONS = 1',
     replace: 'const ONE_SIDED_SESSIONS = 0',
     scenario: 'cut/overload',
+    invariant: 'a cut causes no flapping',
   },
   {
     name: 'an isolated broker is released as soon as its links work',
@@ -29,6 +32,7 @@ export const LIVENESS_MUTATIONS: readonly Mutation[] = [
     find: 'const MIN_HOLD_SESSIONS = 2',
     replace: 'const MIN_HOLD_SESSIONS = 0',
     scenario: 'cut/intermittent',
+    invariant: 'a cut causes no flapping',
   },
   {
     name: 'R38: reports from before an outage count',
@@ -36,6 +40,7 @@ export const LIVENESS_MUTATIONS: readonly Mutation[] = [
     find: ' && renewedAfterMs >= sinceMs',
     replace: '',
     scenario: 'outage/oldReports',
+    invariant: 'an unhealthy store fences no live broker',
   },
   {
     name: 'R38: a peer that reaches a broker witnesses its death',
@@ -43,6 +48,7 @@ export const LIVENESS_MUTATIONS: readonly Mutation[] = [
     find: 'reports.filter(({ unreachable }) => unreachable.includes(brokerId))',
     replace: 'reports',
     scenario: 'outage/late',
+    invariant: 'an unhealthy store fences no live broker',
   },
   {
     name: 'R38: a peer that reaches nobody is a witness',
@@ -50,6 +56,7 @@ export const LIVENESS_MUTATIONS: readonly Mutation[] = [
     find: 'accusations.filter(isConnected)',
     replace: 'accusations',
     scenario: 'outage/allCut',
+    invariant: 'an unhealthy store fences no live broker',
   },
   {
     name: 'R38: a gap between reads restarts the wait for witnesses',
@@ -57,6 +64,7 @@ export const LIVENESS_MUTATIONS: readonly Mutation[] = [
     find: 'before.renewal = renewal',
     replace: 'before.renewal = renewal; if (gapMs > 0) before.expiresMs = nowMs + 6000',
     scenario: 'outage/slow',
+    invariant: 'a dead broker is fenced through an unhealthy store',
   },
   {
     name: 'R38: a verdict is dropped after a slow read',
@@ -64,6 +72,7 @@ export const LIVENESS_MUTATIONS: readonly Mutation[] = [
     find: 'MAX_VERDICT_SESSIONS = 2.5',
     replace: 'MAX_VERDICT_SESSIONS = 0.5',
     scenario: 'outage/verySlow',
+    invariant: 'a dead broker is fenced through an unhealthy store',
   },
   {
     name: 'R38: a node that is not ready for a moment counts',
@@ -71,6 +80,7 @@ export const LIVENESS_MUTATIONS: readonly Mutation[] = [
     find: ' && track.nodeDown.lastMs - track.nodeDown.firstMs >= durationMs',
     replace: '',
     scenario: 'outage/allCut',
+    invariant: 'an unhealthy store fences no live broker',
   },
   {
     name: 'R38: a broker whose node is down keeps its grace period',
@@ -78,5 +88,6 @@ export const LIVENESS_MUTATIONS: readonly Mutation[] = [
     find: '!isNodeDown && ',
     replace: '',
     scenario: 'outage/noMajority',
+    invariant: 'a dead broker is fenced through an unhealthy store',
   },
 ]

@@ -6,7 +6,7 @@ import { registerHooks } from 'node:module'
 import { editsOf, type Failure } from './mutation.ts'
 import { MUTATIONS } from './mutations.ts'
 
-const DEFAULT_SEEDS = 5
+const DEFAULT_SEEDS = 20
 
 const mutation = MUTATIONS.find(({ name }) => name === process.argv[2])
 if (mutation === undefined) throw new Error(`there is no mutation "${process.argv[2]}"`)
@@ -34,6 +34,6 @@ for (let seed = 1; seed <= (mutation.seeds ?? DEFAULT_SEEDS); seed++) {
   if (violation === undefined) continue
   const invariant = invariantOf(violation)
   failures.push({ seed, invariant, text: describeFailure(violation) })
-  if (mutation.invariant === undefined || invariant === mutation.invariant) break
+  if (invariant === mutation.invariant) break
 }
 console.log(JSON.stringify(failures))

@@ -15,8 +15,8 @@ export interface Mutation extends SourceEdit {
   /** The drill or random run that has to find it, by its name in `scenarios.ts`. */
   readonly scenario: string
   /** What the scenario has to violate, as `invariantOf` names it. */
-  readonly invariant?: string
-  /** How many seeds are tried at most, from 1 on; default: 5. */
+  readonly invariant: string
+  /** How many seeds are tried at most, from 1 on; default: 20. */
   readonly seeds?: number
 }
 
@@ -37,7 +37,7 @@ export async function judge(
   failures: readonly Failure[],
   runControl: (scenario: string, seed: number) => Promise<string | undefined>,
 ): Promise<{ isCaught: boolean; text: string }> {
-  const found = failures.find((failure) => failure.invariant !== undefined && failure.invariant === invariant)
+  const found = failures.find((failure) => failure.invariant === invariant)
   if (found === undefined) {
     const others = failures.slice(0, 3).map(({ seed, text }) => `\nseed ${seed}: ${text}`)
     return { isCaught: false, text: `no seed of ${scenario} violates "${invariant}"${others.join('')}` }

@@ -19,6 +19,13 @@ describe('mutations', () => {
     assert.deepEqual(names, [...new Set(names)])
   })
 
+  it('each name an invariant', () => {
+    assert.deepEqual(
+      MUTATIONS.filter(({ invariant }) => !invariant),
+      [],
+    )
+  })
+
   const invariant = 'no duplicates'
   const failure = (seed: number, error: Error): Failure => ({ seed, invariant: invariantOf(error), text: '' })
   const expected = new InvariantViolation(invariant, '')

@@ -54,7 +54,7 @@ async function unseenLostDisk(drill: RecoveryDrill, victim: number): Promise<voi
   const brokerEpoch = await restart(drill, victim, true)
   for (const [key, { replicas, brokerEpochs }] of Object.entries(await drill.entries())) {
     if (replicas.includes(victim))
-      assert.equal(brokerEpochs[replicas.indexOf(victim)], brokerEpoch, `the acknowledgement missed ${key}`)
+      assert.equal(brokerEpochs[replicas.indexOf(victim)], brokerEpoch, `an acknowledgement covers every entry\n${key}`)
   }
 }
 
@@ -68,7 +68,7 @@ async function unseenRetainedTopic(drill: RecoveryDrill): Promise<void> {
   await drill.applyTopic(TOPIC)
   drill.operator.storeLink.silentKind = 'PartitionSlice'
   const recorded = await drill.until('a topic id', async () => (await drill.topic(TOPIC))?.status?.topicId)
-  assert.equal(recorded, topicId, 'the retained entries were not adopted')
+  assert.equal(recorded, topicId, 'retained entries are adopted')
 }
 
 /** A broker is drained. It is not reported as empty while it has replicas. */
@@ -81,7 +81,7 @@ async function unseenDrain(drill: RecoveryDrill, victim: number): Promise<void> 
     ),
   )
   const held = Object.values(await drill.entries()).filter(({ replicas }) => replicas.includes(victim))
-  assert.equal(held.length, 0, 'a drained broker has replicas')
+  assert.equal(held.length, 0, 'a drained broker has no replicas')
 }
 
 /** A second operator learns of a restart from the slices before it does from the Brokers. It never restores the former epoch. */
@@ -101,7 +101,7 @@ async function lateBrokers(drill: RecoveryDrill, victim: number): Promise<void> 
   await drill.client.sleep(FAILOVER_MS)
   watch.close()
   const former = [...given].filter((epoch = FENCED_EPOCH) => epoch !== FENCED_EPOCH && epoch !== brokerEpoch)
-  assert.deepEqual(former, [], 'an entry got the epoch of a former incarnation')
+  assert.deepEqual(former, [], 'no entry gets the epoch of a former incarnation')
 }
 
 /** Lets another operator do `work`, of which the drill's own sees nothing until its next recheck. */
@@ -122,7 +122,7 @@ async function failWithin(drill: RecoveryDrill, brokerId: number, limitMs: numbe
   const startMs = scheduler.nowMs
   await drill.fail(brokerId)
   const tookMs = Math.round(scheduler.nowMs - startMs)
-  assert.ok(tookMs < limitMs, `the failover of broker ${brokerId} took ${tookMs} ms`)
+  assert.ok(tookMs < limitMs, `a failover ends in time\nthat of broker ${brokerId} took ${tookMs} ms`)
 }
 
 /** Returns the new broker epoch. */

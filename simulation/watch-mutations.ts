@@ -8,6 +8,7 @@ export const WATCH_MUTATIONS: readonly Mutation[] = [
     find: '#unsettled(cached,',
     replace: '#unsettled([...slices.view.slices()],',
     scenario: 'watch/lateBrokers',
+    invariant: 'no entry gets the epoch of a former incarnation',
   },
   {
     name: 'R7: a slice that refused a patch is not read again',
@@ -15,6 +16,7 @@ export const WATCH_MUTATIONS: readonly Mutation[] = [
     find: 'await this.#get(refused)',
     replace: '[]',
     scenario: 'watch/staleEntries',
+    invariant: 'a failover ends in time',
   },
   {
     name: 'R7: a broker is acknowledged from the cache',
@@ -22,6 +24,7 @@ export const WATCH_MUTATIONS: readonly Mutation[] = [
     find: 'await this.#options.slices.read()',
     replace: 'this.#options.slices.view.copy()',
     scenario: 'watch/unseenLostDisk',
+    invariant: 'an acknowledgement covers every entry',
   },
   {
     name: 'R7: entries are created from the cache',
@@ -29,6 +32,7 @@ export const WATCH_MUTATIONS: readonly Mutation[] = [
     find: 'await slices.read()',
     replace: 'slices.view.copy()',
     scenario: 'watch/unseenRetainedTopic',
+    invariant: 'retained entries are adopted',
   },
   {
     name: 'R7: a broker is reported as drained from the cache',
@@ -36,6 +40,7 @@ export const WATCH_MUTATIONS: readonly Mutation[] = [
     find: 'isConsistent: true',
     replace: 'isConsistent: false',
     scenario: 'watch/unseenDrain',
+    invariant: 'a drained broker has no replicas',
   },
   {
     name: 'R7: the cache is never checked against the store',
@@ -43,6 +48,7 @@ export const WATCH_MUTATIONS: readonly Mutation[] = [
     find: 'await this.#slices.read()',
     replace: '',
     scenario: 'watch/unseenFailover',
+    invariant: 'a dead broker leaves the ISRs',
   },
   {
     name: 'R7: a consistent read misses the slices that the cache lacks',
@@ -50,5 +56,6 @@ export const WATCH_MUTATIONS: readonly Mutation[] = [
     find: 'namesIn(view, listed).filter(',
     replace: 'namesIn(view, new Map()).filter(',
     scenario: 'watch/unseenLostDisk',
+    invariant: 'an acknowledgement covers every entry',
   },
 ]

@@ -66,14 +66,14 @@ async function turnOffAndOn(table: BackedUpTable): Promise<void> {
   table.mayBeCleared = false
 }
 
-/** With a slow bucket, and crashes of the leader during its download or right after it. */
-async function restore(table: BackedUpTable): Promise<void> {
+/** With a slow bucket, and crashes of the leader during its download or right after it; by default at random offsets. */
+async function restore(table: BackedUpTable, crashOffsets?: readonly number[]): Promise<void> {
   await table.drill.loseKubernetes(0)
   const { endOffset, logStartOffset } = table.manifest
   const drill = (table.drill = await table.drill.installAnother(RESTORE))
   Object.assign(table.bucket.faults, { throttleRate: 0.02, slowRate: 0.1 })
-  for (let crashes = draw(table, 0, 2); crashes > 0; crashes--) {
-    const offset = Math.min(endOffset, draw(table, 0, 2 * endOffset))
+  const drawn = Array.from({ length: draw(table, 0, 2) }, () => Math.min(endOffset, draw(table, 0, 2 * endOffset)))
+  for (const offset of crashOffsets ?? drawn) {
     const isFar = ({ log, isLeader, awaitsClaim }: BackedUpTable['replicas'][number]): boolean =>
       isLeader || (awaitsClaim && log.nextOffset >= offset && offset < endOffset)
     const { entry } = await drill.client.until('a download', () => table.replicas.find(isFar), {
@@ -193,6 +193,16 @@ const DRILLS = {
   olderSnapshots: DISASTERS.olderSnapshots,
   longOutage: (table) => outage(table, 12_000),
   longCrash: (table) => crash(table, 25_000),
+
+  /** The leader dies when it has the first object of a compacted copy. */
+  async interruptedRestore(table) {
+    await table.writeFor(5000)
+    await table.checkReplicas()
+    await table.untilExactCopy()
+    const { client } = table.drill
+    table.bucket.contents.before = (_, key) => (key.endsWith('.log') ? client.sleep(100) : undefined)
+    await restore(table, [table.manifest.objects[0]?.endOffset ?? assert.fail('no object')])
+  },
 
   /** The cleaner has time for several passes between two objects of a copy. */
   async slowUploads(table) {

@@ -47,7 +47,7 @@ export const BACKUP_MUTATIONS: readonly Mutation[] = [
     file: 'broker/tiering/backup/backup-restore.ts',
     find: 'isRestoring === true',
     replace: 'false',
-    scenario: 'backup/restore',
+    scenario: 'backup/interruptedRestore',
     invariant: 'a restored log has all of the backup',
   },
   {

@@ -16,6 +16,7 @@ export const CORE_MUTATIONS: readonly Mutation[] = [
     find: 'await logs.noteLostTails(keys)',
     replace: '',
     scenario: 'recovery/olderVolume',
+    invariant: 'an older copy of a volume does not lead',
   },
   {
     name: 'a lane of the follower takes over a partition that is not flushed',

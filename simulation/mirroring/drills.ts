@@ -234,7 +234,10 @@ const DRILLS = {
     await drill.client.sleep(5 * TWO_ROUNDS_MS)
     world.network.mendAll()
     await drill.untilStopped('Diverged')
-    await drill.untilGroupOffset(FOLLOWING_GROUP, -1)
+    await drill.until(
+      'no offset of another history is copied',
+      async () => (await drill.clients.groupOffset(drill.client, FOLLOWING_GROUP)) === -1,
+    )
   },
 
   /** M5: the last batch is the same in both histories. */
@@ -342,12 +345,12 @@ const DRILLS = {
     await drill.catchUp(partition)
     await drill.failOver()
     await drill.client.sleep(TWO_ROUNDS_MS)
-    assert.equal(drill.destination.statusOf(TOPIC)?.lostOffsets, 4)
+    assert.equal(drill.destination.statusOf(TOPIC)?.lostOffsets, 4, 'the status counts lost offsets')
     // The producer's next transaction holds back only its own records.
     const { logEndOffset } = partition.log
     partition.write({ producer: FIRST, isTransactional: true, keys: ['e'] })
     await drill.catchUp(partition)
-    assert.equal(drill.leader?.log.lastStableOffset, logEndOffset)
+    assert.equal(drill.leader?.log.lastStableOffset, logEndOffset, 'a transaction whose marker was lost is ended')
   },
 
   /** M12: the sealing leader has never seen an open transaction, because it got its log after the source deleted those records. */
@@ -369,7 +372,7 @@ const DRILLS = {
     await drill.client.sleep(2000)
     for (const { broker } of drill.cluster.brokers) {
       const { log } = broker?.replicas.partition(TOPIC, 0) ?? {}
-      assert.equal(log?.lastStableOffset, log?.highWatermark)
+      assert.equal(log?.lastStableOffset, log?.highWatermark, 'a deleted transaction holds nothing back')
     }
   },
 
@@ -399,7 +402,11 @@ const DRILLS = {
     await drill.promote({ mode: 'Planned' })
     for (const offset of [1, 2, 3]) {
       partition.commit(FOLLOWING_GROUP, offset)
-      assert.equal(await drill.clients.groupOffset(drill.client, FOLLOWING_GROUP, 'consumer'), offset)
+      assert.equal(
+        await drill.clients.groupOffset(drill.client, FOLLOWING_GROUP, 'consumer'),
+        offset,
+        "a consumer gets its group's latest offset",
+      )
     }
   },
 
@@ -422,7 +429,7 @@ const DRILLS = {
     const offset = drill.clients.groupOffset(drill.client, FOLLOWING_GROUP, 'consumer')
     await drill.client.sleep(500)
     for (const node of brokers) node.storeLink.silentKind = undefined
-    assert.equal(await offset, 2)
+    assert.equal(await offset, 2, "a consumer gets its group's latest offset")
   },
 
   /** M11: the last commit is part of a transaction that ends only after the partition is promoted. */
@@ -434,7 +441,11 @@ const DRILLS = {
     await drill.promote({ mode: 'Planned' })
     void drill.client.sleep(TWO_ROUNDS_MS).then(() => partition.commit(FOLLOWING_GROUP, 2))
     await drill.until('the status says Promoted', () => drill.destination.isPromoted(TOPIC))
-    assert.equal(await drill.clients.groupOffset(drill.client, FOLLOWING_GROUP), 2)
+    assert.equal(
+      await drill.clients.groupOffset(drill.client, FOLLOWING_GROUP),
+      2,
+      'a planned promotion has the final group offsets',
+    )
   },
 
   /** M11: the reports say that the source is quiet, but it has one more record. */
@@ -457,7 +468,7 @@ const DRILLS = {
     await drill.catchUp(partition)
     await drill.destination.promote({ topic: TOPIC })
     await drill.client.sleep(QUIET_MS - 5000)
-    assert.equal(drill.copy.mirror.state, 'following')
+    assert.equal(drill.copy.mirror.state, 'following', 'a planned promotion waits for a quiet source')
     drill.write(partition, 'b')
   },
 
@@ -468,7 +479,7 @@ const DRILLS = {
     await drill.catchUp(partition)
     await drill.destination.promote({ topic: TOPIC })
     await drill.client.sleep(QUIET_MS + 15_000)
-    assert.equal(drill.copy.mirror.state, 'following')
+    assert.equal(drill.copy.mirror.state, 'following', 'a planned promotion waits for open transactions')
     partition.endTransaction(FIRST, 'COMMIT')
     partition.replicate()
   },

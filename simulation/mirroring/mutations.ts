@@ -8,6 +8,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: '    if (this.isReadOnly) {\n',
     replace: '    if (false) {\n',
     scenario: 'mirroring/forcedPromotion',
+    invariant: 'local records are stored after all mirrored ones',
   },
   {
     name: 'M1: a sealing partition accepts producers',
@@ -15,6 +16,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: "mirror.state !== 'promoted'",
     replace: "mirror.state === 'following'",
     scenario: 'mirroring/interruptedSealing',
+    invariant: 'local records are stored after all mirrored ones',
   },
   {
     name: 'M1: a following partition accepts DeleteRecords',
@@ -22,6 +24,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'if (isReadOnly) return ErrorCode.POLICY_VIOLATION',
     replace: '',
     scenario: 'mirroring/forcedPromotion',
+    invariant: 'only the mirror changes a copy',
   },
   {
     name: 'M1: a consumer that is ahead of the copy is out of range',
@@ -29,6 +32,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'partition.isReadOnly && params.follower === undefined',
     replace: 'false',
     scenario: 'mirroring/forcedPromotion',
+    invariant: 'a consumer that is ahead of a copy waits',
   },
   {
     name: 'M2: CRCs are not checked',
@@ -36,6 +40,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: '!recordBatch.isValid(records, position)',
     replace: 'false',
     scenario: 'mirroring/corruptResponses',
+    invariant: "each mirrored record was the source's at that offset",
   },
   {
     name: "M2: batches keep the source's leader epoch",
@@ -43,6 +48,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'recordBatch.setPartitionLeaderEpoch(batches, position, leaderEpoch)',
     replace: '',
     scenario: 'mirroring/forcedPromotion',
+    invariant: 'the copy catches up',
   },
   {
     name: 'M3: producer ids are kept',
@@ -50,6 +56,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'producerId + FIRST_MIRRORED_PRODUCER_ID',
     replace: 'producerId',
     scenario: 'mirroring/forcedPromotion',
+    invariant: 'local records are stored after all mirrored ones',
   },
   {
     name: 'M4: the source is read with read_committed',
@@ -57,6 +64,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'isolationLevel: READ_UNCOMMITTED',
     replace: 'isolationLevel: 1',
     scenario: 'mirroring/forcedPromotion',
+    invariant: 'the copy catches up',
   },
   {
     name: 'M5: the last batch is not compared',
@@ -64,6 +72,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'isAnotherBatch(this.#unconfirmed, batches)',
     replace: 'false',
     scenario: 'mirroring/historyAfterRecovery',
+    invariant: 'no history is spliced',
   },
   {
     name: 'M5: the CRC of the last batch is not compared',
@@ -71,6 +80,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'fields.push(crc)',
     replace: 'fields.push()',
     scenario: 'mirroring/historyAfterRecovery',
+    invariant: 'no history is spliced',
   },
   {
     name: "M5: the end of the source's epoch is not checked",
@@ -78,6 +88,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'epochEnd.leaderEpoch < last.epoch || epochEnd.endOffset < last.endOffset',
     replace: 'false',
     scenario: 'mirroring/resentBatch',
+    invariant: 'no history is spliced',
   },
   {
     name: "M5: a new leader does not check the entry's source epoch",
@@ -85,6 +96,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'this.#last?.epoch ?? this.#recordedEpoch',
     replace: 'this.#last?.epoch ?? -1',
     scenario: 'mirroring/historyAfterFailover',
+    invariant: 'no history is spliced',
   },
   {
     name: 'M5: a deposed leader of the source is followed',
@@ -92,6 +104,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: ' || found.leaderEpoch < sourceLeaderEpoch',
     replace: '',
     scenario: 'mirroring/cleanElections',
+    invariant: 'a copy stops only for a reason',
   },
   {
     name: 'M6: the cluster id is not pinned',
@@ -99,6 +112,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'this.clusterId !== from.clusterId',
     replace: 'false',
     scenario: 'mirroring/otherCluster',
+    invariant: 'a copy keeps what its source keeps',
   },
   {
     name: 'M6: offsets are copied from a recreated topic',
@@ -106,6 +120,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'described.original(name, from)',
     replace: 'described.topics.get(name)',
     scenario: 'mirroring/recreatedTopic',
+    invariant: "a copied offset is the source's, or is capped",
   },
   {
     name: 'M6: the copy follows a recreated topic',
@@ -114,6 +129,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     replace:
       'leaderOf(Object.assign(copy, { from: { ...copy.from, ...metadata.topics.get(copy.partition.topicName) } }), metadata)',
     scenario: 'mirroring/recreatedTopic',
+    invariant: 'a copy keeps what its source keeps',
   },
   {
     name: 'M7: a copy is never stale',
@@ -121,6 +137,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'next.hasMissingOffsets && this.#mayHaveMissedTombstones',
     replace: 'false',
     scenario: 'mirroring/missedMarker',
+    invariant: 'no aborted record is read as committed',
   },
   {
     name: 'M7: only holes between batches count as missing offsets',
@@ -128,6 +145,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'recordCount += recordBatch.recordsCount(batches, position)',
     replace: 'recordCount += endOffset - baseOffset',
     scenario: 'mirroring/missedTombstoneInBatch',
+    invariant: 'a copy has every record up to its end',
   },
   {
     name: 'M7: a new leader counts from its election',
@@ -135,6 +153,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'this.partition.entry.mirror?.caughtUpMs ?? context.clock.wallMs()',
     replace: 'context.clock.wallMs()',
     scenario: 'mirroring/missedTombstone',
+    invariant: 'a copy has every record up to its end',
   },
   {
     name: 'M7: the entry keeps the time at which the copy began',
@@ -142,6 +161,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'ageMs < Math.max(deleteRetentionMs / 8, MIN_RECORD_INTERVAL_MS)',
     replace: 'mirror.caughtUpMs !== undefined',
     scenario: 'mirroring/holesAfterFailover',
+    invariant: 'the copy catches up',
   },
   {
     name: "M8: the source's log start is not followed",
@@ -149,6 +169,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'Math.min(this.#sourceStartOffset, log.highWatermark)',
     replace: '0',
     scenario: 'mirroring/lostOffsets',
+    invariant: 'the copy catches up',
   },
   {
     name: 'M8: a transaction whose marker was lost stays open',
@@ -156,6 +177,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'abortAndFill(log, endOffset, leaderEpoch, this.#context.clock.wallMs())',
     replace: 'abortAndFill({ nextOffset: log.nextOffset, activeProducers: () => [] }, endOffset, leaderEpoch, 0)',
     scenario: 'mirroring/lostOffsets',
+    invariant: 'a transaction whose marker was lost is ended',
   },
   {
     name: 'M8: lost offsets are not counted in the entry',
@@ -163,6 +185,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'count > 0',
     replace: 'false',
     scenario: 'mirroring/lostOffsets',
+    invariant: 'the status counts lost offsets',
   },
   {
     name: 'M10: offsets are not capped',
@@ -170,6 +193,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'committedOffset > endOffset',
     replace: 'false',
     scenario: 'mirroring/groupOffsets',
+    invariant: 'copied offsets never pass the mirrored end',
   },
   {
     name: 'M17: local commits are replaced',
@@ -177,6 +201,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'hasLocalCommit || ',
     replace: '',
     scenario: 'mirroring/groupOffsets',
+    invariant: 'copied offsets never replace local commits',
   },
   {
     name: 'M10: offsets have a leader epoch',
@@ -184,6 +209,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'leaderEpoch: -1',
     replace: 'leaderEpoch: 1000',
     scenario: 'mirroring/groupOffsets',
+    invariant: 'copied offsets have no leader epoch',
   },
   {
     name: 'M10: offsets are copied before the source has confirmed the copy',
@@ -191,6 +217,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: '(leadership?.confirmedSourceEpoch ?? -Infinity) >= sourceLeaderEpoch',
     replace: 'true',
     scenario: 'mirroring/uncheckedHistory',
+    invariant: 'no offset of another history is copied',
   },
   {
     name: 'M11: an incomplete copy of the offsets counts as final',
@@ -198,6 +225,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'if (round.isComplete(name)) ',
     replace: '',
     scenario: 'mirroring/finalOffsets',
+    invariant: 'a planned promotion has the final group offsets',
   },
   {
     name: 'M11: a promotion does not wait for the offsets',
@@ -205,6 +233,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: '!hasFinalOffsets(topic, facts)',
     replace: 'false',
     scenario: 'mirroring/finalOffsets',
+    invariant: 'a planned promotion has the final group offsets',
   },
   {
     name: 'M11: the source need not stand still',
@@ -212,6 +241,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'this.#observedMs - this.#changedMs',
     replace: 'Infinity',
     scenario: 'mirroring/slowProducer',
+    invariant: 'a planned promotion waits for a quiet source',
   },
   {
     name: 'M11: a report from before the request counts',
@@ -219,6 +249,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'lag === undefined || !isCurrent || discovery?.revision !== revisionOf(facts.mirror)',
     replace: 'lag === undefined',
     scenario: 'mirroring/lastRecord',
+    invariant: 'a planned promotion loses nothing',
   },
   {
     name: 'M11: open transactions do not block a promotion',
@@ -226,6 +257,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'log.lastStableOffset === log.nextOffset',
     replace: 'true',
     scenario: 'mirroring/openTransaction',
+    invariant: 'a planned promotion waits for open transactions',
   },
   {
     name: 'M12: a copied transaction without records holds the last stable offset',
@@ -233,6 +265,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'firstUnstableOffset(logStartOffset)',
     replace: 'firstUnstableOffset()',
     scenario: 'mirroring/deletedTransaction',
+    invariant: 'a deleted transaction holds nothing back',
   },
   {
     name: 'M12: open transactions are not aborted',
@@ -240,6 +273,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'const markers = openTransactions(log).map(',
     replace: 'const markers = [].map(',
     scenario: 'mirroring/forcedPromotion',
+    invariant: 'no promotion leaves a transaction open',
   },
   {
     name: 'M12: a forced promotion leaves no gap',
@@ -247,6 +281,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'endOffset + offsetGap',
     replace: 'endOffset',
     scenario: 'mirroring/forcedPromotion',
+    invariant: 'a promoted topic takes records',
   },
   {
     name: 'M12: a sealing leader goes on fetching',
@@ -254,6 +289,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: "mirror?.state === 'following' &&",
     replace: "mirror?.state !== 'promoted' && mirror !== undefined &&",
     scenario: 'mirroring/busySource',
+    invariant: 'local records are stored after all mirrored ones',
   },
   {
     name: 'M12: a step does not wait until the one before is committed',
@@ -261,6 +297,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'log.highWatermark < log.nextOffset',
     replace: 'false',
     scenario: 'mirroring/uncommittedSealing',
+    invariant: "each mirrored record was the source's at that offset",
   },
   {
     name: 'M16: consumers get every empty batch',
@@ -268,6 +305,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'isLast || recordBatch.recordsCount(buffer, position) > 0',
     replace: 'true',
     scenario: 'mirroring/holesAfterFailover',
+    invariant: "only the last batch of a consumer's response is empty",
   },
   {
     name: 'M19: a consumer gets the offsets of the last periodic copy',
@@ -275,6 +313,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'await this.#refresher.refresh(groupId)',
     replace: '',
     scenario: 'mirroring/lateGroup',
+    invariant: "a consumer gets its group's latest offset",
   },
   {
     name: 'M19: a starting broker answers before it knows its Mirrors',
@@ -282,6 +321,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'await within(timers, REFRESH_PATIENCE_MS, this.#listed.promise)',
     replace: '',
     scenario: 'mirroring/lateGroupAfterRestart',
+    invariant: "a consumer gets its group's latest offset",
   },
   {
     name: 'M20: a replica leads with copied records past the sealed end',
@@ -289,6 +329,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'log.lastEpoch < mirror.sealEpoch',
     replace: 'false',
     scenario: 'mirroring/missedSealing',
+    invariant: 'local records are stored after all mirrored ones',
   },
   {
     name: 'M20: the leader of a promoted partition takes its log for sealed',
@@ -296,6 +337,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: "mirror.state === 'following'",
     replace: "mirror.state !== 'sealing'",
     scenario: 'mirroring/missedPromotion',
+    invariant: 'a promoted topic takes records',
   },
   {
     name: 'M21: a copy without a topic id resumes unchecked',
@@ -303,6 +345,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: '!hasTopicId(this.from) || this.#check.isPending',
     replace: 'false',
     scenario: 'mirroring/recreatedWithoutId',
+    invariant: "each mirrored record was the source's at that offset",
   },
   {
     name: 'M21: a copy goes on without a record in common',
@@ -310,6 +353,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'this.#end(needsNoEvidence,',
     replace: 'this.#end(true,',
     scenario: 'mirroring/nothingToCompare',
+    invariant: 'a copy keeps what its source keeps',
   },
   {
     name: 'M21: only the last record is compared',
@@ -317,6 +361,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'isScan ? endOffset : 0',
     replace: 'endOffset',
     scenario: 'mirroring/sameTopicWithoutId',
+    invariant: 'a copy stops only for a reason',
   },
   {
     name: 'M21: a copy ends when its source gains topic ids',
@@ -324,6 +369,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: '!hasTopicId(from) || ',
     replace: '',
     scenario: 'mirroring/sameTopicWithoutId',
+    invariant: 'the copy catches up',
   },
   {
     name: 'M21: the high watermark of a new leader is taken for its log end',
@@ -331,6 +377,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'ahead.length > 0',
     replace: 'false',
     scenario: 'mirroring/sameTopicWithoutId',
+    invariant: 'a copy stops only for a reason',
   },
   {
     name: 'M22: a late response is appended',
@@ -338,6 +385,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: '!this.#check.isRepeated(records)',
     replace: 'false',
     scenario: 'mirroring/recreatedBetweenFetches',
+    invariant: "each mirrored record was the source's at that offset",
   },
   {
     name: 'M23: a confirmation never expires',
@@ -345,6 +393,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'copy.expireConfirmation(isFetching)',
     replace: '',
     scenario: 'mirroring/recreatedBetweenFetches',
+    invariant: "a copied offset is the source's, or is capped",
   },
   {
     name: 'M23: configs follow without a confirmation',
@@ -352,6 +401,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'isNew || !isConfirmed',
     replace: 'isNew',
     scenario: 'mirroring/recreatedBetweenFetches',
+    invariant: "a copy takes no configs from its source's successor",
   },
   {
     name: 'M24: converted records are not compared',
@@ -359,6 +409,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: '(records)) this.#check.begin(source.logStartOffset)',
     replace: '(records));',
     scenario: 'mirroring/divergedOldFormat',
+    invariant: 'no history is spliced',
   },
   {
     name: 'M24: relative offsets are taken for absolute ones',
@@ -366,5 +417,6 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'message.offset += baseOffset',
     replace: '',
     scenario: 'mirroring/sameTopicWithoutId',
+    invariant: 'the copy catches up',
   },
 ]

@@ -49,7 +49,11 @@ function recreate(drill: DrillCluster): SourcePartition {
 
 function assertKeepsRecords({ cluster }: DrillCluster): void {
   for (const { broker } of cluster.brokers)
-    assert.notEqual(broker?.metadata.topicResource(TOPIC)?.spec.config['retention.ms'], '1')
+    assert.notEqual(
+      broker?.metadata.topicResource(TOPIC)?.spec.config['retention.ms'],
+      '1',
+      "a copy takes no configs from its source's successor",
+    )
 }
 
 /** Within what M21 and M22 promise to detect. */

@@ -61,7 +61,7 @@ const DRILLS = {
     for (const name of ['orders', 'orders', 'orders', 'table', 'table']) await drill.append(name)
     await drill.until('the problem', () => problemsOf(drill).includes('Unavailable'))
     refuse(drill, (call, key) => call === 'swap' && key.includes('/groups/'))
-    assert.equal(await drill.committed('orders'), 3)
+    assert.equal(await drill.committed('orders'), 3, 'a restored group skips no new record')
     assert.equal(await drill.committed('table'), 0)
     assert.deepEqual((await drill.topic('table'))?.spec.config, { 'cleanup.policy': 'compact' })
     assert.equal((await drill.topic('orders'))?.status?.tiered, true)
@@ -122,7 +122,7 @@ const DRILLS = {
     await drill.loseKubernetes()
     await drill.install()
     await drill.verify()
-    assert.equal((await drill.entries())['orders-0']?.tiered, true)
+    assert.equal((await drill.entries())['orders-0']?.tiered, true, 'a recovered partition stays tiered')
   },
 
   /** Waits for a missing manifest, and does not restore the partition as empty. */
@@ -156,7 +156,7 @@ const DRILLS = {
     assert.equal(await second.committed('orders', 'ahead'), 3)
     await second.write('orders')
     await second.verify()
-    assert.ok((await second.state()).nextProducerId > nextProducerId + 1e10)
+    assert.ok((await second.state()).nextProducerId > nextProducerId + 1e10, 'no producer id is repeated')
   },
 
   /** Brings back share groups' start offsets, from the volumes and lowered from the bucket. */
@@ -173,7 +173,7 @@ const DRILLS = {
     await old.client.sleep(SETTLE_MS)
     const drill = await loseEverything(old)
     for (let round = 0; round < 3; round++) await drill.append('orders')
-    assert.deepEqual(await startOffsets(drill), [1, 3])
+    assert.deepEqual(await startOffsets(drill), [1, 3], 'a restored group skips no new record')
     // The saved metadata is from before the first share group.
     assert.equal((await drill.state()).features?.['share.version'], 2)
   },
@@ -230,7 +230,7 @@ const DRILLS = {
     await old.write('orders')
     await old.deleteTopic('audit')
     await old.client.sleep(SETTLE_MS)
-    assert.deepEqual(writes, [])
+    assert.deepEqual(writes, [], 'a replaced cluster writes nothing')
     assert.deepEqual(problemsOf(old), ['Fenced', 'Fenced', 'Fenced'])
     await old.verify()
   },
@@ -242,7 +242,7 @@ const DRILLS = {
     const before = await savedMetadata(old)
     const empty = await old.installAnother({ clusterId: CLUSTER_ID })
     await empty.client.sleep(SETTLE_MS)
-    assert.deepEqual(await savedMetadata(old), before)
+    assert.deepEqual(await savedMetadata(old), before, 'another cluster leaves the backup alone')
     assert.ok(problemsOf(empty).includes('Fenced'))
   },
 
@@ -252,7 +252,11 @@ const DRILLS = {
     await old.loseKubernetes(0)
     const drill = await old.installAnother({ restoreFrom: 'typo' })
     await drill.client.sleep(40_000)
-    assert.match((await drill.state()).recovery?.waitingFor ?? '', /no backup of cluster typo, but of Cluster-0/)
+    assert.match(
+      (await drill.state()).recovery?.waitingFor ?? '',
+      /no backup of cluster typo, but of Cluster-0/,
+      'a restore waits for a backup',
+    )
     assert.ok(drill.brokers.every(({ broker }) => broker === undefined))
     await drill.store.patch('ClusterState', STATE, [{ op: 'add', path: '/spec/restoreFrom', value: CLUSTER_ID }])
     await drill.verify()
@@ -270,7 +274,7 @@ const DRILLS = {
     await old.deleteTopic('audit')
     await old.deleteTopic('plain')
     await old.client.sleep(2 * SETTLE_MS)
-    assert.equal(await recorded(), 'audit')
+    assert.equal(await recorded(), 'audit', 'a deletion is pending until the bucket has its marker')
     refuse(old, (call) => call === 'swap' || call === 'delete')
     bucketOf(old).isDown = false
     await old.until('the confirmation', async () => (await recorded()) === '')
@@ -278,7 +282,7 @@ const DRILLS = {
 
     const drill = await loseEverything(old)
     await drill.verify()
-    assert.equal(await drill.topic('audit'), undefined)
+    assert.equal(await drill.topic('audit'), undefined, 'a deleted topic is not restored')
     await drill.until('the sweep', () => keysOf(drill, `/${auditId}/`).length === 0)
     assert.equal(keysOf(drill, `/deleted/${auditId}`).length, 1)
   },
@@ -290,7 +294,7 @@ const DRILLS = {
     const objects = keysOf(drill, `/${ordersId}/`)
     bucketOf(drill).contents.objects.set(`${CLUSTER_ID}/deleted/${ordersId}`, Buffer.alloc(0))
     await drill.client.sleep(SETTLE_MS)
-    assert.deepEqual(keysOf(drill, ordersId), objects)
+    assert.deepEqual(keysOf(drill, ordersId), objects, 'a live topic keeps its objects')
     await (await loseEverything(drill)).verify()
   },
 
@@ -321,7 +325,7 @@ const DRILLS = {
     await drill.until('the next backup', async () => (await retention()) === '-1')
     for (let check = 0; check < 100; check++) {
       await drill.client.sleep(100)
-      assert.equal(await retention(), '-1')
+      assert.equal(await retention(), '-1', 'the saved metadata never goes back')
     }
   },
 
@@ -358,7 +362,7 @@ const DRILLS = {
     await old.loseKubernetes(0)
     const drill = await old.startCopy(copy, false)
     const producerId = await drill.initProducer('app')
-    assert.notEqual(producerId, lostId)
+    assert.notEqual(producerId, lostId, 'no producer id is repeated')
     assert.equal(await drill.initProducer('app'), producerId)
   },
 
@@ -382,7 +386,11 @@ const DRILLS = {
     await drill.write('orders')
     await drill.client.sleep(2 * SETTLE_MS)
     const saved = (await savedMetadata(drill)).topics.find(({ name }) => name === 'orders')
-    assert.equal(saved?.partitions[0]?.partitionEpoch, (await drill.entries())['orders-0']?.partitionEpoch)
+    assert.equal(
+      saved?.partitions[0]?.partitionEpoch,
+      (await drill.entries())['orders-0']?.partitionEpoch,
+      "the backup has the owner's topics",
+    )
     await (await loseEverything(drill)).verify()
   },
 
@@ -423,7 +431,7 @@ const DRILLS = {
     await configure(TIERED.config)
     const drill = await loseEverything(old)
     await drill.client.sleep(2 * SETTLE_MS)
-    assert.deepEqual((await drill.topic('orders'))?.spec.config, TIERED.config)
+    assert.deepEqual((await drill.topic('orders'))?.spec.config, TIERED.config, 'a restored topic is still tiered')
     await drill.verify()
   },
 
@@ -437,7 +445,7 @@ const DRILLS = {
     await first.loseKubernetes(SETTLE_MS)
     const second = await old.startCopy(copy, false)
     // Three brokers take their blocks in any order.
-    assert.ok(Math.abs((await second.initProducer('app')) - lostId) > 1e6)
+    assert.ok(Math.abs((await second.initProducer('app')) - lostId) > 1e6, 'no producer id is repeated')
   },
 } satisfies Record<string, (drill: RecoveryDrill) => Promise<void>>
 

@@ -8,6 +8,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'lag <= MAX_EPOCH_LAG',
     replace: 'true',
     scenario: 'recovery/leapingEpoch',
+    invariant: 'epochs only grow',
   },
   {
     name: 'V22: all of an entry may lag',
@@ -15,6 +16,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'isDeepStrictEqual({ ...savedPartition(entry), leaderEpoch, partitionEpoch }, saved)',
     replace: 'true',
     scenario: 'recovery/loweredMinIsr',
+    invariant: 'no log leads without the last record',
   },
   {
     name: 'V22: a late write of epochs counts as the newest snapshot',
@@ -22,6 +24,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'isUrgent ? clock.wallMs() : saved.savedAtMs',
     replace: 'clock.wallMs()',
     scenario: 'recovery/cutOffWhileLagging',
+    invariant: 'a recovery takes the newest configs',
   },
   {
     name: 'a recovery forgets that a partition is tiered',
@@ -29,6 +32,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'entry.tiered === true',
     replace: 'false',
     scenario: 'recovery/turnedOff',
+    invariant: 'a recovered partition stays tiered',
   },
   {
     name: 'a broker that is cut off saves its metadata',
@@ -36,6 +40,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'const state = await currentState(context)',
     replace: 'const state = metadata.cluster',
     scenario: 'recovery/staleBroker',
+    invariant: 'the saved metadata never goes back',
   },
   {
     name: 'a tiered topic leaves the backup with its entries',
@@ -43,6 +48,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'saved.topics.filter(stays)',
     replace: '[]',
     scenario: 'recovery/lostEntries',
+    invariant: 'a partition can be read',
   },
   {
     name: 'a replaced cluster goes on writing',
@@ -50,6 +56,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'if (!isOurs && this.#term === term) this.#term = undefined',
     replace: '',
     scenario: 'recovery/oldClusterRuns',
+    invariant: 'a replaced cluster writes nothing',
   },
   {
     name: 'any cluster takes the bucket over',
@@ -57,6 +64,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: '[id, replaces].includes(owner.id)',
     replace: 'true',
     scenario: 'recovery/emptyClusterWithSameId',
+    invariant: 'another cluster leaves the backup alone',
   },
   {
     name: 'a recovery from the volumes loses the ownership',
@@ -64,6 +72,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'snapshots.find((each) => each.ownership)?.ownership',
     replace: 'undefined',
     scenario: 'recovery/laterDisasters',
+    invariant: 'a partition takes records',
   },
   {
     name: 'one blank volume is enough for a restore',
@@ -71,6 +80,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: '[...reported.values()].every(isBlank)',
     replace: '[...reported.values()].some(isBlank)',
     scenario: 'recovery/laterDisasters',
+    invariant: 'a partition can be read',
   },
   {
     name: 'a restore goes on without a backup',
@@ -78,6 +88,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: '([brokerId]) => backups.has(brokerId)',
     replace: '() => true',
     scenario: 'recovery/wrongId',
+    invariant: 'a restore waits for a backup',
   },
   {
     name: 'a second restore repeats the producer ids of the first',
@@ -85,6 +96,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'owner?.nextProducerId ?? 0',
     replace: '0',
     scenario: 'recovery/lossBeforeFirstBackup',
+    invariant: 'no producer id is repeated',
   },
   {
     name: 'a deposed coordinator replaces newer offsets',
@@ -92,6 +104,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'if (!isNewer) return saved',
     replace: '',
     scenario: 'recovery/deposedCoordinator',
+    invariant: 'committed group offsets stay',
   },
   {
     name: 'restored offsets are lowered only to the present log end',
@@ -99,6 +112,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'Math.min(savedEpoch, entry.leaderEpoch - 1)',
     replace: 'entry.leaderEpoch',
     scenario: 'recovery/lossOfEverything',
+    invariant: 'a restored group skips no new record',
   },
   {
     name: 'offsets are restored at every load',
@@ -106,6 +120,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'shard.isRestored ?',
     replace: 'false ?',
     scenario: 'recovery/lossOfEverything',
+    invariant: 'committed group offsets stay',
   },
   {
     name: 'a deletion is confirmed before it is marked',
@@ -113,6 +128,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: '...unmarked,',
     replace: '',
     scenario: 'recovery/deletedAfterBackup',
+    invariant: 'a deletion is pending until the bucket has its marker',
   },
   {
     name: 'a restore ignores the markers',
@@ -120,6 +136,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: '...(await listMarkers(bucket, clusterId))',
     replace: '',
     scenario: 'recovery/deletedAfterBackup',
+    invariant: 'a deleted topic is not restored',
   },
   {
     name: 'a marked topic is erased although it has entries',
@@ -127,6 +144,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'inUse.has(topicId)',
     replace: 'false',
     scenario: 'recovery/markerOfLiveTopic',
+    invariant: 'a live topic keeps its objects',
   },
   {
     name: 'T16: a recovered copy repeats the epochs of a producer id',
@@ -134,6 +152,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'context.predatesRestore(current.producerId)',
     replace: 'false',
     scenario: 'recovery/transactionalIdOfCopy',
+    invariant: 'no producer id is repeated',
   },
   {
     name: 'V23: the offsets of another timeline count as newer',
@@ -141,6 +160,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: '(saved.timeline ?? next.timeline) !== next.timeline',
     replace: 'false',
     scenario: 'recovery/ownerAfterCopy',
+    invariant: 'committed group offsets stay',
   },
   {
     name: 'V23: the topics of another timeline count as newer',
@@ -148,6 +168,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: '.flatMap(keptOf)',
     replace: '',
     scenario: 'recovery/ownerAfterCopy',
+    invariant: "the backup has the owner's topics",
   },
   {
     name: 'V16: tiering that is turned on again waits for the periodic save',
@@ -155,6 +176,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'enablesTiering(metadata.topicResource(name)?.spec.config)',
     replace: 'true',
     scenario: 'recovery/turnedOnAgain',
+    invariant: 'a restored topic is still tiered',
   },
   {
     name: 'V11: two recoveries from one copy give the same producer ids',
@@ -162,6 +184,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'Math.floor(nowMs) * EXTRA_IDS_PER_MS',
     replace: '0',
     scenario: 'recovery/copyRecoveredTwice',
+    invariant: 'no producer id is repeated',
   },
   {
     name: 'B8: an offset and an epoch identify a history',
@@ -169,6 +192,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'a !== null && b !== null && a !== b',
     replace: 'false',
     scenario: 'recovery/forkedCopy',
+    invariant: 'acknowledged records stay',
   },
   {
     name: 'B8: a manifest without a fingerprint is believed',
@@ -176,6 +200,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'if (object === undefined || object.baseOffset > offset) return undefined',
     replace: 'return null',
     scenario: 'recovery/forkedCopyWithOldManifest',
+    invariant: 'acknowledged records stay',
   },
   {
     name: 'B8: a batch that has expired counts as the same',
@@ -183,6 +208,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'uploaded === undefined ||',
     replace: 'uploaded !== undefined &&',
     scenario: 'recovery/forkedCopyWithOldEmptyManifest',
+    invariant: 'a fork keeps its own records',
   },
   {
     name: 'B8: a log follows the log start of another history',
@@ -190,6 +216,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: '(await this.verify(manifest)) && log.remote',
     replace: 'matches(log, manifest) && log.remote',
     scenario: 'recovery/forkedCopyOfExpiredRecords',
+    invariant: 'a fork keeps its own records',
   },
   {
     name: 'B8: a claim drops committed records that the bucket lacks',
@@ -197,6 +224,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'entry.unclean === entry.leaderEpoch',
     replace: 'true',
     scenario: 'recovery/forkedCopyOfEarlierEpoch',
+    invariant: 'acknowledged records stay',
   },
   {
     name: 'B8: a claim drops records that it cannot compare',
@@ -204,6 +232,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'uploaded !== undefined',
     replace: 'uploaded === undefined) return false\n  if (true',
     scenario: 'recovery/forkedCopyOfExpiredEpoch',
+    invariant: 'a fork keeps its own records',
   },
   {
     name: 'B8: a claim takes an expired epoch of the same number for its own',
@@ -211,6 +240,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'uploaded.fingerprint === (await',
     replace: 'undefined !== (await',
     scenario: 'recovery/forkedCopyOfExpiredEpoch',
+    invariant: 'a fork keeps its own records',
   },
   {
     name: 'B8: a claim keeps a log that is only behind',
@@ -218,6 +248,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'epochs.slice(-MAX_EPOCHS)',
     replace: '[]',
     scenario: 'recovery/recoveredCopyOfExpiredRecords',
+    invariant: 'a log that is only behind continues at the remote end',
   },
   {
     name: 'B8: a new replica starts on another history',
@@ -225,6 +256,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'isMatch ? ErrorCode',
     replace: 'true ? ErrorCode',
     scenario: 'recovery/forkedCopy',
+    invariant: 'a new replica takes nothing of another history',
   },
   {
     name: 'B13: a log start above the remote end is believed',
@@ -232,6 +264,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'local !== uploaded',
     replace: 'false',
     scenario: 'recovery/forkedCopyOfDeletedRecords',
+    invariant: 'a fork keeps its own records',
   },
   {
     name: 'B13: an emptied manifest matches any log',
@@ -239,6 +272,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'reachOf(manifest) <= this.#log.localLogStartOffset',
     replace: 'manifest.endOffset <= this.#log.localLogStartOffset',
     scenario: 'recovery/forkedCopyOfUntieredTopic',
+    invariant: 'a fork keeps its own records',
   },
   {
     name: 'B9: a copy takes a lease that is being renewed',
@@ -246,6 +280,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'silentReads >= SILENT_READS',
     replace: 'true',
     scenario: 'recovery/clonedNamespace',
+    invariant: 'a cluster without the lease is fenced',
   },
   {
     name: 'B9: a copied registration proves membership',
@@ -253,6 +288,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'earlier !== undefined && earlier !== found.spec.renewTime',
     replace: 'true',
     scenario: 'recovery/clonedMachines',
+    invariant: 'a cluster without the lease is fenced',
   },
   {
     name: 'B9: a clone takes over once the original stops',
@@ -260,6 +296,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'await this.#writeTerms([])',
     replace: '{}',
     scenario: 'recovery/clonedNamespace',
+    invariant: 'a clone changes no manifest',
   },
   {
     name: 'B9: a copy from an earlier term takes over',
@@ -267,6 +304,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'each.term === term',
     replace: 'true',
     scenario: 'recovery/olderCopy',
+    invariant: 'a cluster without the lease is fenced',
   },
   {
     name: 'B9: a new volume takes the lease for an older copy',
@@ -274,6 +312,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'await isForeignTerm(this.#options, lease.term)',
     replace: 'false',
     scenario: 'recovery/olderCopyWithNewVolume',
+    invariant: 'a cluster without the lease is fenced',
   },
   {
     name: 'B9: an older snapshot of the same term takes over',
@@ -281,6 +320,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: '> 2 * RENEWALS_PER_WRITE',
     replace: '=== Infinity',
     scenario: 'recovery/olderSnapshot',
+    invariant: 'a cluster without the lease is fenced',
   },
   {
     name: 'B8: every claim starts at the remote end',
@@ -304,6 +344,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'if (this.isReadOnly)',
     replace: 'if (false)',
     scenario: 'recovery/readOnlyRestore',
+    invariant: 'a read-only restore writes nothing',
   },
   {
     name: "V24: a drill creates Topics in production's namespaces",
@@ -311,6 +352,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'metadata.namespace === namespace',
     replace: 'true',
     scenario: 'recovery/readOnlyRestore',
+    invariant: 'a read-only restore creates Topics in its own namespace',
   },
   {
     name: 'V25: drillFrom can be removed during the restore',
@@ -318,6 +360,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'begun === undefined ?',
     replace: 'true ?',
     scenario: 'recovery/readOnlyRemoved',
+    invariant: 'a read-only restore stays read-only',
   },
   {
     name: 'V25: a drill that has lost its volumes is restored for real',
@@ -325,6 +368,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: ' || isDrill(stored)',
     replace: '',
     scenario: 'recovery/readOnlyRemoved',
+    invariant: 'a read-only restore stays read-only',
   },
   {
     name: "V26: a drill sees production's later objects",
@@ -332,6 +376,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'object.endOffset <= offset',
     replace: 'true',
     scenario: 'recovery/drillBesideProduction',
+    invariant: 'all replicas are in sync',
   },
   {
     name: 'V26: a drill has the epochs of a real restore',
@@ -339,6 +384,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'isDrill: isDrill(spec)',
     replace: 'isDrill: false',
     scenario: 'recovery/drillBesideProduction',
+    invariant: 'all replicas are in sync',
   },
   {
     name: "V26: production's log start passes a drill's records",
@@ -346,6 +392,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'Math.min(manifest.logStartOffset, offset)',
     replace: 'manifest.logStartOffset',
     scenario: 'recovery/expiryDuringDrill',
+    invariant: 'all replicas are in sync',
   },
   {
     name: 'V27: any answer of a leader counts',
@@ -353,6 +400,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'report?.digest === digestOf(led.map(({ item }) => item))',
     replace: 'report !== undefined',
     scenario: 'recovery/flushBlocked',
+    invariant: 'an incomplete flush fails',
   },
   {
     name: 'V27: a flush leaves out a topic without its mark',
@@ -360,6 +408,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: 'unmarked !== undefined',
     replace: 'false',
     scenario: 'recovery/flushBlocked',
+    invariant: 'an incomplete flush fails',
   },
   {
     name: 'V27: a flush trusts the cache',
@@ -367,13 +416,15 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: '!isCaughtUp',
     replace: 'false',
     scenario: 'recovery/flushWithStaleCache',
+    invariant: 'an incomplete flush fails',
   },
   {
-    name: 'V27: a flush stops at an open transaction',
+    name: 'V27: a flush overlooks an open transaction',
     file: 'broker/tiering/flusher.ts',
     find: 'lastStableOffset >= endOffset',
     replace: 'true',
     scenario: 'recovery/flushBehindTransaction',
+    invariant: 'a flush names what blocks it',
   },
   {
     name: 'V28: an expired object counts as missing',
@@ -381,6 +432,7 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: "outcome === 'gone'",
     replace: 'false',
     scenario: 'recovery/verifyWhileDeleting',
+    invariant: 'a deletion is not reported as damage',
   },
   {
     name: 'V28: a deleted topic counts as damaged',
@@ -388,5 +440,6 @@ export const BUCKET_MUTATIONS: readonly Mutation[] = [
     find: '!marked.has(topic.topicId)',
     replace: 'true',
     scenario: 'recovery/verifyWhileDeleting',
+    invariant: 'a deletion is not reported as damage',
   },
 ]

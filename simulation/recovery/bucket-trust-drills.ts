@@ -42,6 +42,11 @@ function flushOf(drill: RecoveryDrill, timeoutMs = 120_000): Promise<void> {
   )
 }
 
+async function assertBlocked(drill: RecoveryDrill, reason: RegExp): Promise<void> {
+  const failure = await flushOf(drill, 6000).then(() => assert.fail('an incomplete flush fails'), String)
+  assert.match(failure, reason, `a flush names what blocks it\n${failure}`)
+}
+
 function verdictOf(drill: RecoveryDrill): Promise<Verdict> {
   return verifyBucket(bucketOf(drill).contents, CLUSTER_ID, contextOf(drill))
 }
@@ -85,7 +90,7 @@ export const TRUST_DRILLS = {
     bucketOf(old).onWrite = ({ call, key }) => writes.push(`${call} ${key}`)
     const drill = await old.installAnother(READ_ONLY)
     await drill.verify()
-    assert.equal(await drill.readyReason('theirs'), 'Placed')
+    assert.equal(await drill.readyReason('theirs'), 'Placed', 'a read-only restore creates Topics in its own namespace')
     await drill.write('table')
     await drill.deleteTopic('orders')
     await drill.until(
@@ -97,7 +102,11 @@ export const TRUST_DRILLS = {
     assert.deepEqual(problemsOf(drill), [])
     await assert.rejects(flushOf(drill), /read-only restore/)
     const { bucket } = drill.broker(0).broker?.tiering ?? assert.fail()
-    await assert.rejects(bucket.upload('key', []), /never writes/)
+    assert.match(
+      await bucket.upload('key', []).then(() => '', String),
+      /never writes/,
+      'a read-only restore writes nothing',
+    )
     await assert.rejects(bucket.swap('key', Buffer.alloc(1), undefined), /never writes/)
     await assert.rejects(bucket.delete('key'), /never writes/)
     assert.deepEqual(writes, [])
@@ -121,7 +130,7 @@ export const TRUST_DRILLS = {
     await drill.loseKubernetes()
     await drill.install()
     await drill.verify()
-    assert.ok(isDrill(await drill.state()))
+    assert.ok(isDrill(await drill.state()), 'a read-only restore stays read-only')
 
     await noteRestore(old.store, (await old.store.get('ClusterState', STATE)) ?? assert.fail(), READ_ONLY)
     await old.requestRecovery()
@@ -186,22 +195,21 @@ export const TRUST_DRILLS = {
 
   /** Names an outage, paused uploads, an offline partition and an unmarked topic that block a flush. */
   async flushBlocked(old) {
-    const blocked = (reason: RegExp): Promise<void> => assert.rejects(flushOf(old, 6000), reason)
     await fillAndIdle(old)
     refuse(old, (call) => call === 'upload')
-    await blocked(/orders-0: Unavailable: refused/)
+    await assertBlocked(old, /orders-0: Unavailable: refused/)
     refuse(old)
     const path = '/spec/config/remote.log.copy.disable'
     await old.store.patch('Topic', ORDERS, [{ op: 'add', path, value: 'true' }])
     await old.write('orders')
-    await blocked(/orders-0: remote.log.copy.disable/)
+    await assertBlocked(old, /orders-0: remote.log.copy.disable/)
     await old.store.patch('Topic', ORDERS, [{ op: 'remove', path }])
 
     await old.createTopic('single', { ...TIERED, partitions: 1, replicas: 1 })
     const node = old.broker(await leaderOf(old, 'single-0'))
     node.crash(true)
     await old.until('no leader', async () => (await leaderOf(old, 'single-0')) < 0)
-    await blocked(/no leader for single-0/)
+    await assertBlocked(old, /no leader for single-0/)
     node.start()
     await old.untilInSync()
 
@@ -210,7 +218,7 @@ export const TRUST_DRILLS = {
     await old.store.patch('Topic', { namespace: LOCAL_NAMESPACE, name: 'late' }, [
       { op: 'add', path: '/spec/config', value: TIERED.config },
     ])
-    await blocked(/the uploads of late have not begun/)
+    await assertBlocked(old, /the uploads of late have not begun/)
     old.operator.start()
     await flushOf(old)
     await (await loseEverything(old)).verify()
@@ -223,7 +231,7 @@ export const TRUST_DRILLS = {
     const spec = { groupId: 'readers', config: { 'consumer.session.timeout.ms': '50000' } }
     const metadata = { namespace: LOCAL_NAMESPACE, name: groupConfigObjectName(spec.groupId) }
     await old.store.create({ kind: 'GroupConfig', metadata, spec })
-    await assert.rejects(flushOf(old, 6000), /broker 0: metadata: the broker's view is behind/)
+    await assertBlocked(old, /broker 0: metadata: the broker's view is behind/)
   },
 
   /** Flushes the records behind an open transaction once that ends. */
@@ -237,7 +245,7 @@ export const TRUST_DRILLS = {
     const body = { ...producer, acks: -1, timeoutMs: 4000, topicData }
     await client.call(await leaderOf(old), produce2, body, () => true)
     await old.append('orders')
-    await assert.rejects(flushOf(old, 6000), /orders-0: producer \d+ has had a transaction open since offset 3/)
+    await assertBlocked(old, /orders-0: producer \d+ has had a transaction open since offset 3/)
     const coordinator = await old.until('a coordinator', () => client.coordinator('app', 'transaction'))
     await client.call(coordinator, endTxn2, { ...producer, committed: true }, () => true)
     await flushOf(old)
@@ -262,7 +270,7 @@ export const TRUST_DRILLS = {
     refuse(old, () => true)
     await old.createTopic('table', BACKED_UP)
     await old.client.sleep(SETTLE_MS)
-    await assert.rejects(flushOf(old, 6000), /metadata: Unavailable: refused/)
+    await assertBlocked(old, /metadata: Unavailable: refused/)
   },
 
   /** Does not take an unfinished first backup for damage. */
@@ -312,7 +320,7 @@ export const TRUST_DRILLS = {
     assert.deepEqual(keysOf(old, `/${auditId}/0/0`), [])
     release(undefined)
     const { problems, topics } = await verdict
-    assert.deepEqual(problems, [])
+    assert.deepEqual(problems, [], 'a deletion is not reported as damage')
     assert.deepEqual(
       topics.map(({ name, partitions: [first] }) => [name, first?.startOffset, first?.endOffset]),
       [['orders', 3, 4]],

@@ -112,7 +112,7 @@ async function fork(old: RecoveryDrill, copy: ClusterCopy, hasSharedRecords = tr
   const localStarts = drill.brokers.map(
     ({ broker }) => broker?.replicas.partition('orders', 0)?.log.localLogStartOffset,
   )
-  assert.deepEqual(localStarts, [3, 3, 3])
+  assert.deepEqual(localStarts, [3, 3, 3], 'a fork keeps its own records')
   assert.deepEqual(problemsOf(drill), ['LogMismatch'])
   return drill
 }
@@ -128,14 +128,17 @@ async function clone(original: RecoveryDrill, hasMetadata: boolean): Promise<voi
   await drill.store.patch('Topic', ORDERS, [{ op: 'add', path: '/spec/config/retention.ms', value: '100' }])
   await drill.client.sleep(2 * SETTLE_MS)
   if (hasMetadata) drill.broker(2).start()
-  await drill.until('the fence', () => problemsOf(drill).filter((reason) => reason === 'Fenced').length === 3)
+  await drill.until(
+    'a cluster without the lease is fenced',
+    () => problemsOf(drill).filter((reason) => reason === 'Fenced').length === 3,
+  )
   await drill.client.sleep(SETTLE_MS)
   await original.verify()
   assert.deepEqual(problemsOf(original), [])
   for (const node of [...original.brokers, ...drill.brokers]) node.crash(false)
   for (const node of drill.brokers) node.start()
   await drill.client.sleep(2 * SETTLE_MS)
-  assert.deepEqual(manifestsOf(original), manifests)
+  assert.deepEqual(manifestsOf(original), manifests, 'a clone changes no manifest')
   for (const node of original.brokers) node.start()
   await write(original, 1)
   await original.verify()
@@ -145,7 +148,7 @@ async function clone(original: RecoveryDrill, hasMetadata: boolean): Promise<voi
 async function expectFenced(drill: RecoveryDrill): Promise<void> {
   const objects = new Map(objectsOf(drill))
   await write(drill, 5)
-  await drill.until('the fence', () => problemsOf(drill).includes('Fenced'))
+  await drill.until('a cluster without the lease is fenced', () => problemsOf(drill).includes('Fenced'))
   await drill.verify()
   assert.deepEqual(objectsOf(drill), objects)
 }
@@ -193,7 +196,11 @@ export const COPY_DRILLS = {
     node.loseDisk()
     node.start()
     await drill.client.sleep(SETTLE_MS)
-    assert.equal(node.broker?.replicas.partition('orders', 0)?.log.nextOffset, 0)
+    assert.equal(
+      node.broker?.replicas.partition('orders', 0)?.log.nextOffset,
+      0,
+      'a new replica takes nothing of another history',
+    )
   },
 
   /** Does so with a manifest of 0.3.0. */
@@ -250,7 +257,11 @@ export const COPY_DRILLS = {
     await old.loseKubernetes(0)
     const drill = await old.startCopy(copy, false)
     await write(drill, 1)
-    assert.equal(drill.broker(0).broker?.replicas.partition('orders', 0)?.log.nextOffset, 7)
+    assert.equal(
+      drill.broker(0).broker?.replicas.partition('orders', 0)?.log.nextOffset,
+      7,
+      'a log that is only behind continues at the remote end',
+    )
     assert.deepEqual(problemsOf(drill), [])
   },
 
@@ -268,7 +279,7 @@ export const COPY_DRILLS = {
     await old.write('orders')
     await old.until('an upload', () => isHeld)
     const drill = await old.installAnother({ restoreFrom: CLUSTER_ID, recovery: {} })
-    await old.until('the fence', () => problemsOf(old).includes('Fenced'))
+    await old.until('a cluster without the lease is fenced', () => problemsOf(old).includes('Fenced'))
     await drill.loseKubernetes(SETTLE_MS)
     const swaps: string[] = []
     bucket.contents.before = (call, key) => {

@@ -32,7 +32,7 @@ async function recoverAboveAllEpochs(drill: RecoveryDrill): Promise<void> {
   await drill.verify()
   for (const [key, { leaderEpoch, partitionEpoch }] of Object.entries(await drill.entries())) {
     const old = before[key] ?? assert.fail(key)
-    assert.ok(leaderEpoch > old.leaderEpoch && partitionEpoch > old.partitionEpoch, `an epoch of ${key} went back`)
+    assert.ok(leaderEpoch > old.leaderEpoch && partitionEpoch > old.partitionEpoch, `epochs only grow\n${key}`)
   }
 }
 
@@ -73,7 +73,7 @@ export const LAG_DRILLS = {
     await drill.install({ late: [0] })
     await drill.commit('orders', drill.values('orders').length)
     await drill.client.sleep(PROMPT_MS)
-    assert.deepEqual((await drill.entries())['orders-0']?.isr, [], 'a log without the last record leads')
+    assert.deepEqual((await drill.entries())['orders-0']?.isr, [], 'no log leads without the last record')
     drill.broker(0).start()
     await drill.verify()
   },
@@ -91,6 +91,10 @@ export const LAG_DRILLS = {
     drill.broker(0).storeLink.isCut = false
     await drill.install()
     await drill.verify()
-    assert.deepEqual((await drill.topic('orders'))?.spec.config, { 'retention.ms': '-1' })
+    assert.deepEqual(
+      (await drill.topic('orders'))?.spec.config,
+      { 'retention.ms': '-1' },
+      'a recovery takes the newest configs',
+    )
   },
 } satisfies Record<string, (drill: RecoveryDrill) => Promise<void>>

@@ -16,7 +16,11 @@ export async function olderVolume(drill: RecoveryDrill, end: 'a crash' | 'a clea
   for (const brokerId of [1, 2]) drill.broker(brokerId).start()
   await drill.client.sleep(20_000)
   const entries = await drill.entries()
-  assert.deepEqual([entries['orders-0']?.leader, entries['newer-0']?.leader], [-1, -1])
+  assert.deepEqual(
+    [entries['orders-0']?.leader, entries['newer-0']?.leader],
+    [-1, -1],
+    'an older copy of a volume does not lead',
+  )
   drill.broker(0).start()
   await drill.write('orders')
   await drill.untilInSync()

@@ -213,7 +213,7 @@ export class RecoveryDrill {
     const { partitions, values, topicId } = this.#written.get(name) ?? assert.fail(`no topic ${name}`)
     const value = `${topicId}:${values.length}@${Math.floor(this.#scheduler.nowMs)}`
     for (let index = 0; index < partitions; index++) {
-      await this.until(`a write to ${name}-${index}`, async () => {
+      await this.until(`a partition takes records\n${name}-${index}`, async () => {
         const leader = (await client.topic(name))?.leaders.get(index)
         return leader !== undefined && (await this.produce(leader, name, index, value, -1))
       })
@@ -275,7 +275,7 @@ export class RecoveryDrill {
       for (let index = 0; index < partitions; index++) {
         const records = new Map<number, string>()
         let offset = 0
-        await this.until(`a read of ${name}-${index}`, async () => {
+        await this.until(`a partition can be read\n${name}-${index}`, async () => {
           const topic = await this.client.topic(name)
           const leaderId = topic?.leaders.get(index)
           if (topic === undefined || leaderId === undefined) return undefined
@@ -343,7 +343,7 @@ export class RecoveryDrill {
   /** Cuts the power of a broker and waits until it has left the ISRs. */
   async fail(brokerId: number): Promise<void> {
     this.broker(brokerId).crash(true)
-    await this.until('a failover', async () =>
+    await this.until('a dead broker leaves the ISRs', async () =>
       Object.values(await this.entries()).every(({ isr }) => !isr.includes(brokerId)),
     )
   }

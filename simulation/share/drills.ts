@@ -30,7 +30,7 @@ async function holder(cluster: DrillCluster, count: number): Promise<SimMember> 
 }
 
 async function succeeds(acknowledgement: Promise<number | undefined>): Promise<void> {
-  assert.equal(await acknowledgement, ErrorCode.NONE)
+  assert.equal(await acknowledgement, ErrorCode.NONE, "a holder's acknowledgement succeeds")
 }
 
 const DRILLS = {
@@ -106,7 +106,11 @@ const DRILLS = {
   /** Q7: a member acknowledges its own record together with another member's. */
   async foreignRecord(cluster) {
     const members = [await holder(cluster, 2), await holder(cluster, 1)] as const
-    assert.equal(await cluster.acknowledge(members[0], Accept, [0, 2]), ErrorCode.INVALID_RECORD_STATE)
+    assert.equal(
+      await cluster.acknowledge(members[0], Accept, [0, 2]),
+      ErrorCode.INVALID_RECORD_STATE,
+      'only its holder acknowledges a record',
+    )
     await succeeds(cluster.acknowledge(members[0], Release, [0, 1]))
     assert.deepEqual(await cluster.fetch(members[1]), [0, 1])
     for (const { client } of members) client.process.kill()
@@ -132,7 +136,11 @@ const DRILLS = {
       if (!offsets.includes(3)) await succeeds(cluster.acknowledge(member, Accept, offsets))
       member.client.process.kill()
     }
-    assert.deepEqual([...(await readDeadLetters(cluster.client)).keys()], ['drill 0 3'])
+    assert.deepEqual(
+      [...(await readDeadLetters(cluster.client)).keys()],
+      ['drill 0 3'],
+      'only the poison record is dead-lettered',
+    )
   },
 
   /** Q10: later records are accepted, and the stored state says nothing of the earlier ones. */
@@ -145,7 +153,7 @@ const DRILLS = {
   async closedConnection(cluster) {
     const member = await holder(cluster, 2)
     member.client.process.kill()
-    assert.deepEqual(await cluster.fetch(await cluster.join()), [0, 1])
+    assert.deepEqual(await cluster.fetch(await cluster.join()), [0, 1], 'a closed connection releases its records')
   },
 
   /** Q12: the first fetches find the coordinator down. */
@@ -270,7 +278,11 @@ const DRILLS = {
     member.client.process.kill()
     await cluster.failOver()
     await cluster.client.sleep(10_000)
-    assert.deepEqual([...(await readDeadLetters(cluster.client)).keys()], ['drill 0 0'])
+    assert.deepEqual(
+      [...(await readDeadLetters(cluster.client)).keys()],
+      ['drill 0 0'],
+      'dead letters are written without a fetch',
+    )
   },
 
   /** No share group is stored while features are held, so a rollback stays possible. */
@@ -307,7 +319,7 @@ const DRILLS = {
     const member = await cluster.join()
     await cluster.client.sleep(100)
     cluster.group.history.reset(at, 2)
-    assert.deepEqual(await cluster.fetch(member), [2, 3, 4])
+    assert.deepEqual(await cluster.fetch(member), [2, 3, 4], 'new records at lost offsets are delivered')
     cluster.group.isResetting = false
     member.client.process.kill()
   },

@@ -8,6 +8,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'leaderEpoch < stored.leaderEpoch',
     replace: 'false',
     scenario: 'share/deposedLeader',
+    invariant: 'a finished record is not delivered again',
   },
   {
     name: 'Q1: a load does not store its leader epoch',
@@ -15,6 +16,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'records: [stateRecord(groupId, topicId, partition, state)], reply: state',
     replace: 'records: [], reply: state',
     scenario: 'share/deposedLeader',
+    invariant: 'a finished record is not delivered again',
   },
   {
     name: 'Q1: state outlives the records that an unclean election removed',
@@ -22,6 +24,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'next && truncated(stored, next.startOffset)',
     replace: 'undefined',
     scenario: 'share/uncleanElection',
+    invariant: 'new records at lost offsets are delivered',
   },
   {
     name: 'Q2: the last write wins',
@@ -29,6 +32,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'stageOf(update) > stageOf(old)',
     replace: 'true',
     scenario: 'share/lateWrite',
+    invariant: 'a finished record is not delivered again',
   },
   {
     name: 'Q3: an acknowledgement succeeds before its commit',
@@ -36,6 +40,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'if (version <= committedVersion) return ErrorCode.NONE',
     replace: 'return ErrorCode.NONE',
     scenario: 'share/lostAcceptance',
+    invariant: 'a finished record is not delivered again',
   },
   {
     name: 'Q4: records are delivered before the first start offset is committed',
@@ -43,6 +48,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'if (isNew || ',
     replace: 'if (isNew) this.#state.version++; if (',
     scenario: 'share/earlyFailover',
+    invariant: 'the start offset passes only finished records',
   },
   {
     name: 'Q5: the coordinator takes writes from before a reset',
@@ -50,6 +56,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'write.stateEpoch !== stored.stateEpoch',
     replace: 'false',
     scenario: 'share/resetBehindSession',
+    invariant: 'the start offset passes only finished records',
   },
   {
     name: 'Q5: a leader does not check the state epoch for a new session',
@@ -57,6 +64,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'if (this.#state !== undefined) this.#readyVersion =',
     replace: 'if (false) this.#readyVersion =',
     scenario: 'share/resetBehindSession',
+    invariant: "a share group's lag reaches zero",
   },
   {
     name: 'Q6: a whole batch is acquired, whoever holds its records',
@@ -64,6 +72,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: '.filter((range) => this.#isAcquirable(range))',
     replace: '',
     scenario: 'share/partlyHeldBatch',
+    invariant: 'a record has one holder',
   },
   {
     name: "Q7: a member may acknowledge another's records",
@@ -71,6 +80,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'if (foreign !== undefined)',
     replace: 'if (false)',
     scenario: 'share/foreignRecord',
+    invariant: 'only its holder acknowledges a record',
   },
   {
     name: 'Q8: nothing is redelivered at the lock limit',
@@ -78,6 +88,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'if (this.#isAcquirable(range)) return',
     replace: 'if (this.#isAcquirable(range) && this.#span < this.#config().partitionMaxRecordLocks) return',
     scenario: 'share/lockLimit',
+    invariant: "a share group's lag reaches zero",
   },
   {
     name: 'Q9: a poison record stays with its batch',
@@ -85,6 +96,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'if (halvings <= 0) return Infinity',
     replace: 'return Infinity',
     scenario: 'share/poisonRecord',
+    invariant: 'only the poison record is dead-lettered',
   },
   {
     name: 'Q10: a hole in loaded state counts as done',
@@ -93,6 +105,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     replace:
       'for (const batch of [passed, ...batches]) { this.skip({ firstOffset: this.endOffset, lastOffset: batch.firstOffset - 1 });',
     scenario: 'share/holeInState',
+    invariant: 'the start offset passes only finished records',
   },
   {
     name: 'Q11: a session outlives its connection',
@@ -100,6 +113,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'signal.onClose(onClose)',
     replace: '',
     scenario: 'share/closedConnection',
+    invariant: 'a closed connection releases its records',
   },
   {
     name: "Q12: a fetch reports the coordinator's absence",
@@ -107,6 +121,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'return wanted.share\n',
     replace: 'return wanted.share.state === undefined ? ErrorCode.COORDINATOR_NOT_AVAILABLE : wanted.share\n',
     scenario: 'share/absentCoordinator',
+    invariant: 'a fetch gets only passing errors',
   },
   {
     name: 'Q13: a record is archived before its dead letter is committed',
@@ -114,6 +129,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'await this.#produce(',
     replace: 'void this.#produce(',
     scenario: 'share/lostDeadLetter',
+    invariant: 'the start offset passes only finished records',
   },
   {
     name: 'Q15: a rejection trusts the watched config',
@@ -121,6 +137,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: '!(await isConfigUsable(!hadTopic))',
     replace: 'false',
     scenario: 'share/lateConfig',
+    invariant: 'the start offset passes only finished records',
   },
   {
     name: 'Q16: a leader delivers without a lease',
@@ -128,6 +145,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'atMs < this.#leaseEndMs',
     replace: 'true',
     scenario: 'share/deposedDelivery',
+    invariant: 'a finished record is not delivered again',
   },
   {
     name: "Q16: a new leader does not wait for its predecessor's lease",
@@ -135,6 +153,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'this.#sleep(PREDECESSOR_WAIT_MS)',
     replace: 'undefined',
     scenario: 'share/deposedDelivery',
+    invariant: 'a finished record is not delivered again',
   },
   {
     name: 'Q17: a new leader epoch drops the locks',
@@ -142,6 +161,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'stored.stateEpoch === this.#stateEpoch',
     replace: 'false',
     scenario: 'share/removedFollower',
+    invariant: "a holder's acknowledgement succeeds",
   },
   {
     name: 'Q17: the coordinator does not hear of the new leader epoch',
@@ -149,6 +169,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: '!this.#isLoading && this.replica.leaderEpoch !== this.#leaderEpoch',
     replace: 'false',
     scenario: 'share/removedFollower',
+    invariant: 'a finished record is not delivered again',
   },
   {
     name: 'Q18: pending dead letters wait for a fetch',
@@ -156,6 +177,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'this.#context.remindLeaders(group.groupId, partitions)',
     replace: '',
     scenario: 'share/orphanedDeadLetter',
+    invariant: 'dead letters are written without a fetch',
   },
   {
     name: 'share groups deliver aborted records',
@@ -163,6 +185,7 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: ' && !isAborted(buffer, position, aborted)',
     replace: '',
     scenario: 'random/sharedTransactions',
+    invariant: 'only committed records are read',
   },
   {
     name: 'a restored share group starts beyond the restored log',
@@ -170,5 +193,6 @@ export const SHARE_MUTATIONS: readonly Mutation[] = [
     find: 'Math.min(savedOffset, endOffset)',
     replace: 'savedOffset',
     scenario: 'recovery/shareGroups',
+    invariant: 'a restored group skips no new record',
   },
 ]

@@ -8,6 +8,7 @@ export const STREAMS_MUTATIONS: readonly Mutation[] = [
     find: 'key === active',
     replace: 'false',
     scenario: 'random/streams',
+    invariant: 'an active task has one owner',
     seeds: 30,
   },
   {
@@ -16,6 +17,7 @@ export const STREAMS_MUTATIONS: readonly Mutation[] = [
     find: 'other.processId === processId',
     replace: 'false',
     scenario: 'random/streams',
+    invariant: 'a process holds a task in one role',
     seeds: 30,
   },
   {
@@ -24,6 +26,7 @@ export const STREAMS_MUTATIONS: readonly Mutation[] = [
     find: 'if (epoch === member.memberEpoch) return',
     replace: 'if (epoch <= member.memberEpoch) return',
     scenario: 'random/streams',
+    invariant: "a commit from before a task's assignment is fenced",
     seeds: 30,
   },
   {
@@ -32,6 +35,7 @@ export const STREAMS_MUTATIONS: readonly Mutation[] = [
     find: 'this.#keysByTopic.get(topicName)',
     replace: 'undefined',
     scenario: 'random/streams',
+    invariant: "a task's owner can commit",
     seeds: 30,
   },
   {
@@ -40,6 +44,7 @@ export const STREAMS_MUTATIONS: readonly Mutation[] = [
     find: 'this.startSession(groupId, member.memberId)',
     replace: '',
     scenario: 'random/streams',
+    invariant: 'a healed streams group settles',
     seeds: 30,
   },
 ]

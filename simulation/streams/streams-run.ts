@@ -63,7 +63,11 @@ export class StreamsRun implements PartRun {
   async settle(steps: Steps): Promise<void> {
     const settle = async (): Promise<void> => {
       const options = { intervalMs: 500, patienceMs: 100_000, describe: () => this.#obstacle() }
-      await this.#admin.until('the group settles', async () => (await this.#obstacle()) === undefined, options)
+      await this.#admin.until(
+        'a healed streams group settles',
+        async () => (await this.#obstacle()) === undefined,
+        options,
+      )
     }
     await steps.complete('a healed streams group is Stable with every task active', settle())
     for (const { client } of this.#members) client.process.kill()

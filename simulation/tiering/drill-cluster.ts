@@ -224,17 +224,20 @@ export class DrillCluster {
     for (const brokerId of entry.replicas) {
       const values = new Map<number, string>()
       for (let offset = logStartOffset; offset < nextOffset;) {
-        const read = await this.until(`broker ${brokerId} serves offset ${offset}`, async () => {
-          const found = await this.fetch(brokerId, offset)
-          return typeof found === 'object' && found.endOffset > offset && found
-        })
+        const read = await this.until(
+          `every replica serves every retained offset\nbroker ${brokerId}, offset ${offset}`,
+          async () => {
+            const found = await this.fetch(brokerId, offset)
+            return typeof found === 'object' && found.endOffset > offset && found
+          },
+        )
         for (const [at, value] of read.values) values.set(at, value)
         offset = read.endOffset
       }
       assert.deepEqual(
         values,
         expected,
-        `broker ${brokerId} has ${JSON.stringify([...values])}, not ${JSON.stringify([...expected])}`,
+        `every replica serves exactly the committed records\nbroker ${brokerId} has ${JSON.stringify([...values])}, not ${JSON.stringify([...expected])}`,
       )
     }
   }
@@ -253,7 +256,7 @@ export class DrillCluster {
       // librdkafka would apply a second entry to the producer's next transaction.
       const aborts =
         found.abortedTransactions?.map(({ producerId, firstOffset }) => `${producerId}@${firstOffset}`) ?? []
-      assert.equal(new Set(aborts).size, aborts.length, `an abort is listed twice: ${aborts.join()}`)
+      assert.equal(new Set(aborts).size, aborts.length, `an abort is listed once\n${aborts.join()}`)
       return dropAborted(found.records ?? Buffer.alloc(0), found.abortedTransactions ?? [], fetchOffset)
     })
   }

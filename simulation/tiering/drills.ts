@@ -618,7 +618,7 @@ async function turnedOffWithShortLeader(cluster: DrillCluster): Promise<void> {
   await cluster.sleep(2000)
   cluster.startAll()
   await untilNoObjects(cluster)
-  assert.equal((await cluster.leader()).log.logStartOffset, 0)
+  assert.equal((await cluster.leader()).log.logStartOffset, 0, 'turning tiering off keeps what any replica has')
 }
 
 /** B10: a follower remembers a manifest whose objects are gone, when local retention applies again. */
@@ -676,13 +676,13 @@ async function restartsWithinInterval(cluster: DrillCluster): Promise<void> {
   await cluster.sleep(5000)
   await cluster.write(1)
   await cluster.sleep(8000)
-  assert.equal(await cluster.remoteEnd(), 1)
+  assert.equal(await cluster.remoteEnd(), 1, 'a record is uploaded within the interval')
   await cluster.write(1)
   await cluster.sleep(3000)
   const node = cluster.node((await cluster.leader()).entry.leader)
   await new Promise<void>((stopped) => node.stop(stopped))
   await cluster.sleep(4000)
-  assert.equal(await cluster.remoteEnd(), 2)
+  assert.equal(await cluster.remoteEnd(), 2, 'restarts do not delay an upload')
 }
 
 /** B11: the lag is the age of the oldest record that waits, behind an open transaction and after a failover. */
@@ -691,7 +691,10 @@ async function lagInOutage(cluster: DrillCluster): Promise<void> {
     const { entry, log } = await cluster.leader()
     const lagMs = cluster.node(entry.leader).process.monotonicMs() - (log.remote?.pendingSinceMs ?? NaN)
     const ageMs = cluster.client.process.wallMs() - sinceMs
-    assert.ok(Math.abs(lagMs - ageMs) < 1500, `the lag is ${lagMs} ms, not ${ageMs}`)
+    assert.ok(
+      Math.abs(lagMs - ageMs) < 1500,
+      `the lag is the age of the oldest waiting record\n${lagMs} ms, not ${ageMs}`,
+    )
   }
   await cluster.createTopic([0, 1, 2], { 'segment.ms': '600000', 'local.retention.ms': '-2' })
   const commit = await cluster.beginTransaction('commit')
@@ -724,6 +727,6 @@ async function idlePartition(cluster: DrillCluster): Promise<void> {
   await cluster.untilOffloaded()
   assert.equal(await countRequests(), 0)
   const commit = await cluster.beginTransaction('commit')
-  assert.ok((await countRequests()) <= 4, `${requests} requests`)
+  assert.ok((await countRequests()) <= 4, `an idle partition makes few requests\n${requests} requests`)
   await commit()
 }

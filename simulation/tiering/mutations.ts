@@ -8,6 +8,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'if (isUndecided) await this.#writer.write(manifest)',
     replace: '',
     scenario: 'tiering/stoppedUploads',
+    invariant: 'upload lag and garbage reach zero',
   },
   {
     name: 'B1: a sweep deletes an object that a write on its way may list',
@@ -15,6 +16,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'revision < manifest.revision',
     replace: 'revision <= manifest.revision',
     scenario: 'tiering/stoppedUploads',
+    invariant: 'manifests list existing, stable bytes without gaps',
   },
   {
     name: 'B1: a write without a reply counts as failed',
@@ -22,6 +24,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: '      this.#knowsManifest = false\n',
     replace: '',
     scenario: 'tiering/lateWrites',
+    invariant: 'the upload catches up',
   },
   {
     name: 'B2: a leader writes after one of a later epoch',
@@ -29,6 +32,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'if (writerEpoch <= this.leaderEpoch) return',
     replace: 'return',
     scenario: 'tiering/storeRollback',
+    invariant: 'manifests never go back',
   },
   {
     name: 'B2: a later epoch in the manifest is not reported',
@@ -36,6 +40,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: '(await isCurrent(this.#partition)) && this.isElected',
     replace: 'false',
     scenario: 'tiering/storeRollback',
+    invariant: 'upload lag and garbage reach zero',
   },
   {
     name: 'B3: the last epoch is taken from a log that may have forgotten it',
@@ -43,6 +48,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: '...endOf(builder)',
     replace: '...endOf(builder), lastEpoch: log.epochForOffset(builder.endOffset - 1) ?? -1',
     scenario: 'tiering/overtakenUpload',
+    invariant: 'manifests list existing, stable bytes without gaps',
   },
   {
     name: 'B3: open transactions are uploaded',
@@ -50,6 +56,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: '?? lastStableOffset',
     replace: '?? log.highWatermark',
     scenario: 'tiering/newReplica',
+    invariant: 'manifests list existing, stable bytes without gaps',
   },
   {
     name: 'B3: a trailer knows only the producers of its own object',
@@ -57,6 +64,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: "previous && Buffer.from(previous.producers, 'base64')",
     replace: 'undefined',
     scenario: 'tiering/newReplica',
+    invariant: 'producer state matches an untiered log',
   },
   {
     name: 'B3: a trailer lacks the aborts whose markers follow the object',
@@ -64,6 +72,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: '[...aborts,',
     replace: '[...aborts.filter(({ lastOffset }) => lastOffset < this.endOffset),',
     scenario: 'tiering/newReplica',
+    invariant: 'every replica serves exactly the committed records',
   },
   {
     name: 'B4: the mark outlives segments that go on a full disk',
@@ -71,6 +80,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'if (log.isMarkedTiered) await unmarkTiered(log)',
     replace: '',
     scenario: 'tiering/fullDisk',
+    invariant: 'every replica serves every retained offset',
   },
   {
     name: 'B4: segments are dropped before their upload',
@@ -78,6 +88,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'Math.min(remote.safeEndOffset, checkpointer.recoveryPoint)',
     replace: 'checkpointer.recoveryPoint',
     scenario: 'tiering/outage',
+    invariant: 'retained records are readable through every replica',
   },
   {
     name: 'B4: the local log may begin where no producer snapshot stands',
@@ -85,6 +96,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'if (isTiered) count = await countToSnapshot(log, count)',
     replace: '',
     scenario: 'tiering/missingSnapshot',
+    invariant: 'producer state matches an untiered log',
   },
   {
     name: 'B4: a restart takes the first segment for the log start',
@@ -92,6 +104,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'names.has(TIERED_MARK)',
     replace: 'false',
     scenario: 'tiering/outage',
+    invariant: 'retained records are readable through every replica',
   },
   {
     name: 'B5: an abort is listed with its lost and with its new marker',
@@ -99,6 +112,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'txn.firstOffset !== before?.firstOffset && ',
     replace: '',
     scenario: 'tiering/uncleanElection',
+    invariant: 'an abort is listed once',
   },
   {
     name: 'B5: an unclean leader serves without a claim',
@@ -106,6 +120,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: ' && !this.awaitsClaim',
     replace: '',
     scenario: 'tiering/uncleanElection',
+    invariant: 'producer state matches an untiered log',
   },
   {
     name: 'B5: a claim does not write the manifest',
@@ -113,6 +128,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'await writer.write(found)',
     replace: 'found',
     scenario: 'tiering/deposedUploader',
+    invariant: 'both tiers hold the same log',
   },
   {
     name: 'B5: only the length of the log is compared with the manifest',
@@ -120,6 +136,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: '(log.epochForOffset(endOffset - 1) ?? -1) === lastEpoch',
     replace: 'true',
     scenario: 'tiering/divergedLeader',
+    invariant: 'producer state matches an untiered log',
   },
   {
     name: 'B5: transactions whose markers were lost are committed',
@@ -127,6 +144,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: "isAborted ? 'ABORT' : 'COMMIT'",
     replace: "'COMMIT'",
     scenario: 'tiering/lostMarkers',
+    invariant: 'every replica serves exactly the committed records',
   },
   {
     name: 'B6: a new replica starts without producer state',
@@ -134,6 +152,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'history?.producerSnapshot',
     replace: 'undefined',
     scenario: 'tiering/newReplica',
+    invariant: 'producer state matches an untiered log',
   },
   {
     name: 'B6: a crash may leave an empty log whose start is the remote end',
@@ -141,6 +160,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'Math.max(before, offset)',
     replace: 'Math.max(before, endOffset)',
     scenario: 'tiering/interruptedFollower',
+    invariant: 'retained records are readable through every replica',
   },
   {
     name: 'B7: retention trusts the cached Topic',
@@ -148,6 +168,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'if (!(await this.#context.isCurrent(this.#partition))) return false',
     replace: '',
     scenario: 'tiering/staleRetention',
+    invariant: 'retained records are readable through every replica',
   },
   {
     name: "B10: the log is cut at the leader's local start",
@@ -155,6 +176,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'lowestLocalStart(starts)',
     replace: 'log.localLogStartOffset',
     scenario: 'tiering/turnedOffWithShortLeader',
+    invariant: 'turning tiering off keeps what any replica has',
   },
   {
     name: 'B10: the objects go while a follower needs them',
@@ -162,6 +184,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'starts.some(needsBucket)',
     replace: 'needsBucket(log)',
     scenario: 'tiering/turnedOffWithShortFollower',
+    invariant: 'retained records are readable through every replica',
   },
   {
     name: 'B10: a segment that is copied back lacks its aborts',
@@ -169,6 +192,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'lastOffset >= baseOffset &&',
     replace: 'false &&',
     scenario: 'tiering/turnedOffWithShortFollower',
+    invariant: 'every replica serves exactly the committed records',
   },
   {
     name: 'B10: the objects go while a replica still drops segments',
@@ -176,6 +200,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: '(await listOffset(peers, peerId, partition, EARLIEST_PENDING_UPLOAD)) !== -1',
     replace: 'false',
     scenario: 'tiering/turnedOffUnheard',
+    invariant: 'retained records are readable through every replica',
   },
   {
     name: 'B10: a closing manifest lets segments go',
@@ -183,6 +208,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: ' && this.folder.manifest?.isClosing !== true',
     replace: '',
     scenario: 'tiering/turnedOnWhileClosing',
+    invariant: 'retained records are readable through every replica',
   },
   {
     name: 'B10: a manifest from before tiering was off lets segments go',
@@ -190,6 +216,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'this.isManifestRead && ',
     replace: '',
     scenario: 'tiering/turnedOffAndOn',
+    invariant: 'retained records are readable through every replica',
   },
   {
     name: 'B11: a new leader waits a whole interval',
@@ -197,6 +224,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'offset: log.nextOffset',
     replace: 'offset: 0',
     scenario: 'tiering/restartsWithinInterval',
+    invariant: 'restarts do not delay an upload',
   },
   {
     name: 'B11: the task interval exceeds the upload interval',
@@ -204,6 +232,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: ', longestMs)',
     replace: ')',
     scenario: 'tiering/restartsWithinInterval',
+    invariant: 'a record is uploaded within the interval',
   },
   {
     name: "B11: a new leader's lag starts at zero",
@@ -211,6 +240,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: ' - (nowMs - wallMs)',
     replace: '',
     scenario: 'tiering/lagInOutage',
+    invariant: 'the lag is the age of the oldest waiting record',
   },
   {
     name: 'B12: an idle follower keeps reading the manifest',
@@ -218,6 +248,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'if (clock.monotonicMs() < polls.dueMs) return',
     replace: '',
     scenario: 'tiering/idlePartition',
+    invariant: 'an idle partition makes few requests',
   },
   {
     name: 'B13: the last deleted batch goes with its segment',
@@ -225,6 +256,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'endOffset > log.remote.endOffset',
     replace: 'false',
     scenario: 'tiering/missedDeletion',
+    invariant: 'the deleted records stay deleted',
   },
   {
     name: 'B13: only the manifest can confirm a log start',
@@ -232,6 +264,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: '>= offset',
     replace: '>= Infinity',
     scenario: 'tiering/missedDeletionWithOldManifest',
+    invariant: 'the deleted records stay deleted',
   },
   {
     name: 'B13: an unclean leader brings deleted records back',
@@ -239,6 +272,7 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'entry.unclean === entry.leaderEpoch',
     replace: 'false',
     scenario: 'tiering/uncleanAfterDeletion',
+    invariant: 'the deleted records stay deleted',
   },
   {
     name: 'B13: the epoch of the last deleted batch is not compared',
@@ -246,5 +280,6 @@ export const TIERING_MUTATIONS: readonly Mutation[] = [
     find: 'isComparable &&',
     replace: 'false &&',
     scenario: 'tiering/divergedAfterDeletion',
+    invariant: 'the deleted records stay deleted',
   },
 ]

@@ -198,7 +198,7 @@ async function overtakingBatch(cluster: DrillCluster): Promise<void> {
     await cluster.sleep()
     const respond = await held.deliver()
     respond()
-    assert.deepEqual([await first, await second], [true, true], 'the second batch overtook the first')
+    assert.deepEqual([await first, await second], [true, true], 'no batch overtakes an earlier one')
   }
   await succeeds(producer.commit())
 }
@@ -256,7 +256,7 @@ async function untaggedMarkers(cluster: DrillCluster): Promise<void> {
       (response) => response.markers[0]?.topics[0]?.partitions[0]?.errorCode,
     )
   }
-  assert.equal(await abort(epoch, 2), ErrorCode.NONE, 'a repeated marker was refused')
+  assert.equal(await abort(epoch, 2), ErrorCode.NONE, 'a repeated marker is accepted')
   producer.begin()
   await succeeds(producer.send(INPUT))
   await abort(epoch - 1, 0)
@@ -352,7 +352,7 @@ async function isolatedGroupCoordinator(cluster: DrillCluster): Promise<void> {
   assert.equal(
     await consumer.fetchOffset(node.brokerId, true),
     undefined,
-    'an unconfirmed leader returned a stable offset',
+    'only a confirmed leader returns a stable offset',
   )
   await cluster.crash(node)
   assert.equal(await consumer.stableOffset(), offset)

@@ -8,6 +8,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'return { records, reply, whenSettled }',
     replace: 'queueMicrotask(() => whenSettled(0)); return { records, reply }',
     scenario: 'transactions/lostPrepare',
+    invariant: 'transactions are atomic',
   },
   {
     name: 'T2: a marker is acknowledged before the high watermark passes it',
@@ -15,6 +16,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'outcome.ok ? this.#whenCommitted(partition)',
     replace: 'outcome.ok ? ErrorCode.NONE',
     scenario: 'transactions/lostMarker',
+    invariant: 'the coordinator knows every open transaction',
   },
   {
     name: 'T2: a new coordinator does not resume a Prepare',
@@ -22,6 +24,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'if (isPreparing(metadata)) this.#sendMarkers(transactionalId, metadata)',
     replace: '',
     scenario: 'transactions/interruptedPrepare',
+    invariant: 'every transaction ends',
   },
   {
     name: 'T2: markers for a deleted topic are retried for ever',
@@ -29,6 +32,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'await this.#deleted.has(topicName, partition)',
     replace: 'false',
     scenario: 'transactions/deletedTopic',
+    invariant: 'every transaction ends',
   },
   {
     name: 'T3: a coordinator refuses without a write',
@@ -36,6 +40,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'records: [{ transactionalId, metadata: current }]',
     replace: 'records: []',
     scenario: 'transactions/deposedCoordinator',
+    invariant: 'transactions are atomic',
   },
   {
     name: 'T4: a timeout does not bump the epoch',
@@ -43,6 +48,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'prepareWithBump(current, false, current, context)',
     replace: 'prepare(current, false, context)',
     scenario: 'transactions/timeout',
+    invariant: 'transactions are atomic',
   },
   {
     name: 'T4: EndTxn 5 does not bump the epoch',
@@ -50,6 +56,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'apiVersion >= 5',
     replace: 'false',
     scenario: 'transactions/lateEndTxn',
+    invariant: 'only committed records are read',
   },
   {
     name: 'T5: a leader appends without a confirmation',
@@ -57,6 +64,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'entry?.producerEpoch === producerEpoch && entry.currentTxnFirstOffset !== NO_TXN',
     replace: 'true',
     scenario: 'transactions/lateProduce',
+    invariant: 'the coordinator knows every open transaction',
   },
   {
     name: 'T6: a guard survives a marker',
@@ -64,6 +72,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'marker === guard.lastMarker',
     replace: 'true',
     scenario: 'transactions/lateConfirmation',
+    invariant: 'the coordinator knows every open transaction',
   },
   {
     name: 'T7: batches do not queue behind a confirmation',
@@ -71,6 +80,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'waiting.writes.push(write)',
     replace: 'write.proceed(ErrorCode.NONE)',
     scenario: 'transactions/overtakingBatch',
+    invariant: 'no batch overtakes an earlier one',
   },
   {
     name: 'T7: any sequence may go first after a failed confirmation',
@@ -78,6 +88,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'proceed(overtakes ?',
     replace: 'proceed(false ?',
     scenario: 'transactions/overtakingBatch',
+    invariant: 'no batch overtakes an earlier one',
   },
   {
     name: 'T8: a duplicate marker is appended',
@@ -85,6 +96,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'if (isDuplicate(marker, last))',
     replace: 'if (false)',
     scenario: 'transactions/lateMarker',
+    invariant: 'transactions are atomic',
   },
   {
     name: 'T8: a marker for an earlier leader epoch is appended',
@@ -92,6 +104,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'target.partition, target.leaderEpoch',
     replace: 'target.partition, -1',
     scenario: 'transactions/markerForOldLeader',
+    invariant: 'transactions are atomic',
   },
   {
     name: 'T8: a marker with a lower coordinator epoch is appended',
@@ -104,6 +117,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
       replace: 'false',
     },
     scenario: 'transactions/markerOfOldCoordinator',
+    invariant: 'transactions are atomic',
   },
   {
     name: 'T8: a marker with a lower producer epoch is appended',
@@ -116,6 +130,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
       replace: 'if (marker',
     },
     scenario: 'transactions/untaggedMarkers',
+    invariant: 'transactions are atomic',
   },
   {
     name: 'T8: a version 2 marker ends a transaction of its own epoch',
@@ -123,6 +138,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: '(needsBump ? 1 : 0)',
     replace: '0',
     scenario: 'transactions/untaggedMarkers',
+    invariant: 'transactions are atomic',
   },
   {
     name: 'T8: a repeated version 2 marker is refused',
@@ -130,6 +146,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: '>= 2 && entry.currentTxnFirstOffset !== NO_TXN',
     replace: '>= 2',
     scenario: 'transactions/untaggedMarkers',
+    invariant: 'a repeated marker is accepted',
   },
   {
     name: 'T9: the last stable offset is the high watermark',
@@ -137,6 +154,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'Math.max(firstUnstableOffset, logStartOffset)',
     replace: 'Infinity',
     scenario: 'transactions/abortAndPowerLoss',
+    invariant: 'only committed records are read',
   },
   {
     name: 'T10: a checkpoint does not write the transaction index',
@@ -144,6 +162,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'await segment.transactionIndex.persist()',
     replace: 'false',
     scenario: 'transactions/abortAndPowerLoss',
+    invariant: 'only committed records are read',
   },
   {
     name: 'T10: the transaction index is not truncated',
@@ -151,6 +170,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'await active.transactionIndex?.truncateTo(logEndOffset)',
     replace: '',
     scenario: 'transactions/truncatedAbort',
+    invariant: 'transactions are atomic',
   },
   {
     name: 'T11: a fetch lists the aborts of one segment only',
@@ -158,6 +178,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: '{ transactionIndex } of segments.from(startOffset)',
     replace: '{ transactionIndex } of [...segments.from(startOffset)].slice(0, 1)',
     scenario: 'transactions/abortAndPowerLoss',
+    invariant: 'only committed records are read',
   },
   {
     name: 'T12: markers are compacted away while a replica is absent',
@@ -165,6 +186,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: '!log.isFullyReplicated',
     replace: 'false',
     scenario: 'transactions/absentReplica',
+    invariant: 'only committed records are read',
   },
   {
     name: 'T12: a log from an earlier assignment is continued',
@@ -172,6 +194,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'areCompacted(records, log.nextOffset)',
     replace: 'false',
     scenario: 'transactions/reassignedReplica',
+    invariant: 'only committed records are read',
   },
   {
     name: 'T13: requireStable is ignored',
@@ -179,6 +202,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'requireStable && ',
     replace: 'false && ',
     scenario: 'transactions/pendingOffset',
+    invariant: 'each input is output once',
   },
   {
     name: 'T13: a stable read does not confirm the leadership',
@@ -186,6 +210,7 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: 'if (needsBarrier)',
     replace: 'if (false)',
     scenario: 'transactions/isolatedGroupCoordinator',
+    invariant: 'only a confirmed leader returns a stable offset',
   },
   {
     name: 'T13: a coordinator loads aborted offsets',
@@ -193,5 +218,6 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     find: "marker.type === 'COMMIT'",
     replace: 'true',
     scenario: 'transactions/abortedOffset',
+    invariant: 'each input is output once',
   },
 ]
