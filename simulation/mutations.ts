@@ -1,6 +1,7 @@
 /** Every deliberate bug that the simulator has to find. */
 import { BACKUP_MUTATIONS } from './backup/mutations.ts'
 import { CORE_MUTATIONS } from './core/mutations.ts'
+import { DAMAGE_MUTATIONS } from './damage/mutations.ts'
 import { DELETION_MUTATIONS } from './deletion-mutations.ts'
 import { GROUP_MUTATIONS } from './groups/mutations.ts'
 import { JOURNAL_MUTATIONS } from './journal-mutations.ts'
@@ -18,6 +19,7 @@ import type { Mutation } from './mutation.ts'
 export const MUTATIONS: readonly Mutation[] = [
   ...BACKUP_MUTATIONS,
   ...CORE_MUTATIONS,
+  ...DAMAGE_MUTATIONS,
   ...DELETION_MUTATIONS,
   ...GROUP_MUTATIONS,
   ...JOURNAL_MUTATIONS,

@@ -4,6 +4,7 @@ import { BACKUP_DRILLS, runBackupDrill, simulateBackup } from './backup/backup-r
 import type { PartRun, SimCluster } from './cluster.ts'
 import { CORE_DRILLS, runCoreDrill } from './core/drills.ts'
 import { CUTS, runCutDrill } from './cut-drill.ts'
+import { DAMAGE_DRILLS, runDamageDrill } from './damage/drills.ts'
 import { DELETION_DRILLS, runDeletionDrill } from './deletion-drills.ts'
 import { GROUP_DRILLS } from './groups/drills.ts'
 import { GroupsRun } from './groups/groups-run.ts'
@@ -33,6 +34,7 @@ export const DRILLS: ReadonlyMap<string, Scenario> = new Map([
   ...family('core', CORE_DRILLS, runCoreDrill),
   ...family('cut', CUTS, underLoad(runCutDrill)),
   ...family('outage', OUTAGES, underLoad(runOutageDrill)),
+  ...family('damage', DAMAGE_DRILLS, runDamageDrill),
   ...family('deletion', DELETION_DRILLS, runDeletionDrill),
   ...family('watch', WATCH_DRILLS, runWatchDrill),
   ...family('recovery', BUCKET_DRILLS, runBucketDrill),

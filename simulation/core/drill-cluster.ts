@@ -32,11 +32,11 @@ export class DrillCluster {
     return this.cluster.brokers[brokerId] ?? assert.fail(`no broker ${brokerId}`)
   }
 
-  async createTopic(assignment = [0, 1, 2], name = TOPIC): Promise<void> {
+  async createTopic(assignment = [0, 1, 2], name = TOPIC, configs: TopicPlan['configs'] = {}): Promise<void> {
     const replicas = assignment.length
     const plan = { name, partitions: 1, replicas, minIsr: Math.min(2, replicas), isCompacted: false, assignment }
     await this.until('all brokers join', () => this.cluster.brokers.every(({ broker }) => broker !== undefined))
-    await this.cluster.admin.createTopic(this.client, plan)
+    await this.cluster.admin.createTopic(this.client, { ...plan, configs })
     this.#plans.push(plan)
   }
 
