@@ -8,7 +8,7 @@ import type { Logger } from '../../common/logger.ts'
 import type { ObjectRef } from '../../crds/types/resource.ts'
 import { StoreError, type ResourceStore } from '../../store/resource-store.ts'
 import { ErrorCode, KafkaError } from '../protocol/error-codes.ts'
-import { higherProducerId } from '../storage/producer/producer-state.ts'
+import { higherProducerId } from '../protocol/producer-ids.ts'
 
 const BLOCK_SIZE = 100_000
 /** The next block is prefetched when this many ids are left, so that they last through a store outage. */

@@ -76,7 +76,7 @@ export const PRODUCER_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'a made-up producer id moves the counter into the mirrored ids',
-    file: 'broker/storage/producer/producer-state.ts',
+    file: 'broker/protocol/producer-ids.ts',
     find: 'FIRST_MIRRORED_PRODUCER_ID / 2',
     replace: 'FIRST_MIRRORED_PRODUCER_ID',
     scenario: 'producers/madeUpId',

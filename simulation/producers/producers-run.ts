@@ -1,6 +1,6 @@
 /** Producers that reset and reuse their sequences, and the drills of producer state. */
 import assert from 'node:assert/strict'
-import { FIRST_MIRRORED_PRODUCER_ID } from '../../broker/storage/producer/producer-state.ts'
+import { FIRST_MIRRORED_PRODUCER_ID } from '../../broker/protocol/producer-ids.ts'
 import { randomInt } from '../../common/random.ts'
 import type { SimClient } from '../client.ts'
 import type { PartRun, SimCluster } from '../cluster.ts'

@@ -7,7 +7,7 @@ import {
   type OpenTransaction,
   type TopicCopyReport,
 } from '../../../crds/types/mirror.ts'
-import { FIRST_MIRRORED_PRODUCER_ID } from '../../storage/producer/producer-state.ts'
+import { FIRST_MIRRORED_PRODUCER_ID } from '../../protocol/producer-ids.ts'
 import { openTransactions } from './own-batches.ts'
 import type { PartitionCopy } from './partition-copy.ts'
 

@@ -4,7 +4,8 @@ import { encodeBatch } from '../../protocol/records/encode-batch.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import type { UnifiedLog } from '../../storage/log/unified-log.ts'
-import { FIRST_MIRRORED_PRODUCER_ID, NO_TXN, type ProducerStateEntry } from '../../storage/producer/producer-state.ts'
+import { FIRST_MIRRORED_PRODUCER_ID } from '../../protocol/producer-ids.ts'
+import { NO_TXN, type ProducerStateEntry } from '../../storage/producer/producer-state.ts'
 
 export const USE_MIRROR_MAKER = 'A Mirror cannot copy that: use MirrorMaker for this topic'
 const MAX_BATCH_OFFSETS = 2 ** 31 - 1

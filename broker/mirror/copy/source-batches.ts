@@ -3,7 +3,7 @@ import { SourceError } from '../../peers/source-error.ts'
 import { upConvert } from '../../protocol/records/legacy-messages.ts'
 import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { RecordsError } from '../../protocol/records/records-error.ts'
-import { FIRST_MIRRORED_PRODUCER_ID } from '../../storage/producer/producer-state.ts'
+import { FIRST_MIRRORED_PRODUCER_ID } from '../../protocol/producer-ids.ts'
 import { fillers, isFiller, USE_MIRROR_MAKER } from './own-batches.ts'
 
 /**

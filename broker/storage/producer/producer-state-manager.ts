@@ -28,7 +28,8 @@ import {
   snapshotOffsetOf,
 } from './producer-snapshot.ts'
 import type { BatchMetadata, CompletedTxn, ProducerAppendOrigin } from './producer-state.ts'
-import { FIRST_MIRRORED_PRODUCER_ID, NO_TXN, type ProducerStateEntry } from './producer-state.ts'
+import { FIRST_MIRRORED_PRODUCER_ID } from '../../protocol/producer-ids.ts'
+import { NO_TXN, type ProducerStateEntry } from './producer-state.ts'
 import { ProducerTable } from './producer-table.ts'
 import { checkBatch } from './check-batch.ts'
 import { checksumOf, type Comparison } from './retries.ts'
