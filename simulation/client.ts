@@ -118,6 +118,8 @@ export class SimClient {
     }
     return this.call(this.anyBroker(), METADATA, body, ({ topics: [topic] }) => {
       if (topic?.errorCode !== 0) return undefined
+      if (topic.partitions.some(({ partitionIndex }, index) => partitionIndex !== index))
+        throw new InvariantViolation('clients see only states that existed', `the partitions of ${name} have a gap`)
       const leaders = new Map<number, number>()
       for (const { partitionIndex, leaderId, leaderEpoch } of topic.partitions) {
         const key = `${topic.topicId}-${partitionIndex}`

@@ -12,6 +12,7 @@ import { BUCKET_MUTATIONS } from './recovery/bucket-mutations.ts'
 import { SHARE_MUTATIONS } from './share/mutations.ts'
 import { STREAMS_MUTATIONS } from './streams/mutations.ts'
 import { TIERING_MUTATIONS } from './tiering/mutations.ts'
+import { TOPIC_MUTATIONS } from './topics/mutations.ts'
 import { TRANSACTION_MUTATIONS } from './transactions/mutations.ts'
 import { WATCH_MUTATIONS } from './watch-mutations.ts'
 import type { Mutation } from './mutation.ts'
@@ -30,6 +31,7 @@ export const MUTATIONS: readonly Mutation[] = [
   ...SHARE_MUTATIONS,
   ...STREAMS_MUTATIONS,
   ...TIERING_MUTATIONS,
+  ...TOPIC_MUTATIONS,
   ...TRANSACTION_MUTATIONS,
   ...WATCH_MUTATIONS,
 ]

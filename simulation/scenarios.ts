@@ -22,6 +22,7 @@ import { simulate, type Drill } from './simulation.ts'
 import { TIERING_DRILL_CONFIGS } from './tiering/drill-cluster.ts'
 import { TIERING_DRILLS } from './tiering/drills.ts'
 import { TieringRun } from './tiering/tiering-run.ts'
+import { runTopicDrill, TOPIC_DRILLS } from './topics/drills.ts'
 import { TRANSACTION_DRILLS } from './transactions/drills.ts'
 import { TransactionRun } from './transactions/transaction-run.ts'
 import { runWatchDrill, WATCH_DRILLS } from './watch-drills.ts'
@@ -36,6 +37,7 @@ export const DRILLS: ReadonlyMap<string, Scenario> = new Map([
   ...family('outage', OUTAGES, underLoad(runOutageDrill)),
   ...family('damage', DAMAGE_DRILLS, runDamageDrill),
   ...family('deletion', DELETION_DRILLS, runDeletionDrill),
+  ...family('topics', TOPIC_DRILLS, runTopicDrill),
   ...family('watch', WATCH_DRILLS, runWatchDrill),
   ...family('recovery', BUCKET_DRILLS, runBucketDrill),
   ...family('producers', PRODUCER_DRILLS, ofPart('sequences', ProducersRun, PRODUCER_DRILL_CONFIGS)),

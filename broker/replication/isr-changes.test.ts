@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { silentLogger } from '../../common/logger.ts'
+import { recordingLogger } from '../../common/testing/recording-logger.ts'
 import type { TimerHandle, Timers } from '../../common/timers.ts'
 import type { PartitionEntry, PartitionSlice } from '../../crds/types/partition-slice.ts'
 import { LOCAL_NAMESPACE } from '../../crds/types/resource.ts'
@@ -55,6 +55,7 @@ class ManualTimers implements Timers {
 
 /** One slice, as the store has it and as a broker knows it; the test says what becomes of each patch. */
 class World {
+  readonly log = recordingLogger()
   entries: Record<string, PartitionEntry> = { 'a-0': entryOf([0, 1], 7), 'a-1': entryOf([0, 1], 3) }
   known: Record<string, PartitionEntry> = { ...this.entries }
   readonly patches: (readonly PatchOperation[])[] = []
@@ -93,7 +94,7 @@ class World {
       store: store as unknown as ResourceStore,
       metadata: metadata as unknown as MetadataCache,
       timers: this.timers,
-      logger: silentLogger,
+      logger: this.log.logger,
     })
   }
 
@@ -135,6 +136,8 @@ describe('ISR changes', () => {
     await settle()
     assert.equal(world.patches.length, 1)
     assert.deepEqual(world.known, { 'a-0': entryOf([0, 1, 2], 8), 'a-1': entryOf([0], 4) })
+    const changes = [{ change: 'isr [0,1] -> [0,1,2]: test', partitions: ['a-0'] }, { partitions: ['a-1'] }]
+    assert.partialDeepStrictEqual(world.log.lines, [{ msg: 'partitions changed', changes }])
   })
 
   it('sends what was asked for while a patch was under way in the next one', async () => {
@@ -157,6 +160,7 @@ describe('ISR changes', () => {
     world.timers.fire()
     await settle()
     assert.deepEqual(world.known['a-0'], entryOf([0, 1], 8))
+    assert.match(world.log.lines.map(({ msg }) => msg).join(), /^partitions may have changed[^,]*$/)
     // The lost patch comes minutes later, and changes nothing any more.
     const [late] = world.inFlight
     assert.ok(late !== undefined)

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { MemoryDisk } from '../../common/testing/memory-disk.ts'
+import { recordingLogger } from '../../common/testing/recording-logger.ts'
 import { DataDirError, parseLogFolderName, parseOffsetCheckpoint } from './log-dir.ts'
 import {
   append,
@@ -79,6 +80,21 @@ describe('LogManager', () => {
     await disk.syncFolder('/data')
     assert.deepEqual((await openManager(disk)).losses, { tails: [], logs: ['t-0'] })
     assert.deepEqual((await openManager(disk.powerLoss())).losses, { tails: [], logs: ['t-0'] })
+  })
+
+  it('logs the offsets of a deleted replica, and the reason', async () => {
+    const { logger, lines } = recordingLogger()
+    const manager = await openManager(new MemoryDisk(), { logger })
+    const log = await openLog(manager)
+    append(log, batchOf(3))
+    await log.flush()
+    for (const reason of ['moved', 'gone already']) await manager.deleteLog('t', 0, reason)
+    assert.partialDeepStrictEqual(lines.at(-1), {
+      partition: 't-0',
+      logStartOffset: 0,
+      logEndOffset: 3,
+      reason: 'moved',
+    })
   })
 
   it('loses nothing when logs are deleted and made again', async () => {

@@ -21,6 +21,7 @@ const DRILLS = {
   deletedTopic,
   deposedCoordinator,
   timeout,
+  commitAfterTimeout,
   lateEndTxn,
   lateProduce,
   repeatedAfterAbort,
@@ -116,6 +117,27 @@ async function timeout(cluster: DrillCluster): Promise<void> {
   await succeeds(producer.send(INPUT))
   await cluster.sleep(2000)
   if (await producer.send(COMPACTED)) await producer.commit()
+  await producer.init(true)
+  await commitRecord(producer)
+}
+
+/** T4: a commit that comes too late gets an error from which Kafka Streams recovers. */
+async function commitAfterTimeout(cluster: DrillCluster): Promise<void> {
+  const producer = await cluster.begin(2, { timeoutMs: 1000 })
+  await succeeds(producer.send(INPUT))
+  await cluster.sleep(2000)
+  const { client, identity } = producer
+  const coordinator = await client.until('a coordinator', () =>
+    client.coordinator(identity.transactionalId, 'transaction'),
+  )
+  const answer = await client.call(
+    coordinator,
+    apis.endTxn2,
+    { ...identity, committed: true },
+    ({ errorCode }) => errorCode,
+  )
+  if (answer !== ErrorCode.PRODUCER_FENCED)
+    cluster.context.ledger.fail('a late commit is fenced', `it got the error ${answer}`)
   await producer.init(true)
   await commitRecord(producer)
 }

@@ -220,4 +220,12 @@ export const TRANSACTION_MUTATIONS: readonly Mutation[] = [
     scenario: 'transactions/abortedOffset',
     invariant: 'each input is output once',
   },
+  {
+    name: 'T4: a commit after the timeout gets a fatal error',
+    file: 'broker/coordinator/transaction/transitions.ts',
+    find: 'bumpsEpoch && !committed && current.state',
+    replace: 'bumpsEpoch && current.state',
+    scenario: 'transactions/commitAfterTimeout',
+    invariant: 'a late commit is fenced',
+  },
 ]

@@ -4,6 +4,7 @@ import { silentLogger } from '../../../common/logger.ts'
 import { SeededRandom } from '../../../common/random.ts'
 import { ManualTime } from '../../../common/testing/manual-time.ts'
 import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
+import { recordingLogger } from '../../../common/testing/recording-logger.ts'
 import { brokerObjectName, type Broker, type BrokerStatus } from '../../../crds/types/broker.ts'
 import { LiveConfig } from '../../../config/live-config.ts'
 import { BrokerConfig } from '../../../config/resolve.ts'
@@ -27,6 +28,8 @@ class World {
   readonly store: LocalStore
   /** What the controllers work on; may be taken away. */
   readonly outage = { isOn: false, patches: 0 }
+  readonly log = recordingLogger()
+  readonly events: string[] = []
   readonly #renewing = new Map<number, string>()
   readonly #controllers: Controllers[] = []
   #incarnations = 0
@@ -54,7 +57,8 @@ class World {
       store,
       clock: time,
       timers: time,
-      logger: silentLogger,
+      logger: this.log.logger,
+      notices: { tell: ({ metadata }, { message }) => this.events.push(`${metadata.name} ${message}`) },
       random: new SeededRandom(3),
       config: new BrokerConfig(),
     })
@@ -202,6 +206,23 @@ describe('liveness', () => {
       const number = entry.brokerEpochs[entry.replicas.indexOf(brokerId)]
       return number === -1 && entry.leader !== brokerId && entry.leader !== -1 && !entry.isr.includes(brokerId)
     })
+
+  it('says why each leader moved, in the log and on the Topic', async () => {
+    world.startControllers()
+    await startThree()
+    await world.createTopic('orders', 1)
+    world.stopRenewing(0)
+    await world.time.advance(10_000)
+    await world.setStatus(1, { offline: ['orders-0'] })
+    assert.deepEqual(
+      world.log.lines.flatMap(({ changes }) => changes ?? []),
+      [
+        'leader 0 -> 1, isr [0,1,2] -> [1,2]: broker 0 is fenced (LeaseExpired)',
+        'leader 1 -> 2, isr [1,2] -> [2]: broker 1 reports its replica as offline',
+      ].map((change) => ({ change, partitions: ['orders-0'] })),
+    )
+    assert.match(world.events.join('\n'), /^orders .* partition 0, leader 0 -> 1: broker 0 is fenced/m)
+  })
 
   it('fences a broker that died: all its partitions in one patch a slice', async () => {
     world.startControllers()
@@ -568,7 +589,6 @@ describe('liveness', () => {
             store,
             slices: new SliceCache(store),
             timers: world.time,
-            logger: silentLogger,
           }).settle(),
         )
         assert.deepEqual([given, atEnd], [[], 100], `after list ${nth}`)
