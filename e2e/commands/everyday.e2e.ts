@@ -176,7 +176,7 @@ for (const [name, start] of Object.entries({ Ottla: () => Ottla.start(), Kafka: 
       await settle([member])
 
       const described = await cli.text('group describe app')
-      assert.match(described, /^app +streams +Stable +2$/m)
+      assert.match(described, /^app +streams +Stable +2\.\.5$/m)
       assert.match(described, / app-counts-repartition:0,1 clicks:0 views:0,1$/m)
       assert.match(described, /^member +member-process +0:0,1 1:0,1 +-$/m)
       assert.partialDeepStrictEqual(await cli.json('group describe app'), {
