@@ -189,8 +189,8 @@ const PLANS: readonly (readonly [keyof typeof DISASTERS, isCompacted: boolean])[
 /** Each is one disaster or lasting fault, without random faults before it. */
 const DRILLS = {
   restore,
-  uncleanElection: DISASTERS.uncleanElection,
-  olderSnapshots: DISASTERS.olderSnapshots,
+  uncleanElection: (table) => DISASTERS.uncleanElection(table),
+  olderSnapshots: (table) => DISASTERS.olderSnapshots(table),
   longOutage: (table) => outage(table, 12_000),
   longCrash: (table) => crash(table, 25_000),
 
