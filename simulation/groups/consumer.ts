@@ -116,10 +116,12 @@ export class SimConsumer {
   }
 
   /** Repeats commits of an earlier epoch, as a request that was delayed across a rebalance. What it last reported is still its own. */
-  async #commitLost(coordinator: number, { epoch }: Identity, reported: readonly number[]): Promise<void> {
+  async #commitLost(coordinator: number, { memberId, epoch }: Identity, reported: readonly number[]): Promise<void> {
     for (const [partition, commit] of this.#commits) {
       if ([...reported, ...this.partitions].includes(partition) || commit.epoch >= epoch) continue
       this.#commits.delete(partition)
+      // If a deposed coordinator made it take a new id, the old one stays the owner until its session ends.
+      if (commit.memberId !== memberId) continue
       if (!(await this.#commit(coordinator, commit))) continue
       const detail = `${this.name} at epoch ${epoch} committed partition ${partition} with epoch ${commit.epoch}`
       this.#cluster.ledger.fail('a former owner cannot commit', detail)
