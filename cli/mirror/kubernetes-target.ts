@@ -5,6 +5,7 @@ import { API_VERSION } from '../../crds/types/resource.ts'
 import { topicNameOf, type Topic } from '../../crds/types/topic.ts'
 import type { ApiClient, ApiKind } from '../../store/kubernetes/api-client.ts'
 import { ApiError } from '../../store/kubernetes/api-error.ts'
+import { warn } from '../client/output.ts'
 import { CommandFailure, UsageError } from '../shared/errors.ts'
 import type { MirrorTarget } from './mirror-target.ts'
 
@@ -55,7 +56,8 @@ async function listCopies(api: Pick<ApiClient, 'list'>, namespace: string): Prom
       each.spec.mirror ? [{ topic: topicNameOf(each), mirror: each.spec.mirror.name }] : [],
     )
   } catch (error) {
-    if (error instanceof ApiError && error.status === 403) return []
-    throw error
+    if (!(error instanceof ApiError && error.status === 403)) throw error
+    warn('you may not list Topics, so the copies of deleted Mirrors are not shown')
+    return []
   }
 }
