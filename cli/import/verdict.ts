@@ -2,6 +2,7 @@
 import { unsupportedConfig } from '../../config/unsupported-configs.ts'
 import { warn } from '../client/output.ts'
 import type { Arguments, Options } from '../shared/arguments.ts'
+import { EXIT_INCOMPLETE } from '../shared/command.ts'
 import { UsageError } from '../shared/errors.ts'
 
 export interface Verdict {
@@ -17,7 +18,7 @@ export const HOST_RULES =
   'on Kubernetes, brokers may see the address of a node or proxy, so a rule for a host may match other clients, or none'
 export const VERDICT_OPTIONS: Options = {
   '--allow-wider-access': `import although the report says ${WIDER}`,
-  '--allow-incomplete': `exit with 0, not 1, although the report says ${INCOMPLETE}`,
+  '--allow-incomplete': `exit with 0, not ${EXIT_INCOMPLETE}, although the report says ${INCOMPLETE}`,
 }
 
 const GUARD =
@@ -42,5 +43,5 @@ export function exitCodeOf(verdict: Verdict, args: Pick<Arguments, 'has'>, isRep
   const advice = `see ${INCOMPLETE} above. To accept that, add --allow-incomplete`
   if (isReplacing) throw new UsageError(`the earlier import was not replaced: ${advice}`)
   warn(`not everything carries over: ${advice}`)
-  return 1
+  return EXIT_INCOMPLETE
 }

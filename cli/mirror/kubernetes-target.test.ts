@@ -109,7 +109,7 @@ describe('ottla mirror on Kubernetes, with 200 topics', () => {
     await reconcile(() => ({ idleSeconds: 3 }))
     await reconcile(() => ({}), { t105: { reason: 'SourceAdvanced', message: 'late' } })
     await Promise.all([done, time.advance(250)])
-    assert.deepEqual(printed.slice(4, -1), [
+    assert.deepEqual(printed.slice(4).toSpliced(-2, 1), [
       'SourceActive: 200 of 200 topics, such as t100, waiting: the source has to stay unchanged for 3 s: stop its producers',
       '200 topics (t100, t101, t102, ...): promoted',
       't105: SourceAdvanced: late',

@@ -2,8 +2,9 @@
 import { systemClock } from '../../common/clock.ts'
 import { DEFAULT_OFFSET_GAP, MAX_OFFSET_GAP, MAX_QUIET_SECONDS, QUIET_MS } from '../../crds/types/mirror.ts'
 import { CLIENT_OPTIONS } from '../client/client-settings.ts'
+import { warn } from '../client/output.ts'
 import type { Arguments } from '../shared/arguments.ts'
-import { progressPrinter, type Command, type Result } from '../shared/command.ts'
+import { EXIT_INCOMPLETE, progressPrinter, type Command, type Result } from '../shared/command.ts'
 import { UsageError } from '../shared/errors.ts'
 import { timers } from '../shared/polling.ts'
 import { linesText } from '../shared/text-table.ts'
@@ -12,6 +13,7 @@ import { dryRun } from './dry-run.ts'
 import { allTopics, chosenTopics, findMirror, type MirrorTarget } from './mirror-target.ts'
 import { cancelPromotion, promote, type PromoteRequest } from './promote.ts'
 import { orphansText, statusText } from './status-text.ts'
+import { namesText } from './summary.ts'
 import { waitForGroups } from './wait-for-groups.ts'
 
 const DEFAULT_TIMEOUT_SECONDS = 600
@@ -50,7 +52,7 @@ export const mirrorCommand: Command = {
       summary: `Adds topics to the Mirror's 'promote' list, and waits until they accept writes and their group offsets are final.
       Stop the source's producers first. A promotion cannot be undone.`,
       options: {
-        '--all': 'every topic of the Mirror; exit with 1 if one is not copied',
+        '--all': 'every topic of the Mirror; exit with 3 if one is not copied',
         '--dry-run':
           'change nothing: list the configs that will differ, and what blocks; exit with 1 if something does',
         '--quiet-time SECONDS': `how long the source has to stay unchanged (default ${QUIET_MS / 1000})`,
@@ -122,10 +124,14 @@ async function promoteCommand(args: Arguments): Promise<Result> {
     const { lines, isBlocked } = dryRun(await withTarget(args, (target) => target.read()), request)
     return { json: { isBlocked, lines }, text: linesText(lines), exitCode: isBlocked ? 1 : 0 }
   }
-  const run = args.has('cancel') ? cancelPromotion : promote
   return await withTarget(args, async (target) => {
-    await run({ target, clock: systemClock, timers, print: progressPrinter(args) }, request)
-    return args.isJson ? { json: findMirror(await target.read(), mirror) } : {}
+    const context = { target, clock: systemClock, timers, print: progressPrinter(args) }
+    let lacking: string[] = []
+    if (args.has('cancel')) await cancelPromotion(context, request)
+    else lacking = await promote(context, request)
+    if (lacking.length > 0) warn(`not ready for clients: ${namesText(lacking, true)}`)
+    const exitCode = lacking.length > 0 ? EXIT_INCOMPLETE : 0
+    return { ...(args.isJson && { json: findMirror(await target.read(), mirror) }), exitCode }
   })
 }
 

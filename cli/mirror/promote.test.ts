@@ -63,7 +63,10 @@ describe('ottla mirror', () => {
     },
   }
 
-  function run(more: Partial<PromoteRequest> = {}, action = promote): Promise<void> {
+  function run(
+    more: Partial<PromoteRequest> = {},
+    action: typeof promote | typeof cancelPromotion = promote,
+  ): Promise<unknown> {
     const target = kubernetesTarget(api as never, 'kafka')
     const request = {
       mirror: 'old',
@@ -129,7 +132,7 @@ describe('ottla mirror', () => {
       promotions = [{ topic: 'theirs' }]
       generation = 2
     }
-    await assert.rejects(run({ topics: 'all' }), /not ready for clients.*: taken$/)
+    assert.deepEqual(await run({ topics: 'all' }), ['taken'])
     assert.deepEqual(promotions, [{ topic: 'theirs' }, { topic: 'orders', mode: 'Planned' }])
   })
 
@@ -137,19 +140,17 @@ describe('ottla mirror', () => {
     const taken = topic({ name: 'taken', state: 'NotCopied', problem: { reason: 'NameConflict', message: '' } })
     const warning = 'taken: WARNING: left out, because it is not copied (NameConflict)'
     topics.push(taken)
-    const done = assert.rejects(run({ topics: 'all', timeoutMs: 60_000 }), {
-      name: 'CommandFailure',
-      message: /taken, new$/,
-    })
+    const done = run({ topics: 'all', timeoutMs: 60_000 })
     await time.advance(1000)
     topics = [topic({ state: 'Promoted' }), taken, topic({ name: 'new' })]
-    await Promise.all([done, time.advance(1000)])
+    await time.advance(1000)
+    assert.deepEqual(await done, ['taken', 'new'])
     assert.deepEqual(lines.splice(0).slice(-2), [
       warning,
       'new: WARNING: left out, because its copy began meanwhile; run this command again',
     ])
     topics.pop()
-    await assert.rejects(run({ topics: 'all' }), /not ready for clients.*: taken$/)
+    assert.deepEqual(await run({ topics: 'all' }), ['taken'])
     assert.deepEqual(lines, ['orders: already promoted', warning])
   })
 
@@ -167,7 +168,7 @@ describe('ottla mirror', () => {
     )
     topics = [topic({ state: 'Promoted', problem: { reason: 'SourceAdvanced', message: '' } })]
     assert.equal(isBlocked(), true)
-    await assert.rejects(run(), /not ready for clients.*orders/)
+    assert.deepEqual(await run(), ['orders'])
   })
 
   it('cancels the requests of deleted copies, and fails if a promotion began first', async () => {

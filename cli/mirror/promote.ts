@@ -28,8 +28,8 @@ const LATE_WRITES = "A later write to the source is not copied: 'ottla mirror st
 export const NO_GROUPS =
   "No group offsets are copied, so consumers will start at auto.offset.reset. Check the Mirror's 'groups' (* is the only wildcard), and its user's right to describe them"
 
-/** Errors: UsageError, CommandFailure. */
-export async function promote(context: CommandContext, request: PromoteRequest): Promise<void> {
+/** Resolves with the topics that are not ready for clients: left out, or written to on the source. Errors: UsageError, CommandFailure. */
+export async function promote(context: CommandContext, request: PromoteRequest): Promise<string[]> {
   const { target, print } = context
   const { mode, offsetGap, quietSeconds } = request
   const mirror = findMirror(await target.read(), request.mirror)
@@ -39,21 +39,16 @@ export async function promote(context: CommandContext, request: PromoteRequest):
   const done = chosen.filter(({ state }) => state === 'Promoted')
   report(done.map(({ name }) => [name, 'already promoted']))
   const open = chosen.filter(({ state }) => state !== 'Promoted')
-  const checkComplete = (latest: MirrorView): void => {
+  const reportLacking = (latest: MirrorView): string[] => {
     const own = new Set(chosen.map(({ name }) => name))
     const notes = [
       ...latest.topics.filter(({ name }) => own.has(name)).flatMap(lateWriteNotes),
       ...(request.topics === 'all' ? leftOutNotes(latest, own) : []),
     ]
     report(notes)
-    const lacking = notes.map(([name]) => name)
-    if (lacking.length > 0)
-      throw new CommandFailure(`not ready for clients, as said above: ${namesText(lacking, isSummary)}`)
+    return notes.map(([name]) => name)
   }
-  if (open.length === 0) {
-    checkComplete(mirror)
-    return
-  }
+  if (open.length === 0) return reportLacking(mirror)
   const requested = open.filter(
     ({ promotion }) =>
       mode === 'Forced' || promotion === undefined || (promotion === 'Planned' && quietSeconds !== undefined),
@@ -71,7 +66,7 @@ export async function promote(context: CommandContext, request: PromoteRequest):
   report(open.flatMap(lossNotes))
   if (hasNoGroups(mirror)) print(NO_GROUPS)
   const names = open.map(({ name }) => name)
-  checkComplete(request.timeoutMs === 0 ? mirror : await awaitPromoted(context, request, names))
+  return reportLacking(request.timeoutMs === 0 ? mirror : await awaitPromoted(context, request, names))
 }
 
 /** What `--all` does not cover, although its user is about to switch every client. */

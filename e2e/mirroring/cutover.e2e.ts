@@ -102,7 +102,7 @@ describe('a promotion with a short cutover', () => {
 
     const [first, second] = await source.send(orders, numbered('late', 2, 2))
     await ottla.untilProblem('kafka', 'SourceAdvanced', orders)
-    await assert.rejects(ottla.promote('kafka', [orders]), /status 1.*SourceAdvanced/s)
+    await assert.rejects(ottla.promote('kafka', [orders]), /status 3.*SourceAdvanced/s)
     await assert.rejects(
       verify(ottla, source),
       new RegExp(

@@ -131,7 +131,7 @@ describe('a Mirror', function () {
     assert.match(await mirror('promote', 'old', 'billing', '--force', '--config', configFile()), /billing: promoted/)
     await assert.rejects(
       mirror('promote', 'old', '--all', '--config', configFile()),
-      /status 1.*already promoted.*orders: promoted.*typo: WARNING/s,
+      /status 3.*already promoted.*orders: promoted.*typo: WARNING/s,
     )
     await untilOffset('shipping', 10)
     await tab.waitForText('2 of 3')
