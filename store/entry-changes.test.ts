@@ -36,6 +36,7 @@ describe('a change of an entry', () => {
     assert.throws(() => entryPatch(change({ topicId: 'other' })), /topic id/)
     assert.throws(() => entryPatch(change({ leaderEpoch: 4 })), /go back/)
     assert.throws(() => entryPatch(change({ leader: 2 })), /two leaders/)
+    assert.throws(() => entryPatch(change({ leader: 3, leaderEpoch: 6, isr: [3] })), /may lack committed records/)
   })
 
   it('shares one line with the others of its patch', () => {

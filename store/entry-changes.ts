@@ -14,10 +14,12 @@ export interface EntryChange {
 }
 
 /** Checks a change, and returns the operations that write it with a higher partition epoch. */
-export function entryPatch({ key, from, to }: EntryChange): PatchOperation[] {
+export function entryPatch(change: EntryChange): PatchOperation[] {
+  const { key, from, to } = change
   invariant(to.topicId === from.topicId, `${key} would change its topic id`)
   invariant(to.leaderEpoch >= from.leaderEpoch, `the leader epoch of ${key} would go back`)
-  invariant(to.leader === from.leader || isElection({ from, to }), `${key} would have two leaders in one epoch`)
+  invariant(to.leader === from.leader || isElection(change), `${key} would have two leaders in one epoch`)
+  invariant(hasEligibleLeader(change), `${key} would get a leader that may lack committed records`)
   // A metadata recovery skips epochs.
   const partitionEpoch = Math.max(to.partitionEpoch, from.partitionEpoch + 1)
   const path = entryPointer(key)
@@ -27,8 +29,17 @@ export function entryPatch({ key, from, to }: EntryChange): PatchOperation[] {
   ]
 }
 
+function hasEligibleLeader(change: EntryChange): boolean {
+  const { from } = change
+  const { leader } = change.to
+  if (leader === NO_LEADER || leader === from.leader || from.isr.includes(leader) || from.elr.includes(leader))
+    return true
+  const areLogsCompared = from.leader === NO_LEADER && from.recovery !== undefined
+  return areLogsCompared || isUncleanElection(change)
+}
+
 /** Whether a new leader epoch begins, possibly with the same leader or with none. */
-function isElection({ from, to }: Pick<EntryChange, 'from' | 'to'>): boolean {
+function isElection({ from, to }: EntryChange): boolean {
   return to.leaderEpoch > from.leaderEpoch
 }
 
@@ -70,13 +81,39 @@ function lineOf(change: EntryChange): keyof typeof LINES {
  */
 export function logEntryChanges(logger: Logger, { slice, changes, isConfirmed }: WrittenChanges): void {
   for (const [line, own] of Map.groupBy(changes, (change) => (isConfirmed ? lineOf(change) : 'unconfirmed'))) {
-    const described = []
-    for (const [change, alike] of Map.groupBy(own, describeChange)) {
-      if (change !== undefined) described.push({ change, partitions: alike.map(({ key }) => key) })
-    }
+    const described = groupAlike(own).flatMap(({ first, partitions }) => {
+      const change = describeChange(first)
+      return change === undefined ? [] : { change, partitions }
+    })
     const [level, message] = LINES[line]
     if (described.length > 0) logger[level]({ slice, changes: described }, message)
   }
+}
+
+/** Compares fields, since a text for each change would slow a large failover down. */
+function groupAlike(changes: readonly EntryChange[]): { first: EntryChange; partitions: string[] }[] {
+  const groups: ReturnType<typeof groupAlike> = []
+  for (const change of changes) {
+    const group = groups.find(
+      ({ first }) =>
+        hasSameBrokers(first.from, change.from) &&
+        hasSameBrokers(first.to, change.to) &&
+        isElection(first) === isElection(change) &&
+        first.reason === change.reason,
+    )
+    if (group === undefined) groups.push({ first: change, partitions: [change.key] })
+    else group.partitions.push(change.key)
+  }
+  return groups
+}
+
+function hasSameBrokers(a: PartitionEntry, b: PartitionEntry): boolean {
+  return a.leader === b.leader && isSame(a.isr, b.isr) && isSame(a.elr, b.elr) && isSame(a.replicas, b.replicas)
+}
+
+function isSame(a: readonly number[], b: readonly number[]): boolean {
+  for (let index = 0; index < a.length; index++) if (a[index] !== b[index]) return false
+  return a.length === b.length
 }
 
 /** Such as "leader 1 -> 2". */
@@ -89,7 +126,6 @@ function describeChange(change: EntryChange): string | undefined {
   const { from, to, reason } = change
   const parts = isElection(change) ? [describeLeaders(change)] : []
   for (const field of ['isr', 'elr', 'replicas'] as const) {
-    if (from[field] === to[field]) continue
     const [before, after] = [from[field].join(), to[field].join()]
     if (before !== after) parts.push(`${field} [${before}] -> [${after}]`)
   }

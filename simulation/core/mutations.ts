@@ -79,6 +79,7 @@ export const CORE_MUTATIONS: readonly Mutation[] = [
     file: 'operator/planner/election.ts',
     find: 'elected(shrunkToLiving(entry, inSync), inSync)',
     replace: 'elected(withInSyncReplicas(entry, candidates), candidates[0])',
+    also: { file: 'store/entry-changes.ts', find: 'invariant(hasEligibleLeader(change),', replace: 'invariant(true,' },
     scenario: 'core/laggingSuccessor',
     invariant: 'the next leader is the replica that was in sync',
   },

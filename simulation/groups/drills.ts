@@ -1,8 +1,10 @@
 /** Failures of group coordinators. Random runs often have no coordinator for much of their time, and so see few rebalances. */
 import assert from 'node:assert/strict'
+import { consumerGroupHeartbeatApi } from '../../broker/protocol/messages/68-consumer-group-heartbeat.ts'
 import type { BrokerNode } from '../broker-node.ts'
 import type { SimClient } from '../client.ts'
 import type { SimCluster } from '../cluster.ts'
+import { TOPIC } from './application.ts'
 import type { SimGroup } from './group.ts'
 
 interface Drill {
@@ -10,6 +12,8 @@ interface Drill {
   readonly client: SimClient
   readonly groups: readonly SimGroup[]
 }
+
+const HEARTBEAT = { ...consumerGroupHeartbeatApi, apiVersion: 1 }
 
 const DRILLS = {
   restartedCoordinators: (drill) => churn(drill, restart),
@@ -41,6 +45,25 @@ const DRILLS = {
     await client.sleep(3000)
     zombie.client.process.thaw()
     await client.sleep(2000)
+  },
+
+  /** A static member returns with another assignor, to a coordinator that has restarted. */
+  async otherAssignor({ cluster, client }) {
+    const member = { groupId: 'redeployed', memberId: 'm', instanceId: 'i', memberEpoch: 0, rebalanceTimeoutMs: 60_000 }
+    const join = (serverAssignor: string): Promise<number> =>
+      client.until('a member joins', async () => {
+        const coordinator = await client.until('a group has a coordinator', () => client.coordinator(member.groupId))
+        const body = { ...member, serverAssignor, subscribedTopicNames: [TOPIC], topicPartitions: [] }
+        return await client.call(
+          coordinator,
+          HEARTBEAT,
+          body,
+          ({ assignment, memberEpoch }) => assignment?.topicPartitions.length === 1 && memberEpoch,
+        )
+      })
+    const epoch = await join('uniform')
+    for (const node of cluster.brokers) restart(node)
+    assert.ok((await join('range')) > epoch, 'another assignor begins an epoch')
   },
 
   /** The last member of the consumer protocol leaves, and the coordinator fails before the classic one hears of it. */

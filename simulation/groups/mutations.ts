@@ -91,4 +91,12 @@ export const GROUP_MUTATIONS: readonly Mutation[] = [
     scenario: 'groups/failoverAfterDowngrade',
     invariant: 'a healed group is Stable and fully assigned',
   },
+  {
+    name: 'a group keeps its assignment when its assignor changes',
+    file: 'broker/coordinator/group/consumer/group-updater.ts',
+    find: 'this.#changesAssignor(change)',
+    replace: 'false',
+    scenario: 'groups/otherAssignor',
+    invariant: 'another assignor begins an epoch',
+  },
 ]

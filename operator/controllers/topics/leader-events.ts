@@ -45,7 +45,10 @@ export class LeaderEvents {
 
   constructor(options: LeaderEventsOptions) {
     this.#options = options
-    this.task = new PeriodicTask(options.timers, TICK_MS, () => Promise.resolve(this.#report()))
+    this.task = new PeriodicTask(options.timers, TICK_MS, () => {
+      this.#report()
+      return Promise.resolve()
+    })
   }
 
   add({ changes, isConfirmed }: WrittenChanges): void {
