@@ -49,7 +49,9 @@ const clusterIs =
 const brokerIs = (text: string): Fault => broker({ metadata: { brokerResource: () => conditions(text) } })
 const entry = (changes: object): Fault =>
   broker({
-    metadata: { topics: () => [{ name: 't', partitions: [{ leader: 0, replicas: [0, 1], isr: [0], ...changes }] }] },
+    metadata: {
+      listedTopics: () => [{ name: 't', partitions: [{ leader: 0, replicas: [0, 1], isr: [0], ...changes }] }],
+    },
   })
 const brokers = (...fenced: boolean[]): object => {
   const images = fenced.map((isFenced, brokerId) => ({ brokerId, isFenced }))

@@ -36,7 +36,7 @@ export async function answerHealth(sources: ApiSources, client: Client): Promise
 }
 
 function* partitionFacts({ broker, access }: ApiSources): Generator<PartitionFacts> {
-  for (const { name, partitions } of broker.metadata.topics()) {
+  for (const { name, partitions } of broker.metadata.listedTopics()) {
     const topic = access?.sees('Describe', 'Topic', name) === false ? undefined : name
     for (const entry of partitions.values()) {
       const { leader, replicas, addingReplicas = [], isr, minIsr } = entry
