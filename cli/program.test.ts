@@ -34,6 +34,11 @@ describe('the table of commands', () => {
     await ottla.exits(2, 'completion -- -h', /expected bash/)
   })
 
+  it('does not take -h with a value for a request for help', async () => {
+    for (const command of ['health -h 127.0.0.1', 'topic produce orders -h source=shell'])
+      await ottla.exits(2, command, /see ottla .* --help/)
+  })
+
   it('quotes no password of --http', async () => {
     for (const command of ['brokers', 'rebalance', 'bucket flush', 'mirror status', 'health']) {
       for (const url of ['https://me:hunter2@127.0.0.1:1', 'https://:hunter2@127.0.0.1:1', 'me:hunter2/@127.0.0.1:1'])

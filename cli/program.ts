@@ -105,7 +105,7 @@ export async function runCommand([name, ...words]: readonly string[]): Promise<n
   const command = await lookUp(COMMANDS, name)?.load()
   if (command === undefined) throw new UsageError(`unknown command '${name}' (see ottla --help)`)
   const [verb, ...rest] = words
-  if (words.some((word, at) => HELP_FLAGS.includes(word) && !words.slice(0, at).includes('--'))) {
+  if (asksForHelp(words)) {
     const { commandHelp, GLOBAL_HELP } = await import('./shared/help.ts')
     return print(`${commandHelp(name, command, verb)}\n${GLOBAL_HELP}`)
   }
@@ -116,6 +116,12 @@ export async function runCommand([name, ...words]: readonly string[]): Promise<n
       `expected an action first: ${Object.keys(command.actions).join(', ')} (see ottla ${name} --help)`,
     )
   return await runAction(action, parseArguments(`${name} ${verb}`, command, action, rest))
+}
+
+/** `-h VALUE` is meant as a host or a header, and must not succeed without doing the work. */
+function asksForHelp(words: readonly string[]): boolean {
+  const own = words.includes('--') ? words.slice(0, words.indexOf('--')) : words
+  return own.some((word, at) => word === '--help' || (word === '-h' && (own[at + 1]?.startsWith('-') ?? true)))
 }
 
 async function runAction(action: Action, args: Arguments): Promise<number> {
