@@ -14,7 +14,7 @@ import { UsageError } from '../shared/errors.ts'
 import { delimiterOf } from './delimiter.ts'
 import { Producer, type ProducerRecord, type Progress } from './producer.ts'
 import { readLines, unitOf, type Framing } from './read-lines.ts'
-import { parseRecordJson, type InputRecord } from './record-json.ts'
+import { isRecordJson, parseRecordJson, type InputRecord } from './record-json.ts'
 
 /** Of up to 64 KiB each. */
 const MAX_WAITING_CHUNKS = 12
@@ -101,6 +101,12 @@ function recordParser(
   let hasWarned = false
   let mayBeCut = framing === 'lines' && !isJson
   return (bytes, lineNumber, partitionCount) => {
+    if (lineNumber === 1 && args.text('input') === undefined && isRecordJson(bytes)) {
+      const advice =
+        "looks like the output of 'consume -o json': add --input json to copy its records, or --input text to store it as it is"
+      if (args.has('json')) throw new UsageError(`--json sets only the output, and the input ${advice}`)
+      warn(`the input ${advice}`)
+    }
     const record = isJson ? parseRecordJson(bytes) : parseText(bytes, separator)
     if (record === undefined) return undefined
     if (mayBeCut && isPartOfDocument(record, lineNumber)) {

@@ -39,6 +39,11 @@ export function recordJson({ topic, partition }: TopicPartition, record: OutputR
   )
 }
 
+/** Whether the line begins as those of {@link recordJson} do. */
+export function isRecordJson(line: Buffer): boolean {
+  return /^\{"topic":"[^"]+","partition":\d+,"offset":\d+,"timestamp":-?\d+,"key":/.test(line.toString('utf8', 0, 512))
+}
+
 function bytesJson(role: Role, bytes: Buffer | null): string {
   if (bytes === null || (isUtf8(bytes) && !bytes.includes(0)))
     return `"${role}":${JSON.stringify(bytes?.toString() ?? null)}`
