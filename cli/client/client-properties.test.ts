@@ -12,6 +12,14 @@ describe('client properties', () => {
     assert.deepEqual(security, { tls: undefined, login: { mechanism: 'PLAIN', username: 'a', password: 'b #c' } })
   })
 
+  it('name the same user in UTF-8 and in Latin-1', async () => {
+    for (const encoding of ['utf8', 'latin1'] as const) {
+      const bytes = Buffer.from(`${SASL}sasl.jaas.config=M required username="é" password="ä";`, encoding)
+      const { security } = await parseClientProperties(bytes, 'f')
+      assert.deepEqual(security.login, { mechanism: 'PLAIN', username: 'é', password: 'ä' })
+    }
+  })
+
   it('are refused without quoting a secret, and never fall back to plaintext', async () => {
     for (const [text, message] of [
       ['', /empty/],

@@ -37,7 +37,7 @@ const FLAG_BY_PROPERTY = {
 export async function parseClientProperties(bytes: Buffer, path: string): Promise<ClientProperties> {
   // A failed export leaves this, and the default address may be another cluster.
   if (decodeText(bytes) === '') throw new UsageError(`${path}: the client properties are empty`)
-  const { values: properties, problems } = await kafkaConfigs(bytes, path, warn)
+  const { values: properties, problems } = await kafkaConfigs(bytes, path, 'UTF-8', warn)
   for (const [name, problem] of problems) if (USED.test(name)) throw new UsageError(`${path}: ${problem}`)
   const garbled = properties.keys().find((name) => /[^!-~]/.test(name) && USED.test(name.replace(/[^!-~]/g, '')))
   if (garbled !== undefined)

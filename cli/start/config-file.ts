@@ -41,7 +41,9 @@ async function readBytes(path: string): Promise<Buffer> {
 
 /** The last of repeated keys wins, as in Java. */
 function readProperties(path: string, bytes: Buffer, settings: Settings): void {
-  for (const { name, value, origin } of decodeProperties(bytes, path, (each) => settings.warnings.push(each))) {
+  for (const { name, value, origin } of decodeProperties(bytes, path, 'UTF-8', (each) =>
+    settings.warnings.push(each),
+  )) {
     if (value.includes('\uFFFD')) settings.problems.push(`${origin}: ${name} is not UTF-8; save the file as UTF-8`)
     else settings.configs.set(name, { value, origin, precedence: Precedence.file })
   }

@@ -79,6 +79,11 @@ describe("Kafka's settings in ottla start", () => {
     )
   })
 
+  it('reads the same value from UTF-8 and from Latin-1', async () => {
+    for (const encoding of ['utf8', 'latin1'] as const)
+      await assert.rejects(optionsOf(write('a.properties', Buffer.from('num.partitions=é', encoding))), /value é for/)
+  })
+
   it("refuses Kafka's own data, a huge file and an unknown encoding", async () => {
     write('meta.properties', 'version=1')
     await assert.rejects(optionsOf(`--set log.dirs=${directory}`), /is a Kafka log directory/)

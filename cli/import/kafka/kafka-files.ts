@@ -50,7 +50,7 @@ export async function readKafkaFiles(args: Pick<Arguments, 'text'>): Promise<Kaf
 }
 
 async function parseServerConfig(path: string, bytes: Buffer): Promise<ReadonlyMap<string, string>> {
-  const { values: config, problems } = await kafkaConfigs(bytes, path, warn)
+  const { values: config, problems } = await kafkaConfigs(bytes, path, 'Latin-1', warn)
   for (const [name, problem] of problems) {
     warn(`${path}: ${problem}`)
     // The report names what is missing. A JAAS config can still have other users.

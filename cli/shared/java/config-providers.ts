@@ -2,7 +2,7 @@
 import { basename, join, resolve, sep } from 'node:path'
 import { SecuritySettingsError } from '../../../broker/security/settings-error.ts'
 import { decodeText } from '../decode-text.ts'
-import { decodeProperties, parseProperties, trimmed } from './properties.ts'
+import { decodeProperties, parseProperties, trimmed, type Encoding } from './properties.ts'
 import { readBytes } from './read-file.ts'
 
 type Configs = ReadonlyMap<string, string>
@@ -17,8 +17,13 @@ const PLACEHOLDER = /\$\{([^}:]{0,255}):(?:([^}:]{0,4096}):)?([^}]{0,4096})\}/g
 const CLASS_NAME = /^org\.apache\.kafka\.common\.config\.provider\.(File|Directory|EnvVar)ConfigProvider$/
 
 /** The configs of a properties file, as Kafka sees them. Errors: UsageError. */
-export async function kafkaConfigs(bytes: Buffer, path: string, warn: (message: string) => void): Promise<Expanded> {
-  const given = new Map(decodeProperties(bytes, path, warn).map(({ name, value }) => [name, value]))
+export async function kafkaConfigs(
+  bytes: Buffer,
+  path: string,
+  preferred: Encoding,
+  warn: (message: string) => void,
+): Promise<Expanded> {
+  const given = new Map(decodeProperties(bytes, path, preferred, warn).map(({ name, value }) => [name, value]))
   const { values, problems } = await expandConfigs(given, process.env)
   return { values: new Map([...values].map(([name, value]) => [name, trimmed(value)])), problems }
 }

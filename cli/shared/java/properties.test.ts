@@ -8,7 +8,9 @@ import { decodeProperties, trimmed } from './properties.ts'
 describe("Java's properties", () => {
   const read = (text: string, encoding: BufferEncoding = 'latin1'): string[] => {
     const warnings: string[] = []
-    const properties = decodeProperties(Buffer.from(text, encoding), 'f', (each) => warnings.push(each.slice(0, 20)))
+    const properties = decodeProperties(Buffer.from(text, encoding), 'f', 'Latin-1', (each) =>
+      warnings.push(each.slice(0, 22)),
+    )
     return [...properties.flatMap(({ name, value }) => [name, value]), ...warnings]
   }
 
@@ -20,7 +22,7 @@ describe("Java's properties", () => {
 
   it('are Latin-1, except for paths and with a byte order mark', () => {
     assert.deepEqual(read('a=é\x80'), ['a', 'é\x80'])
-    assert.deepEqual(read('a=é\nlog.dirs=é', 'utf8'), ['a', 'Ã©', 'log.dirs', 'é', 'f:1 looks like UTF-8'])
+    assert.deepEqual(read('a=é\nlog.dirs=é', 'utf8'), ['a', 'Ã©', 'log.dirs', 'é', 'f:1 is read as Latin-1'])
     for (const encoding of ['utf8', 'utf16le'] as const) assert.deepEqual(read('\uFEFFa=é', encoding), ['a', 'é'])
   })
 

@@ -10,23 +10,33 @@ export interface Property {
   readonly origin: string
 }
 
+/** How a line that is valid in both is read. */
+export type Encoding = 'UTF-8' | 'Latin-1'
+
 const ESCAPES: Readonly<Record<string, string>> = { f: '\f', n: '\n', r: '\r', t: '\t' }
 const PAIR = /^((?:[^=: \t\f\\]|\\.)*)[ \t\f]*[=:]?[ \t\f]*(.*)$/s
 const BYTE_ORDER_MARK = /^(efbbbf|fffe|feff)/
 const PATH_CONFIG = /\.(dirs?|location|url)$/
 
 /**
- * Kafka's brokers and tools read Latin-1. Two things that they garble are read as they are meant: a file with a byte order mark,
- * and a path in UTF-8, under which there may be data. Errors: UsageError.
+ * Kafka reads only Latin-1, so an import has to prefer that. Ottla's own files prefer UTF-8: another reading would rename their
+ * users, whom deny rules then miss. A byte order mark decides by itself, and paths always prefer UTF-8. Errors: UsageError.
  */
-export function decodeProperties(bytes: Buffer, path: string, warn: (message: string) => void): Property[] {
+export function decodeProperties(
+  bytes: Buffer,
+  path: string,
+  preferred: Encoding,
+  warn: (message: string) => void,
+): Property[] {
   if (BYTE_ORDER_MARK.test(bytes.toString('hex', 0, 3))) return parseProperties(decodeText(bytes), path)
   return logicalLines(bytes.toString('latin1'), path).map(({ text, origin }) => {
     const [property, raw] = [parsePair(text, origin), Buffer.from(text, 'latin1')]
     if (isAscii(raw) || !isUtf8(raw)) return property
     if (PATH_CONFIG.test(property.name)) return parsePair(raw.toString(), origin)
-    warn(`${origin} looks like UTF-8, but is read as Latin-1, as in Java. For other characters, write \\uXXXX.`)
-    return property
+    warn(
+      `${origin} is read as ${preferred}. It looks like UTF-8, but Java reads Latin-1: write \\uXXXX, which both read alike.`,
+    )
+    return preferred === 'UTF-8' ? parsePair(raw.toString(), origin) : property
   })
 }
 
