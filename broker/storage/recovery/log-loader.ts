@@ -269,7 +269,7 @@ async function recover(
     indexIntervalBytes: input.config.indexIntervalBytes,
     epochs,
     rewriteInPlaceBytes: dependencies.rewriteInPlaceBytes,
-    // Compaction leaves gaps on purpose; the topic's policy may have changed since.
+    // Compaction leaves gaps on purpose; a broker loads its logs before it knows their topics' policies.
     mayHaveGaps: input.config.cleanupPolicy.compact || input.cleanerCheckpoint !== undefined,
     logger,
     reportDamage: (error) => dependencies.damage.report(topicPartition, error),
