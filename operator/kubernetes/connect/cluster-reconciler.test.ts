@@ -157,6 +157,23 @@ describe('a ConnectCluster', () => {
       )
     })
 
+    it('gets the transactional ids under its group id only for exactly-once sources', async () => {
+      putTopic('shop.o')
+      for (const [support, expected] of [
+        [{}, []],
+        [{ 'exactly.once.source.support': 'enabled' }, ['shop.old-']],
+      ] as const) {
+        await world.applyCluster({ clusterNamespace: 'kafka', adopt, config: support })
+        await world.run(8)
+        const [user] = (await world.api.list(USER)).items
+        const rules = user?.spec.acls?.filter(({ resourceType }) => resourceType === 'TransactionalId')
+        assert.deepEqual(
+          rules?.map(({ name }) => name),
+          expected,
+        )
+      }
+    })
+
     it('gets no name of another namespace, even without ACLs', async () => {
       world.cluster = testCluster({ topicNamespaces })
       for (const field of ['groupId', 'offsetTopic']) {

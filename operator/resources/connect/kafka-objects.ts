@@ -60,8 +60,18 @@ export function workerUser(
 
 function workerAcls(connect: ConnectCluster, identity: ConnectIdentity): AclRule[] {
   const { groupId } = identity
+  const { adopt, config } = connect.spec
   const isLocal = isInClusterNamespace(connect)
   const leader: AclRule = { resourceType: 'TransactionalId', name: `connect-cluster-${groupId}`, operations: ['Write'] }
+  const tasks: AclRule = {
+    resourceType: 'TransactionalId',
+    name: `${groupId}-`,
+    patternType: 'Prefixed',
+    operations: ['Write'],
+  }
+  // An adopted group id, such as `connect-cluster`, may be the prefix of others' transactional ids.
+  const hasTaskIds =
+    adopt?.groupId === undefined || (config?.['exactly.once.source.support'] ?? 'disabled') !== 'disabled'
   return [
     ...topicAcls(connect, identity),
     { resourceType: 'Group', name: groupId, operations: ['Read'] },
@@ -72,7 +82,7 @@ function workerAcls(connect: ConnectCluster, identity: ConnectIdentity): AclRule
       patternType: 'Prefixed',
       operations: ['Read', 'Delete'],
     },
-    { resourceType: 'TransactionalId', name: `${groupId}-`, patternType: 'Prefixed', operations: ['Write'] },
+    ...(hasTaskIds ? [tasks] : []),
     // Connect chooses this id, and it lies outside the prefix of an application namespace.
     ...(isLocal ? [leader] : []),
   ]
