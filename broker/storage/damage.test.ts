@@ -8,6 +8,8 @@ import { segmentFileName } from './segment/log-segment.ts'
 import { InlineKernel } from './testing/inline-kernel.ts'
 import {
   append,
+  baseOffsets,
+  batchOf,
   errorLogger,
   ManualTime,
   openLog,
@@ -129,8 +131,9 @@ describe('a damaged log', () => {
       })
 
       it('reports the loss if recovery cuts off records that no checkpoint covers', async () => {
-        // Nothing contradicts a higher epoch in the last batch.
-        for (const index of field === 'the leader epoch' ? [9, 10] : [9, 10, 11]) {
+        // Nothing contradicts a higher epoch or offset in the last batch.
+        const isRaised = field === 'the leader epoch' || field === 'a high bit of the base offset'
+        for (const index of isRaised ? [9, 10] : [9, 10, 11]) {
           const opened = await open(damage(crashed.copy(), index, flip))
           assert.deepEqual(await readAll(opened.log), content.subarray(0, index * BATCH_BYTES))
           assert.deepEqual(opened.manager.losses.tails, ['t-0'])
@@ -185,6 +188,13 @@ describe('a damaged log', () => {
     assert.equal(opened.errors.length, 2)
   })
 
+  it('cuts a last batch that has moved away from the checkpointed high watermark', async () => {
+    const disk = damage(crashed.copy(), 11, FLIPS['a high bit of the base offset'])
+    disk.poke('/data/replication-offset-checkpoint', Buffer.from('0\n1\nt 0 24\n'))
+    const { log, manager } = await open(disk)
+    assert.deepEqual([log.logEndOffset, manager.losses.tails], [22, ['t-0']])
+  })
+
   it('takes a torn write for no loss', async () => {
     const tail = content.subarray(8 * BATCH_BYTES)
     for (const kept of [0, 10, 30, 70]) {
@@ -224,4 +234,23 @@ describe('a damaged log', () => {
     const { log } = await open(disk, { config: { retentionMs: 99 } })
     assert.equal(await log.deleteOldSegments(), 0)
   })
+})
+
+describe('an intact log', () => {
+  for (const [title, offsets, epochs] of [
+    ['a gap before its last batch', [0, 3], [0, 0]],
+    ['a gap before its only batch', [3], [0]],
+  ] as const) {
+    it(`survives a crash with ${title} and no checkpoints`, async () => {
+      const { disk, log } = await open(new MemoryDisk())
+      const batches = offsets.map((baseOffset, i) => batchOf(1, { baseOffset, partitionLeaderEpoch: epochs[i] ?? 0 }))
+      log.appendAsFollower(Buffer.concat(batches), 1)
+      await log.flush()
+      const again = await open(disk.kill())
+      assert.deepEqual(
+        [baseOffsets(await readAll(again.log)), again.manager.losses.tails, again.errors],
+        [offsets, [], []],
+      )
+    })
+  }
 })

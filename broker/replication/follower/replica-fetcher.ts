@@ -375,10 +375,6 @@ export class ReplicaFetcher {
       return
     }
     const { throttle, brokerId, hasSpaceFor } = this.#options
-    if (log.isFirstGapIn(records) && hasSpaceFor(partition)) {
-      void this.#allowGaps(state)
-      return
-    }
     const outcome = hasSpaceFor(partition)
       ? log.appendAsFollower(records, state.leaderEpoch, false, data.highWatermark)
       : undefined
@@ -426,18 +422,6 @@ export class ReplicaFetcher {
           'could not advance the log start offset to that of the leader',
         )
       })
-    }
-  }
-
-  /** The batches are fetched again afterwards. */
-  async #allowGaps(state: FollowedPartition): Promise<void> {
-    this.#setReady(state, false)
-    const failure = await state.partition.log.allowGaps().catch(asError)
-    if (state.entry.state !== state) return
-    if (failure instanceof Error) this.#delay(state, failure.message)
-    else {
-      this.#setReady(state, true)
-      this.#advance()
     }
   }
 

@@ -168,7 +168,6 @@ async function start() {
       partitions[index]?.updateFollowerHighWatermark(1)
       assert.equal(await partitions[index]?.log.deleteRecordsBefore(1, 'test'), 1)
     },
-    afterKill: () => openManager(disk.kill()),
     truncatedCount: () => truncatedCount,
     fillDisk: () => disk.setFault(({ path }) => (path.endsWith('.log') ? undefined : 'ENOSPC')),
     holdDisk: () => (isDiskHeld = true),
@@ -338,26 +337,5 @@ describe('ReplicaFetchers', () => {
     setIsr(1, [LEADER], 1)
     await answer(IN_SYNC)
     assert.deepEqual(asked(), [[[1, 0]], []])
-  })
-
-  describe('with a log that the leader has compacted', () => {
-    const compacted = Buffer.concat([0, 3].map((baseOffset) => batchOf(1, { baseOffset, partitionLeaderEpoch: 0 })))
-
-    for (const [title, isFull, endOffset] of [
-      ['keeps the batch after a gap through a crash', false, 4],
-      ['appends no gap that recovery would not know of', true, 0],
-    ] as const) {
-      it(title, async () => {
-        const { answer, advance, fillDisk, afterKill } = await start()
-        if (isFull) fillDisk()
-        // A partition that was left out joins the request after the one that waits.
-        for (let i = 0; i < 4; i++) {
-          await answer(0, 0, compacted)
-          await advance(1000)
-        }
-        const logs = await afterKill()
-        assert.deepEqual([logs.getLog('t', 0)?.logEndOffset, logs.losses.tails], [endOffset, []])
-      })
-    }
   })
 })

@@ -57,7 +57,6 @@ import type { ProducerStateEntry, LastRecord } from '../producer/producer-state.
 import type { EvictableProducers } from '../producer/producer-limit.ts'
 import type { ProducerStateManager } from '../producer/producer-state-manager.ts'
 import type { RemoteHistory, RemoteTier } from './remote-tier.ts'
-import { hasGap } from '../segment/batch-checker.ts'
 import { RollPolicy } from './roll-policy.ts'
 import { prependSegment } from './segment-prepend.ts'
 import { replaceSegments } from './segment-replacement.ts'
@@ -94,8 +93,6 @@ export class UnifiedLog {
   /** As last passed to `updateConfig`. Topics with the same settings share it. */
   #givenConfig: LogConfig | undefined
   #isCheckpointDue = false
-  /** Whether the disk is known to have a cleaner checkpoint for this log. */
-  #allowsGaps: boolean
   /** The last of those that hold or await the compaction lock. */
   #compactionLock: Promise<unknown> | undefined
   /** The last of the maintenance tasks that were queued. */
@@ -108,7 +105,6 @@ export class UnifiedLog {
     this.topicId = state.topicId
     this.topicPartition = `${state.topicName}-${state.partitionIndex}`
     this.lostBelowRecoveryPoint = state.lostBelowRecoveryPoint
-    this.#allowsGaps = state.cleanerCheckpoint !== undefined
     const parts = { folder, segments, producers, epochs }
     const { disk } = dependencies.pool
     const writer = new LogWriter({
@@ -544,18 +540,6 @@ export class UnifiedLog {
   /** Makes the recovery point durable as it is now. */
   async persistRecoveryPoint(): Promise<void> {
     await this.#core.dependencies.host.persistRecoveryPoints()
-  }
-
-  /** Whether {@link allowGaps} has to come before these batches are appended. */
-  isFirstGapIn(batches: Buffer): boolean {
-    return !this.#allowsGaps && hasGap(batches, this.nextOffset)
-  }
-
-  /** Recovery takes a gap before the last batch for damage, unless the log has a cleaner checkpoint (J8). */
-  async allowGaps(): Promise<void> {
-    this.#core.cleanerCheckpoint ??= 0
-    await this.#core.dependencies.host.persistCleanerCheckpoints()
-    this.#allowsGaps = true
   }
 
   /** Compaction has seen what is below `offset`. */

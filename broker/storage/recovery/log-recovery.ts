@@ -287,9 +287,10 @@ class Recovery {
     if (!target.canHold(recordBatch.lastOffset(buffer, position))) return 'an offset outside the range of its segment'
     const endOffset = recordBatch.nextOffset(buffer, position)
     const following = followingOffset(buffer, position)
-    const isLastAfterGap =
-      following < 0 && recordBatch.baseOffset(buffer, position) > Math.max(this.#logEndOffset, target.baseOffset)
-    if (isLastAfterGap && endOffset !== nextBaseOffset && !this.#mayJumpTo(endOffset)) return 'offsets jump'
+    const gap = recordBatch.baseOffset(buffer, position) - Math.max(this.#logEndOffset, target.baseOffset)
+    const isLast = following < 0 && nextBaseOffset === Infinity
+    if (isLast && gap > 0 && this.#isCheckpointed(endOffset - gap) && !this.#isCheckpointed(endOffset))
+      return 'offsets jump'
     const latestEpoch = this.#input.epochs.latestEpoch() ?? -1
     const leaderEpoch = recordBatch.partitionLeaderEpoch(buffer, position)
     if (leaderEpoch === recordBatch.NO_PARTITION_LEADER_EPOCH) return undefined
@@ -302,12 +303,9 @@ class Recovery {
     return leaderEpoch < latestEpoch || isRaised ? 'leader epochs decrease' : undefined
   }
 
-  /** No batch follows to confirm the gap. The checkpointed offsets were ends of batches. */
-  #mayJumpTo(endOffset: number): boolean {
-    const { recoveryPoint, highWatermark, mayHaveGaps } = this.#input
-    const known = [recoveryPoint, highWatermark]
-    if (known.includes(endOffset)) return true
-    return mayHaveGaps && !known.some((offset) => offset > this.#logEndOffset && offset < endOffset)
+  /** Whether a batch is known to end there. Any log may have gaps, so only this can tell that its last batch has moved. */
+  #isCheckpointed(offset: number): boolean {
+    return offset === this.#input.recoveryPoint || offset === this.#input.highWatermark
   }
 
   /** Puts the recovered tail in the place of the old one. */

@@ -92,17 +92,6 @@ export function followingOffset(buffer: Buffer, position: number): number {
   return isHeader ? recordBatch.baseOffset(buffer, next) : -1
 }
 
-/** Whether offsets from `offset` on are missing before or between the batches. A malformed batch ends the search. */
-export function hasGap(batches: Buffer, offset: number): boolean {
-  for (let position = 0; ;) {
-    const end = batchEndWithin(batches, position, batches.length)
-    if (typeof end === 'string' || end - position < recordBatch.RECORD_BATCH_OVERHEAD) return false
-    if (recordBatch.baseOffset(batches, position) > offset) return true
-    offset = recordBatch.nextOffset(batches, position)
-    position = end
-  }
-}
-
 /** Where the batch at `position` ends; -1 if that is past `limit`; or what is wrong with its length or magic. */
 export function batchEndWithin(buffer: Buffer, position: number, limit: number): number | string {
   if (position >= limit) return -1

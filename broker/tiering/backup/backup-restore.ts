@@ -91,10 +91,6 @@ export class BackupRestore {
     const { log, key } = this.#partition
     let offset = log.nextOffset
     for await (const batches of this.#batches(manifest, offset)) {
-      if (log.isFirstGapIn(batches)) {
-        await log.allowGaps()
-        this.#writer.checkElected()
-      }
       // A second claim in this epoch has taken over.
       if (!this.#partition.awaitsClaim || log.nextOffset !== offset) throw new RoleEndedError()
       if (!this.#context.hasSpace())
