@@ -5,7 +5,7 @@ metadata:
   name: brokers.ottla.dev
   annotations:
     helm.sh/resource-policy: keep
-    ottla.dev/definition: fa15210e3da584ba
+    ottla.dev/definition: dd03aab559362065
 spec:
   group: ottla.dev
   scope: Namespaced
@@ -518,6 +518,23 @@ spec:
                                 startOffset:
                                   type: integer
                                   format: int64
+                          logStartOffset:
+                            description: The first offset of the log.
+                            type: integer
+                            format: int64
+                          missing:
+                            description: Offsets whose segment files are gone.
+                            type: object
+                            required:
+                              - startOffset
+                              - endOffset
+                            properties:
+                              startOffset:
+                                type: integer
+                                format: int64
+                              endOffset:
+                                type: integer
+                                format: int64
                           isRegressed:
                             description: Whether the replica's leader is missing acknowledged records.
                             type: boolean

@@ -192,7 +192,7 @@ export class Partition {
     const { brokerId } = this.#dependencies
     const isCompared = leader === NO_LEADER && !isr.includes(brokerId) && !elr.includes(brokerId)
     if (!this.#mayServe || (!isCompared && !this.isRegressed)) return undefined
-    const { nextOffset: endOffset, endEpoch: lastEpoch, highWatermark } = this.log
+    const { nextOffset: endOffset, endEpoch: lastEpoch, highWatermark, logStartOffset, missing } = this.log
     return {
       topicId,
       leaderEpoch,
@@ -200,6 +200,8 @@ export class Partition {
       endOffset,
       highWatermark,
       epochs: this.log.recentEpochs(REPORTED_EPOCHS),
+      ...(logStartOffset > 0 && { logStartOffset }),
+      ...(missing !== undefined && { missing: { startOffset: missing.startOffset, endOffset: missing.endOffset } }),
       ...(this.isRegressed && { isRegressed: true }),
       ...(this.#manifestEpoch !== undefined && { manifestEpoch: this.#manifestEpoch }),
     }
@@ -483,7 +485,7 @@ export class Partition {
   /** The same for a request that any replica can answer which leads or follows (KIP-392). */
   checkReplica(currentLeaderEpoch: number): number {
     const error = this.#checkEpoch(currentLeaderEpoch)
-    const isReplica = this.isLeader || this.followedLeader !== undefined
+    const isReplica = this.isLeader || (this.followedLeader !== undefined && this.log.missing === undefined)
     return error !== ErrorCode.NONE || isReplica ? error : ErrorCode.NOT_LEADER_OR_FOLLOWER
   }
 
@@ -514,6 +516,8 @@ export class Partition {
     if (isElected && entry.leaderEpoch !== this.#ledEpoch && this.log.lastEpoch >= entry.leaderEpoch) {
       this.refuseLeader()
     }
+    // The operator has elected it knowing of the loss (J10).
+    if (isElected && !this.isRegressed && this.log.missing !== undefined) this.log.acceptMissing(entry.tiered === true)
     const isLeader = isElected && entry.leaderEpoch !== this.#refusedLeaderEpoch && !this.awaitsClaim
     const nowMs = this.#dependencies.clock.monotonicMs()
     const before = this.#leader

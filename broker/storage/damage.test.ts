@@ -59,6 +59,12 @@ async function open(disk: MemoryDisk, options: OpenOptions = {}): Promise<Opened
   return { disk, manager, errors, log: await openLog(manager, config) }
 }
 
+async function restart({ disk, manager }: Opened): Promise<Opened> {
+  await manager.lossesAreKnown()
+  await manager.close({ brokerEpoch: 2 })
+  return await open(disk.copy())
+}
+
 function fileOf(index: number, suffix = '.log'): string {
   return `/data/t-0/${segmentFileName(2 * (index - (index % PER_SEGMENT)), suffix)}`
 }
@@ -218,6 +224,78 @@ describe('a damaged log', () => {
       errors.map(({ fields }) => fields),
       [{ file }],
     )
+  })
+
+  for (const [place, index] of Object.entries({ first: 0, middle: 4 })) {
+    describe(`without its ${place} segment`, () => {
+      const range = { startOffset: 2 * index, endOffset: 2 * (index + PER_SEGMENT) }
+      const openWithout = async (from: MemoryDisk): Promise<Opened> => {
+        const disk = from.copy()
+        await disk.remove(fileOf(index))
+        return await open(disk)
+      }
+
+      it('names the offsets and reports the loss at every start', async () => {
+        for (const from of [stopped, crashed]) {
+          const first = await openWithout(from)
+          assert.deepEqual(first.manager.losses.tails, ['t-0'])
+          const { log, manager, errors } = await restart(first)
+          assert.partialDeepStrictEqual([log.missing, errors[0]?.fields], [range, range])
+          assert.deepEqual([manager.losses.tails, log.logEndOffset], [['t-0'], 24])
+        }
+      })
+
+      it('is whole once the file is put back', async () => {
+        const opened = await openWithout(stopped)
+        await opened.disk.replaceFile(fileOf(index), stopped.peek(fileOf(index)) ?? '')
+        const { log } = await restart(opened)
+        assert.deepEqual([log.missing, await readAll(log)], [undefined, content])
+      })
+
+      it('forgets a loss that was accepted', async () => {
+        const opened = await openWithout(stopped)
+        opened.log.acceptMissing(false)
+        const { log, errors } = await restart(opened)
+        assert.deepEqual([log.missing, errors, (await readAll(log)).length], [undefined, [], 8 * BATCH_BYTES])
+      })
+
+      it('forgets the loss once it is copied again', async () => {
+        const opened = await openWithout(stopped)
+        await opened.log.truncateFullyAndStartAt(0)
+        opened.log.appendAsFollower(content, 1)
+        const { log, errors } = await restart(opened)
+        assert.deepEqual([log.missing, errors, await readAll(log)], [undefined, [], content])
+      })
+    })
+  }
+
+  it('keeps its start where the bucket may have what is missing', async () => {
+    const disk = stopped.copy()
+    await disk.remove(fileOf(0))
+    const { log } = await open(disk)
+    log.acceptMissing(true)
+    assert.deepEqual([log.logStartOffset, log.localLogStartOffset], [0, 8])
+  })
+
+  it('misses no expired segment when the log start checkpoint is gone', async () => {
+    const { disk, log } = await open(stopped.copy())
+    await log.deleteRecordsBefore(8, 'test')
+    await disk.remove('/data/log-start-offset-checkpoint')
+    const reopened = await open(disk.copy())
+    assert.deepEqual([reopened.log.logStartOffset, reopened.errors], [8, []])
+  })
+
+  it('misses no segment that retention removed from a full disk', async () => {
+    const opened = await open(stopped.copy(), { config: { retentionBytes: 1 } })
+    let { disk } = opened
+    disk.setFault(({ path }) => (path.endsWith('.tmp') ? 'ENOSPC' : undefined))
+    await assert.rejects(opened.log.deleteOldSegments(), { code: 'ENOSPC' })
+    disk.setFault(undefined)
+    for (let start = 0; start < 2; start++) {
+      disk = disk.powerLoss()
+      const { log, errors } = await open(disk)
+      assert.deepEqual([log.logStartOffset, errors], [16, []])
+    }
   })
 
   it('does not expire records by a damaged time index', async () => {

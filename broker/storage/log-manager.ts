@@ -58,7 +58,7 @@ const JOURNAL_ROTATION_MS = 60_000
 /** The offsets of one log that the data dir checkpoints. */
 interface CheckpointedOffsets {
   readonly recoveryPoint: number
-  readonly logStartOffset: number
+  readonly logStartOffset: number | undefined
   readonly highWatermark: number
   /** undefined: the log was never compacted. */
   readonly cleanerCheckpoint: number | undefined
@@ -121,7 +121,8 @@ export class LogManager {
     this.#cleanerCheckpoints = new Coalesced(() => this.#writeCheckpoint('cleanerCheckpoint'))
     this.#cleaner = new LogCleaner(
       {
-        logs: () => this.#logs.values(),
+        // Compaction would hide the gap from the next start.
+        logs: () => this.#logs.values().filter((log) => log.missing === undefined),
         holds: (log) => this.#logs.get(log.topicPartition) === log,
         isServing: () => this.#state === 'open' && this.#failure === undefined,
         persistCheckpoints: () => this.#cleanerCheckpoints.run(),
@@ -482,7 +483,7 @@ export class LogManager {
       } else if (suffix === undefined) {
         await this.#loadIfLog(name, {
           recoveryPoint: offsetOf(recoveryPoints, name),
-          logStartOffset: offsetOf(logStartOffsets, name),
+          logStartOffset: logStartOffsets.get(name),
           highWatermark: offsetOf(highWatermarks, name),
           cleanerCheckpoint: cleanerCheckpoints.get(name),
         })
@@ -611,7 +612,9 @@ export class LogManager {
       // A follower's high watermark may be ahead of its disk, which the next start would take for lost records.
       const isCapped = what === 'highWatermark' && 'flushedOffset' in log
       const offset = isCapped ? Math.min(log.highWatermark, log.flushedOffset) : log[what]
-      if (offset !== undefined) offsets.push([key, offset])
+      // The next start is to find the same segments missing.
+      const missing = what === 'logStartOffset' && 'missing' in log ? log.missing : undefined
+      if (offset !== undefined) offsets.push([key, Math.min(offset, missing?.startOffset ?? offset)])
     }
     await this.#openDir.writeCheckpoint(checkpointFiles[what], offsets)
   }

@@ -85,6 +85,10 @@ const status = object<BrokerStatus>('State reported by the broker and the operat
           epochs: optional(
             list('The last leader epochs with records.', object('', { epoch: integer(), startOffset: integer() })),
           ),
+          logStartOffset: optional(integer('The first offset of the log.')),
+          missing: optional(
+            object('Offsets whose segment files are gone.', { startOffset: integer(), endOffset: integer() }),
+          ),
           isRegressed: optional(truth("Whether the replica's leader is missing acknowledged records.")),
           manifestEpoch: optional(integer('A later leader epoch that has written to tiered storage.')),
         }),

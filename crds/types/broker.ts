@@ -103,6 +103,10 @@ export interface ReplicaLogEnd {
   readonly lastEpoch: number
   readonly endOffset: number
   readonly highWatermark: number
+  /** Absent: 0, or not known. */
+  readonly logStartOffset?: number
+  /** Segment files are gone between these offsets; the end is exclusive. */
+  readonly missing?: { readonly startOffset: number; readonly endOffset: number }
   /** The last few epochs that have records, ascending, by which logs that have diverged are recognized. */
   readonly epochs?: readonly { readonly epoch: number; readonly startOffset: number }[]
   /** The leader of that epoch lacks what the replica knows to be committed: the metadata went back. */

@@ -334,3 +334,24 @@ describe('metadata that went back', () => {
       if (!missing.has(id)) assert.ok(after.leaderEpoch > (log.at(-1) ?? -1), what)
   }
 })
+
+describe('a recovery with missing segments', () => {
+  const lacking = (endOffset: number, missingTo = 8): Replica => ({
+    end: [3, endOffset],
+    more: { logStartOffset: missingTo, missing: { startOffset: 0, endOffset: missingTo } },
+  })
+  const whole: Replica = { end: [3, 20] }
+  const cases: readonly (readonly [what: string, replicas: readonly Replica[], leader: number])[] = [
+    ['prefers a whole log', [lacking(20), whole, DEAD], 1],
+    ['prefers the log that lacks least', [lacking(20), lacking(20), lacking(20, 4)], 2],
+    ['takes the longest log if all lack some', [lacking(21), lacking(20), lacking(20, 4)], 0],
+    ['waits if a shorter log has the records', [lacking(21), lacking(20), whole], -1],
+    ['waits for a replica that may have them', [lacking(20), lacking(20), DEAD], -1],
+    ['goes on once they have expired', [lacking(21), lacking(20), { ...whole, more: { logStartOffset: 8 } }], 0],
+  ]
+  for (const [what, replicas, leader] of cases) {
+    it(what, () => {
+      assert.equal(recoverLeader(KEY, entryOf({ isr: [], recovery: 5, unclean: 5 }), factsOf(replicas)).leader, leader)
+    })
+  }
+})

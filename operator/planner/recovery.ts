@@ -87,6 +87,10 @@ export function recoverLeader(key: string, entry: PartitionEntry, facts: Recover
   if (missing >= effectiveMinIsr(entry) && !originOf(entry).every(hasAnswered)) return entry
   // After an unclean election, both of two diverged logs may have been committed, and the later one counts.
   const best = entry.unclean === undefined ? firstWithAllCommitted(entry, ranked(answers)) : ranked(answers)[0]
+  // Its followers would delete the only copies of what it lacks (docs/design/storage.md, J10).
+  const lacked = best?.[1].missing
+  if (lacked !== undefined && (!originOf(entry).every(hasAnswered) || answers.some(([, end]) => holds(end, lacked))))
+    return entry
   const next = led(entry, answers, best)
   return entry.unclean === entry.leaderEpoch ? { ...next, unclean: next.leaderEpoch } : next
 }
@@ -156,7 +160,23 @@ function ranked(answers: readonly Answer[]): readonly Answer[] {
   const deletedTo = Math.max(0, ...answers.map(([, { lastEpoch, endOffset }]) => (lastEpoch < 0 ? endOffset : 0)))
   return answers
     .filter(([, { endOffset }]) => endOffset >= deletedTo)
-    .sort(([, a], [, b]) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset)
+    .sort(([, a], [, b]) => b.lastEpoch - a.lastEpoch || b.endOffset - a.endOffset || missingTo(a) - missingTo(b))
+}
+
+function missingTo({ missing }: ReplicaLogEnd): number {
+  return missing?.endOffset ?? 0
+}
+
+/** A log that has lost some of the range itself does not count: segments that were removed everywhere rarely end at one offset. */
+function holds(
+  { logStartOffset = 0, endOffset, missing }: ReplicaLogEnd,
+  range: NonNullable<ReplicaLogEnd['missing']>,
+): boolean {
+  const overlaps = (from: number, to: number): boolean =>
+    Math.max(from, range.startOffset) < Math.min(to, range.endOffset)
+  return (
+    overlaps(logStartOffset, endOffset) && (missing === undefined || !overlaps(missing.startOffset, missing.endOffset))
+  )
 }
 
 /** The entry led by `best`, in an epoch above all that were answered. */

@@ -1,5 +1,7 @@
-/** The failures that rules J7 to J9 of docs/design/storage.md prevent. Afterwards, all replicas must have every acknowledged record. */
+/** The failures that rules J7 to J10 of docs/design/storage.md prevent. Afterwards, all replicas must have every acknowledged record. */
 import assert from 'node:assert/strict'
+import { TIERED_MARK } from '../../broker/storage/log/remote-tier.ts'
+import { segmentFileName } from '../../broker/storage/segment/log-segment.ts'
 import { GROUP_METADATA_TOPIC } from '../../crds/types/topic.ts'
 import type { BrokerNode } from '../broker-node.ts'
 import type { SimCluster } from '../cluster.ts'
@@ -103,12 +105,32 @@ const DRILLS = {
 
   /** The leader's first segment looks decades old. */
   async timeIndex(drill) {
-    await drill.createTopic([0, 1, 2], TOPIC, { 'segment.ms': '1000' })
-    for (let count = 0; count < 3; count++) {
-      await drill.write()
-      await drill.client.sleep(2000)
-    }
+    await writeSegments(drill)
     await restartAll(drill, () => drill.node(0).disk.flip(`${FOLDER}/${'0'.repeat(20)}.timeindex`, 2, 1))
+  },
+
+  firstSegment: (drill) => loseSegment(drill, 0),
+  middleSegment: (drill) => loseSegment(drill, 3),
+
+  /** The only intact replica has lost its place in the ISR too, so the logs are compared. */
+  async comparedSegments(drill) {
+    await writeSegments(drill)
+    for (const brokerId of [0, 1]) await removeSegment(drill.node(brokerId), 0)
+    await drill.node(2).broker?.logs.noteLostTails([`${TOPIC}-0`])
+    await restartAll(drill)
+  },
+
+  onlyReplica: (drill) => removeEverywhere(drill, [0]),
+  allReplicas: (drill) => removeEverywhere(drill, [0, 1, 2]),
+
+  /** The only replica of a tiered log loses the file that lets it begin below its first segment. */
+  async tieredMark(drill) {
+    const plan = { name: TOPIC, partitions: 1, replicas: 1, minIsr: 1, isCompacted: false }
+    drill.cluster.part(TieringRun)?.invariants.plans.set(TOPIC, plan)
+    await writeSegments(drill, [0], { 'remote.storage.enable': 'true', 'local.retention.ms': '1000' })
+    await drill.until('local segments go', async () => (await drill.leader()).log.localLogStartOffset > 0)
+    await removeFile(drill.node(0), TIERED_MARK)
+    await restartAll(drill)
   },
 } satisfies Record<string, (drill: DrillCluster) => Promise<void>>
 
@@ -133,7 +155,7 @@ export function runDamageDrill(name: DamageDrill, options: RunOptions): Promise<
       DRILLS[name](drill).then(() => drill.verify()),
     )
   }
-  const parts = name === 'upload' ? (['tiered'] as const) : []
+  const parts = name === 'upload' || name === 'tieredMark' ? (['tiered'] as const) : []
   return simulate({ ...options, brokers: 3, parts, drill: { run, brokerConfigs: BROKER_CONFIGS } })
 }
 
@@ -151,6 +173,59 @@ async function catchUpOverDamage(drill: DrillCluster, byte: number, mask: number
   assert.ok(copy?.nextOffset === batch.offset && copy.appendedBytes === 0, 'a damaged batch is not replicated')
   assert.ok(isNamed(drill.node(0), batch), NAMES_DAMAGE)
   await rebuildReplica(drill.node(0))
+}
+
+/** They begin at offsets 0, 3 and 6. */
+async function writeSegments(
+  drill: DrillCluster,
+  assignment = [0, 1, 2],
+  configs: Record<string, string> = {},
+): Promise<void> {
+  await drill.createTopic(assignment, TOPIC, { 'segment.ms': '1000', ...configs })
+  for (let count = 0; count < 3; count++) {
+    await drill.write()
+    await drill.client.sleep(2000)
+  }
+}
+
+/** The leader loses a segment, and restarts again before it could fetch. */
+async function loseSegment(drill: DrillCluster, baseOffset: number): Promise<void> {
+  const node = drill.node(0)
+  await writeSegments(drill)
+  await removeSegment(node, baseOffset)
+  await drill.stopFetches(0)
+  await restartAll(drill)
+  await drill.read()
+  await new Promise<void>((resolve) => node.stop(resolve))
+  node.start()
+  drill.resumeFetches()
+  await drill.untilInSync()
+  assert.equal(batchesOfLog(node, node.broker?.logs.getLog(TOPIC, 0)).length, 3, 'a replica in the ISR is whole')
+}
+
+/** Someone makes room by hand on running brokers. One of them restarts before the others. */
+async function removeEverywhere(drill: DrillCluster, assignment: number[]): Promise<void> {
+  await writeSegments(drill, assignment)
+  drill.cluster.ledger.deletionBegins(await drill.leader(), 3)
+  // No broker has the file open afterwards.
+  await restartAll(drill)
+  await drill.untilInSync()
+  for (const brokerId of assignment) await removeSegment(drill.node(brokerId), 0)
+  drill.powerCycle(0)
+  await drill.client.sleep(15_000)
+  assert.equal(drill.node(0).broker?.logs.getLog(TOPIC, 0)?.nextOffset, 9, 'a log that cannot be copied again stays')
+  await restartAll(drill)
+  await drill.write()
+}
+
+function removeSegment(node: BrokerNode, baseOffset: number): Promise<void> {
+  return removeFile(node, segmentFileName(baseOffset, '.log'))
+}
+
+async function removeFile({ disk }: BrokerNode, name: string): Promise<void> {
+  assert.ok(disk.peek(`${FOLDER}/${name}`), `no file ${name}`)
+  await disk.remove(`${FOLDER}/${name}`)
+  await disk.syncFolder(FOLDER)
 }
 
 function batchOf(node: BrokerNode, index: number): StoredBatch {

@@ -1,4 +1,4 @@
-/** Each breaks one of the rules J7 to J9 of docs/design/storage.md. */
+/** Each breaks one of the rules J7 to J10 of docs/design/storage.md. */
 import type { Mutation } from '../mutation.ts'
 
 export const DAMAGE_MUTATIONS: readonly Mutation[] = [
@@ -80,6 +80,46 @@ export const DAMAGE_MUTATIONS: readonly Mutation[] = [
     find: '!segment.isMaxTimestampConfirmed',
     replace: 'false',
     scenario: 'damage/timeIndex',
+    invariant: 'acknowledged records stay',
+  },
+  {
+    name: 'J10: a replica with missing segments stays in the ISR',
+    file: 'broker/storage/recovery/log-loader.ts',
+    find: 'await host.logLost(topicPartition)',
+    replace: '',
+    scenario: 'damage/firstSegment',
+    invariant: 'acknowledged records stay',
+  },
+  {
+    name: 'J10: a second start forgets a missing segment',
+    file: 'broker/storage/log-manager.ts',
+    find: 'missing?.startOffset ?? offset',
+    replace: 'offset',
+    scenario: 'damage/firstSegment',
+    invariant: 'a replica in the ISR is whole',
+  },
+  {
+    name: 'J10: a missing middle segment counts as compacted',
+    file: 'broker/storage/recovery/missing-segments.ts',
+    find: 'nextOffset <= startOffset',
+    replace: 'false',
+    scenario: 'damage/middleSegment',
+    invariant: 'a replica in the ISR is whole',
+  },
+  {
+    name: 'J10: a log is emptied though the leader cannot read its own',
+    file: 'broker/replication/follower/missing-records.ts',
+    find: 'offset < highWatermark',
+    replace: 'false',
+    scenario: 'damage/allReplicas',
+    invariant: 'a log that cannot be copied again stays',
+  },
+  {
+    name: 'J10: a missing tiered mark moves the log start',
+    file: 'broker/storage/log/log-retention.ts',
+    find: 'if (mayBeRemote)',
+    replace: 'if (false)',
+    scenario: 'damage/tieredMark',
     invariant: 'acknowledged records stay',
   },
 ]

@@ -33,6 +33,7 @@ export const TRUNCATION_REASONS = {
   diverged: 'the leader does not have these records of an earlier leader',
   outOfRange: "this log ends outside the leader's",
   leftover: 'this log is from an earlier assignment, and the leader has compacted what follows it',
+  missing: 'segment files of this log are missing, so it is copied again',
   tiered: 'the leader has the next records only in tiered storage',
 } as const
 

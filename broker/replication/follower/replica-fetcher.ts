@@ -20,6 +20,8 @@ import {
 } from './fetch-session-client.ts'
 import { TRUNCATION_REASONS, truncationFor, truncationOutOfRange, type Truncation } from './follower-truncation.ts'
 import { areCompacted } from './leftover-log.ts'
+import { FIRST_PROBE_OFFSET, stepAfterProbe } from './missing-records.ts'
+import type { OffsetRange } from '../../storage/log/log-parts.ts'
 import type { RemoteTier } from '../../storage/log/remote-tier.ts'
 import type { Partition } from '../partition.ts'
 import type { PeerConnection, PeerOutcome } from '../../peers/peer-network.ts'
@@ -75,6 +77,8 @@ interface FollowedPartition {
   attempts: number
   timer: TimerHandle | undefined
   leaderLogStartOffset: number
+  /** What is fetched while segments of the log are missing. */
+  probeOffset: number
 }
 
 type PartitionResponse = FetchResponse['responses'][number]['partitions'][number]
@@ -163,6 +167,7 @@ export class ReplicaFetcher {
       attempts: 0,
       timer: undefined,
       leaderLogStartOffset: 0,
+      probeOffset: FIRST_PROBE_OFFSET,
     }
     entry.state = state
     this.#followed.add(state)
@@ -344,9 +349,13 @@ export class ReplicaFetcher {
       followed?.leaderId === this.#options.leaderId &&
       followed.leaderEpoch === state.leaderEpoch &&
       asked.currentLeaderEpoch === state.leaderEpoch &&
-      asked.fetchOffset === log.nextOffset
+      asked.fetchOffset === fetchOffsetOf(state)
     if (!isCurrent || !state.isReady) return
     const isUnclean = mayLoseCommitted(partition)
+    if (log.missing !== undefined) {
+      this.#takeProbe(state, log.missing, data)
+      return
+    }
     if (data.errorCode === ErrorCode.OFFSET_OUT_OF_RANGE) {
       this.#truncate(state, truncationOutOfRange(log, data.logStartOffset, isUnclean), 'outOfRange')
       return
@@ -404,6 +413,15 @@ export class ReplicaFetcher {
     partition.whenFlushed(log.nextOffset, { offsetPassed: () => done(true), waitFailed: () => done(false) })
   }
 
+  #takeProbe(state: FollowedPartition, missing: OffsetRange, data: PartitionResponse): void {
+    const { partition } = state
+    const step = stepAfterProbe(partition.log, missing, state.probeOffset, data, mayLoseCommitted(partition))
+    state.probeOffset = step.kind === 'probe' ? step.offset : FIRST_PROBE_OFFSET
+    if (step.kind === 'accept') partition.log.acceptMissing(false)
+    else if (step.kind === 'retry') this.#delay(state, errorInfo(data.errorCode).name)
+    else if (step.kind !== 'probe') this.#truncate(state, step, 'missing')
+  }
+
   /** The replica has, durably, all that the leader sent. */
   #flushed(state: FollowedPartition, highWatermark: number): void {
     state.attempts = 0
@@ -453,7 +471,7 @@ export class ReplicaFetcher {
     const fields = { partition: partition.key, leaderId, leaderEpoch: state.leaderEpoch, ...change }
     if (history !== undefined)
       logger.info({ ...fields, to: history.endOffset }, 'skipping the records that are in tiered storage')
-    else if (offset >= highWatermark || highWatermark === 0 || partition.isLeftover)
+    else if (offset >= highWatermark || highWatermark === 0 || partition.isLeftover || cause === 'missing')
       logger.info(fields, 'truncating the log to match the leader')
     else {
       const lost = highWatermark - offset
@@ -482,11 +500,16 @@ export class ReplicaFetcher {
   }
 }
 
-function fetchOf({ partition, leaderEpoch }: FollowedPartition, partitionMaxBytes: number): PartitionFetch {
+function fetchOffsetOf({ partition: { log }, probeOffset }: FollowedPartition): number {
+  return log.missing === undefined ? log.nextOffset : probeOffset
+}
+
+function fetchOf(state: FollowedPartition, partitionMaxBytes: number): PartitionFetch {
+  const { partition, leaderEpoch } = state
   const { log } = partition
   return {
     partition: partition.partition,
-    fetchOffset: log.nextOffset,
+    fetchOffset: fetchOffsetOf(state),
     currentLeaderEpoch: leaderEpoch,
     lastFetchedEpoch: log.lastEpoch,
     logStartOffset: log.logStartOffset,

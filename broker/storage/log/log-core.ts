@@ -1,6 +1,6 @@
 import type { LogCheckpointer } from './log-checkpointer.ts'
 import type { LogConfig } from './log-config.ts'
-import type { LogDependencies, LogHost, LogParts } from './log-parts.ts'
+import type { LogDependencies, LogHost, LogParts, MissingRecords } from './log-parts.ts'
 import type { LogReadPath } from './log-read-path.ts'
 import type { DeletedBatch } from './log-types.ts'
 import type { LogWriter } from '../write/log-writer.ts'
@@ -27,6 +27,7 @@ export interface LogCore {
   /** Whether the folder has the `TIERED_MARK`. */
   isMarkedTiered: boolean
   logStartOffset: number
+  missing: MissingRecords | undefined
   /** Of a tiered log, once its segment is removed. */
   lastDeleted: DeletedBatch | undefined
   nextOffset: number

@@ -78,6 +78,13 @@ export interface LogState extends LogParts {
   /** Whether all files are known to be in the folder durably. */
   readonly isFolderSynced: boolean
   readonly lostBelowRecoveryPoint: OffsetRange | undefined
+  readonly missing: MissingRecords | undefined
+}
+
+/** Segment files are gone in this range, though later ones are there (J10). */
+export interface MissingRecords extends OffsetRange {
+  /** Their index files, by which the next start can tell. */
+  readonly indexFiles: readonly string[]
 }
 
 /** Offsets from `startOffset` (inclusive) to `endOffset` (exclusive). */

@@ -7,9 +7,17 @@ import { DamagedSegmentError } from '../segment/segment-damage.ts'
 import { confirmMaxTimestamp } from './segment-age.ts'
 import type { LogCore } from './log-core.ts'
 import type { LogParts } from './log-parts.ts'
-import type { LogSegment } from '../segment/log-segment.ts'
+import { segmentFileName, type LogSegment } from '../segment/log-segment.ts'
 import { replayProducers } from '../producer/replay-producers.ts'
 import { TIERED_MARK } from './remote-tier.ts'
+
+/** Of a file whose name stands in for the log start checkpoint on a full disk. Earlier releases remove it at a start. */
+const START_MARK_SUFFIX = '.start.deleted'
+
+/** The offset below which this file says that retention has deleted the records; 0 for any other file. */
+export function deletedBefore(name: string): number {
+  return /^\d{20}/.test(name) && name.endsWith(START_MARK_SUFFIX) ? Number(name.slice(0, 20)) : 0
+}
 
 /** The bounds on what stays on the volume; -1: none. */
 interface Retention {
@@ -39,6 +47,22 @@ export function advanceLogStart(log: LogCore, offset: number, reason: string): v
   const fields = { partition: log.topicPartition, firstOffset: log.logStartOffset, lastOffset: offset - 1, reason }
   log.dependencies.logger.info(fields, 'deleting records')
   log.logStartOffset = offset
+  if (offset >= (log.missing?.endOffset ?? Infinity)) log.missing = undefined
+}
+
+/** Takes effect at once, and is durable when it resolves. */
+export async function acceptMissing(log: LogCore, mayBeRemote: boolean): Promise<void> {
+  const { missing, parts, topicPartition } = log
+  if (missing === undefined) return
+  const { pool, host, logger } = log.dependencies
+  const { startOffset, endOffset, indexFiles } = missing
+  log.missing = undefined
+  // It may be only the `TIERED_MARK` that is gone, and a higher start would delete the objects.
+  if (mayBeRemote) log.logStartOffset = Math.min(log.logStartOffset, startOffset)
+  logger.warn({ topicPartition, startOffset, endOffset }, 'continuing without the missing segments')
+  for (const name of indexFiles) await pool.disk.remove(`${parts.folder}/${name}`)
+  await pool.disk.syncFolder(parts.folder)
+  await host.persistLogStartOffsets()
 }
 
 /** Runs as a maintenance task of the log. Returns how many segments were removed. */
@@ -188,18 +212,36 @@ async function removeFirstSegments(log: LogCore, count: number, reason: string):
   if (log.remote !== undefined && endOffset > log.remote.endOffset)
     log.lastDeleted = await findLastDeleted(log, endOffset)
   advanceLogStart(log, endOffset, reason)
-  const { host } = log.dependencies
+  const { host, pool } = log.dependencies
   try {
     await host.persistLogStartOffsets()
   } catch (error) {
     if (!isNoSpace(error)) throw error
+    const mark = await markStart(log, endOffset)
     // These files are what makes room. The oldest goes first, durably: what a crash leaves shows where the log starts.
     if (log.isMarkedTiered) await unmarkTiered(log)
     await removeSegments(log, count, true)
     await host.persistLogStartOffsets()
+    await pool.disk.remove(mark)
     return
   }
   await removeSegments(log, count, false)
+}
+
+/** Tells a start that the segments below `offset` are not missing (J10). Returns the path of the mark. */
+async function markStart({ parts, dependencies }: LogCore, offset: number): Promise<string> {
+  const { disk } = dependencies.pool
+  const mark = `${parts.folder}/${segmentFileName(offset, START_MARK_SUFFIX)}`
+  const spare = parts.segments.first.path('.timeindex')
+  try {
+    // Some full file systems refuse even an empty file.
+    await ((await disk.stat(spare)) === undefined ? disk.replaceFile(mark, '') : disk.rename(spare, mark))
+    await disk.syncFolder(parts.folder)
+  } catch (error) {
+    // A crash then costs a needless rebuild of this replica.
+    if (!isNoSpace(error)) throw error
+  }
+  return mark
 }
 
 /**

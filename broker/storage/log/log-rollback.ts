@@ -115,7 +115,8 @@ export async function startAnewAt(log: LogCore, offset: number, remote?: RemoteH
   let isBegun = false
   const cut = async (): Promise<void> => {
     isBegun = true
-    await startLogAnewAt(log.parts, offset, clock.wallMs(), pool, history)
+    await startLogAnewAt(log.parts, offset, clock.wallMs(), pool, history, log.missing?.indexFiles)
+    log.missing = undefined
     endAt(log, endOffset)
     log.logStartOffset = offset
     log.highWatermark = endOffset

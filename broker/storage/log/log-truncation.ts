@@ -113,6 +113,7 @@ export async function startLogAnewAt(
   nowMs: number,
   pool: FilePool,
   history?: RemoteHistory,
+  orphanedFiles: readonly string[] = [],
 ): Promise<void> {
   const baseOffset = history?.endOffset ?? offset
   while (segments.count > 1) {
@@ -122,6 +123,7 @@ export async function startLogAnewAt(
     await pool.disk.syncFolder(folder)
   }
   await segments.first.remove()
+  for (const name of orphanedFiles) await pool.disk.remove(`${folder}/${name}`)
   await pool.disk.syncFolder(folder)
   await producers.truncateFullyAndStartAt(baseOffset, history?.producerSnapshot)
   epochs.clear()

@@ -38,7 +38,7 @@ import type { LogConfig } from './log-config.ts'
 import type { LogCore } from './log-core.ts'
 import type { LogDependencies, LogHost, LogState, OffsetRange } from './log-parts.ts'
 import { LogReadPath } from './log-read-path.ts'
-import { advanceLogStart, deleteOldSegments } from './log-retention.ts'
+import { acceptMissing, advanceLogStart, deleteOldSegments } from './log-retention.ts'
 import { startAnewAt, truncateTo } from './log-rollback.ts'
 import type { LogSegment } from '../segment/log-segment.ts'
 import type {
@@ -136,6 +136,7 @@ export class UnifiedLog {
       remote: undefined,
       isMarkedTiered: state.isMarkedTiered,
       logStartOffset: state.logStartOffset,
+      missing: state.missing,
       lastDeleted: undefined,
       nextOffset: state.logEndOffset,
       highWatermark: Math.min(Math.max(state.highWatermark, state.logStartOffset), state.logEndOffset),
@@ -159,6 +160,19 @@ export class UnifiedLog {
   /** First offset that readers may ask for. */
   get logStartOffset(): number {
     return this.#core.logStartOffset
+  }
+
+  /** Offsets whose segment files were gone when the log was opened, until it is emptied or {@link acceptMissing} is called (J10). */
+  get missing(): OffsetRange | undefined {
+    return this.#core.missing
+  }
+
+  /** No other replica can supply what is {@link missing}. `mayBeRemote`: the bucket may have it, so the log start stays below it. */
+  acceptMissing(mayBeRemote: boolean): void {
+    const { dependencies, topicPartition } = this.#core
+    acceptMissing(this.#core, mayBeRemote).catch((err: unknown) => {
+      dependencies.logger.warn({ topicPartition, err }, 'the next start may report the missing segments again')
+    })
   }
 
   /** First offset that can be read without the bucket. */

@@ -15,7 +15,9 @@ import * as recordBatch from '../../protocol/records/record-batch.ts'
 import { ProducerStateManager, type ProducerStateManagerOptions } from '../producer/producer-state-manager.ts'
 import { replayProducers } from '../producer/replay-producers.ts'
 import { scanSegment } from '../segment/segment-scan.ts'
-import { recoverSwaps } from '../segment/segment-swap.ts'
+import { deletedBefore } from '../log/log-retention.ts'
+import { allMissing, missingMiddle, missingStart } from './missing-segments.ts'
+import { orphanedIndexes, recoverSwaps } from '../segment/segment-swap.ts'
 import type { OffsetRange } from '../log/log-parts.ts'
 import { TIERED_MARK } from '../log/remote-tier.ts'
 import { loadTransactionIndexes } from './transaction-indexes.ts'
@@ -35,8 +37,9 @@ export interface LoadInput {
   readonly isClean: boolean
   /** From the checkpoints of the data dir; 0 where they have none. */
   readonly recoveryPoint: number
-  readonly logStartOffset: number
   readonly highWatermark: number
+  /** Undefined where the checkpoint has none. */
+  readonly logStartOffset: number | undefined
   /** The log was compacted up to here; undefined: never. */
   readonly cleanerCheckpoint?: number | undefined
   readonly producerIdExpirationMs: number
@@ -59,16 +62,20 @@ export async function loadLog(input: LoadInput, dependencies: UnifiedLogDependen
   if (hasSwapped) entries = await disk.list(folder)
   const topicId = await readTopicId(input, dependencies)
   const names = new Set(entries.map((entry) => entry.name))
-  await removeLeftovers(folder, entries, names, dependencies)
   const found = await findSegments(folder, entries, names, dependencies)
   const isMarkedTiered = names.has(TIERED_MARK)
   const firstBaseOffset = found[0]?.baseOffset ?? 0
-  const logStartOffset = isMarkedTiered ? input.logStartOffset : Math.max(input.logStartOffset, firstBaseOffset)
+  const logStartOffset = Math.max(input.logStartOffset ?? 0, isMarkedTiered ? 0 : firstBaseOffset)
   // The epochs of tiered records are in no segment, and were durable before the first one was.
   const recoveryPoint = isMarkedTiered ? Math.max(input.recoveryPoint, firstBaseOffset) : input.recoveryPoint
+  const durable = { startOffset: logStartOffset, endOffset: recoveryPoint }
+  const gaps = await missingMiddle(names, found, durable, config.indexIntervalBytes)
+  await removeLeftovers(input, entries, names, gaps, dependencies)
   const present = await dropSegmentsBelow(folder, found, logStartOffset, dependencies)
   const epochs = await openEpochs(folder, names, present, dependencies)
   const knownEpochs = epochs.entries()
+  const missing = allMissing(missingStart(names, input.logStartOffset, knownEpochs[0], logStartOffset), gaps)
+  if (missing !== undefined) await reportMissing(input, missing, dependencies)
   const clean = input.isClean ? await readEnd(present, input) : undefined
   const end = clean ?? (await recover({ ...input, recoveryPoint }, present, epochs, dependencies))
   dependencies.damage.forgetRemoved()
@@ -85,7 +92,7 @@ export async function loadLog(input: LoadInput, dependencies: UnifiedLogDependen
     logEndOffset = logStartOffset
   }
   epochs.truncateFromEnd(logEndOffset)
-  epochs.followLogStart(logStartOffset)
+  epochs.followLogStart(Math.min(logStartOffset, missing?.startOffset ?? Infinity))
   if (logEndOffset === logStartOffset) {
     // Nothing else tells in which epoch the records were written that were all deleted.
     const last = knownEpochs.findLast(({ startOffset }) => startOffset <= logEndOffset)
@@ -121,6 +128,7 @@ export async function loadLog(input: LoadInput, dependencies: UnifiedLogDependen
       // The process that ended may have made a segment file and not got to the sync of the folder.
       isFolderSynced: clean !== undefined,
       lostBelowRecoveryPoint,
+      missing,
     },
     dependencies,
   )
@@ -162,6 +170,7 @@ export async function newLog(
       cleanerCheckpoint: undefined,
       isFolderSynced: true,
       lostBelowRecoveryPoint: undefined,
+      missing: undefined,
     },
     dependencies,
   )
@@ -184,16 +193,18 @@ async function readTopicId(input: LoadInput, { pool }: UnifiedLogDependencies): 
 
 /** Removes what no restart needs: temporary files, files marked as deleted, indexes without a segment. */
 async function removeLeftovers(
-  folder: string,
+  { folder, logStartOffset = 0 }: LoadInput,
   entries: readonly DiskEntry[],
   names: ReadonlySet<string>,
+  gaps: readonly OffsetRange[],
   { pool }: UnifiedLogDependencies,
 ): Promise<void> {
+  const orphans = orphanedIndexes(names)
+  for (const { startOffset } of gaps) orphans.delete(startOffset)
   let hasRemoved = false
   for (const { name, isFolder } of entries) {
-    if (isFolder) continue
-    const index = /^(\d{20})\.(?:index|timeindex|txnindex)$/.exec(name)
-    const isOrphan = index !== null && !names.has(`${index[1] ?? ''}.log`)
+    if (isFolder || deletedBefore(name) > logStartOffset) continue
+    const isOrphan = orphans.get(Number(name.slice(0, 20)))?.includes(name) === true
     if (!isOrphan && !name.endsWith('.deleted') && !name.endsWith('.tmp') && !name.endsWith(RECOVERY_SUFFIX)) continue
     await pool.disk.remove(`${folder}/${name}`)
     hasRemoved = true
@@ -265,7 +276,7 @@ async function recover(
     topicPartition,
     segments,
     recoveryPoint: input.recoveryPoint,
-    highWatermark: input.highWatermark > input.logStartOffset ? input.highWatermark : 0,
+    highWatermark: input.highWatermark > (input.logStartOffset ?? 0) ? input.highWatermark : 0,
     indexIntervalBytes: input.config.indexIntervalBytes,
     epochs,
     rewriteInPlaceBytes: dependencies.rewriteInPlaceBytes,
@@ -311,6 +322,19 @@ function reportLoss(
     { topicPartition, folder, startOffset, endOffset, recoveryPoint, logEndOffset, removedSegments },
     `${lost}: the disk lost them after an fsync. Check the disk; the log continues with the remaining records`,
   )
+}
+
+async function reportMissing(
+  { topicName, partitionIndex, folder }: LoadInput,
+  { startOffset, endOffset }: OffsetRange,
+  { logger, host }: UnifiedLogDependencies,
+): Promise<void> {
+  const topicPartition = `${topicName}-${partitionIndex}`
+  logger.error(
+    { topicPartition, folder, startOffset, endOffset },
+    `segment files are missing for offsets ${startOffset} to ${endOffset - 1} of ${topicPartition}; the replica is rebuilt if another has them`,
+  )
+  await host.logLost(topicPartition)
 }
 
 /** An empty log that starts at `offset`, in place of what there is. */

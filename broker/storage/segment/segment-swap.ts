@@ -20,6 +20,7 @@ export const SWAP_SUFFIX = '.swap'
 const indexSuffixes = ['.index', '.timeindex', '.txnindex'] as const
 /** `X.log` and its indexes, as they are called while a swap is under way. */
 const PASSING_NAME = /^(\d{20})\.(?:log|index|timeindex|txnindex)\.(?:cleaned|swap)$/
+const INDEX_NAME = /^\d{20}\.(?:index|timeindex|txnindex)$/
 const SWAP_LOG_NAME = /^(\d{20})\.log\.swap$/
 
 /** Step 2 up to the last rename, which decides. Until then, nothing has changed. */
@@ -71,6 +72,13 @@ export async function discardCleaned(disk: Disk, folder: string, baseOffset: num
   }
 }
 
+/** The index files that have no segment, by ascending base offset. */
+export function orphanedIndexes(names: ReadonlySet<string>): Map<number, string[]> {
+  const hasSegment = (stem: string): boolean => names.has(`${stem}.log`) || names.has(`${stem}.log${SWAP_SUFFIX}`)
+  const orphans = [...names].filter((name) => INDEX_NAME.test(name) && !hasSegment(name.slice(0, 20)))
+  return Map.groupBy(orphans.sort(), (name) => Number(name.slice(0, 20)))
+}
+
 /** At a start: ends what a crash interrupted. Returns whether any file was changed. `names`: the files of the folder. */
 export async function recoverSwaps(disk: Disk, folder: string, names: Iterable<string>): Promise<boolean> {
   const files = [...names]
@@ -90,6 +98,12 @@ export async function recoverSwaps(disk: Disk, folder: string, names: Iterable<s
       baseOffset,
     )
     const replaced = baseOffsets.filter((each) => each >= baseOffset && each < endOffset)
+    // The indexes of a half-removed segment must not outlive the swap: it would count as missing (J10).
+    replaced.push(
+      ...orphanedIndexes(new Set(files))
+        .keys()
+        .filter((each) => each > baseOffset),
+    )
     await finishSwap(disk, folder, baseOffset, replaced.includes(baseOffset) ? replaced : [baseOffset, ...replaced])
   }
   await disk.syncFolder(folder)
