@@ -104,7 +104,7 @@ export const DAMAGE_MUTATIONS: readonly Mutation[] = [
     find: 'nextOffset <= startOffset',
     replace: 'false',
     scenario: 'damage/middleSegment',
-    invariant: 'a replica in the ISR is whole',
+    invariant: 'acknowledged records stay',
   },
   {
     name: 'J10: a log is emptied though the leader cannot read its own',
@@ -120,6 +120,6 @@ export const DAMAGE_MUTATIONS: readonly Mutation[] = [
     find: 'if (mayBeRemote)',
     replace: 'if (false)',
     scenario: 'damage/tieredMark',
-    invariant: 'acknowledged records stay',
+    invariant: 'retained records are readable through every replica',
   },
 ]
