@@ -202,7 +202,12 @@ async function readOriginals(
   const originals = new Map<number, Original>()
   const startOffset = ranges[0]?.firstOffset ?? 0
   if (startOffset < log.logStartOffset) return { originals, endOffset: log.logStartOffset }
-  const options = { maxBytes: MAX_BATCH_BYTES, minOneMessage: true, upperBoundOffset: log.highWatermark }
+  const options = {
+    maxBytes: MAX_BATCH_BYTES,
+    minOneMessage: true,
+    upperBoundOffset: log.highWatermark,
+    acceptsAnyEpoch: true,
+  }
   const read = await new Promise<ReadResult>((resolve) => log.read(startOffset, options, resolve))
   if (!read.ok) throw new Error(read.message)
   try {

@@ -220,6 +220,7 @@ export class SharePartition implements ReadWaiter {
       minOneMessage: limits.minOneMessage,
       upperBoundOffset: log.highWatermark,
       mayMiss: true,
+      acceptsAnyEpoch: true,
     }
     this.#isReading = true
     if (config().isReadCommitted) log.readCommitted(startOffset, options, onRead)

@@ -124,18 +124,6 @@ describe('a damaged log', () => {
         }
       })
 
-      it('is not compacted', async () => {
-        for (const index of [1, 3]) {
-          const config = { cleanupPolicy: { compact: true, delete: false } }
-          const opened = await open(stopped.copy(), { config, cleanerKernel: new InlineKernel() })
-          damage(opened.disk, index, flip)
-          await opened.manager.compact()
-          damage(opened.disk, index, flip)
-          assert.deepEqual(await readAll(opened.log), content)
-          assertNamed(opened, index)
-        }
-      })
-
       it('reports the loss if recovery cuts off records that no checkpoint covers', async () => {
         // Nothing contradicts a higher epoch or offset in the last batch.
         const isRaised = field === 'the leader epoch' || field === 'a high bit of the base offset'
@@ -153,12 +141,24 @@ describe('a damaged log', () => {
         assert.deepEqual(await readAll(log, 16), content.subarray(8 * BATCH_BYTES))
       })
 
+      if (field === 'the leader epoch') return
+
+      it('is not compacted', async () => {
+        for (const index of [1, 3]) {
+          const config = { cleanupPolicy: { compact: true, delete: false } }
+          const opened = await open(stopped.copy(), { config, cleanerKernel: new InlineKernel() })
+          damage(opened.disk, index, flip)
+          await opened.manager.compact()
+          damage(opened.disk, index, flip)
+          assert.deepEqual(await readAll(opened.log), content)
+          assertNamed(opened, index)
+        }
+      })
+
       it('fails a search by time rather than skip records', async () => {
         const { log } = await open(damage(stopped.copy(), 3, flip))
         await assert.rejects(log.offsetForTimestamp(NOW_MS - 97), /is damaged at offset 6/)
       })
-
-      if (field === 'the leader epoch') return
 
       it('does not take its end from the damaged batch after a clean stop', async () => {
         const { log, manager } = await open(damage(stopped.copy(), 11, flip))
@@ -200,6 +200,28 @@ describe('a damaged log', () => {
     const { log, manager } = await open(disk)
     assert.deepEqual([log.logEndOffset, manager.losses.tails], [22, ['t-0']])
   })
+
+  for (const [title, entries, index] of [
+    ['a wrong epoch', '2\n0 0\n9 12', 6],
+    ['a wrong offset', '2\n0 0\n1 10', 5],
+    ['a missing entry', '1\n0 0', 6],
+  ] as const) {
+    it(`keeps and serves all records despite ${title} in the leader epoch checkpoint`, async () => {
+      for (const [disk, options] of [
+        [stopped.copy(), { isForConsumer: true }],
+        [crashed.copy(), { acceptsAnyEpoch: true }],
+      ] as const) {
+        disk.poke('/data/t-0/leader-epoch-checkpoint', Buffer.from(`0\n${entries}\n`))
+        const opened = await open(disk)
+        assert.deepEqual([opened.log.logEndOffset, opened.manager.losses.tails], [24, []])
+        const result = await read(opened.log, 8, options)
+        assert.deepEqual(result.ok && result.buffers, [content.subarray(4 * BATCH_BYTES, 8 * BATCH_BYTES)])
+        assertNamed(opened, index)
+        assert.match(opened.manager.damagedSegments[0]?.message ?? '', /where leader-epoch-checkpoint has/)
+        assert.partialDeepStrictEqual(await opened.log.offsetForTimestamp(NOW_MS - 93), { offset: 14 })
+      }
+    })
+  }
 
   it('takes a torn write for no loss', async () => {
     const tail = content.subarray(8 * BATCH_BYTES)
@@ -315,13 +337,13 @@ describe('a damaged log', () => {
 })
 
 describe('an intact log', () => {
-  for (const [title, offsets, epochs] of [
-    ['a gap before its last batch', [0, 3], [0, 0]],
-    ['a gap before its only batch', [3], [0]],
+  for (const [title, offsets] of [
+    ['a gap before its last batch', [0, 3]],
+    ['a gap before its only batch', [3]],
   ] as const) {
     it(`survives a crash with ${title} and no checkpoints`, async () => {
       const { disk, log } = await open(new MemoryDisk())
-      const batches = offsets.map((baseOffset, i) => batchOf(1, { baseOffset, partitionLeaderEpoch: epochs[i] ?? 0 }))
+      const batches = offsets.map((baseOffset) => batchOf(1, { baseOffset, partitionLeaderEpoch: 0 }))
       log.appendAsFollower(Buffer.concat(batches), 1)
       await log.flush()
       const again = await open(disk.kill())

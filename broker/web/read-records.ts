@@ -377,6 +377,6 @@ function read(log: ReadableRecords, offset: number, endOffset: number, maxBytes:
   return new Promise((resolve) => {
     // A batch may reach beyond the end that was taken, if more was committed meanwhile.
     const upperBoundOffset = Math.max(endOffset, log.highWatermark)
-    log.read(offset, { maxBytes, minOneMessage: false, upperBoundOffset }, resolve)
+    log.read(offset, { maxBytes, minOneMessage: false, upperBoundOffset, acceptsAnyEpoch: true }, resolve)
   })
 }

@@ -109,6 +109,10 @@ function takeBatch(log: UnifiedLog, buffer: Buffer, position: number, startOffse
 
 function read(log: UnifiedLog, offset: number, endOffset: number): Promise<ReadResult> {
   return new Promise((resolve) => {
-    log.read(offset, { maxBytes: READ_BYTES, minOneMessage: true, upperBoundOffset: endOffset }, resolve)
+    log.read(
+      offset,
+      { maxBytes: READ_BYTES, minOneMessage: true, upperBoundOffset: endOffset, acceptsAnyEpoch: true },
+      resolve,
+    )
   })
 }

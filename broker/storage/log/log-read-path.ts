@@ -173,7 +173,7 @@ export class LogReadPath {
   expectationsAt(segment: LogSegment, position: number): Expectations {
     return {
       ...segment.expectationsAt(position),
-      mayBeginEarlier: position === 0 && segment.baseOffset <= this.#log.logStartOffset,
+      mayBeginEarlier: position === 0 && segment.baseOffset <= this.#log.localLogStartOffset,
       endOffset: Math.min(this.#segments.next(segment)?.baseOffset ?? Infinity, this.#writer.segmentEndOffset),
       epochs: this.#epochs,
     }
@@ -237,9 +237,17 @@ export class LogReadPath {
     done: (result: ReadResult) => void,
   ): void {
     const changes = this.#changes
-    const { maxBytes, minOneMessage, isForConsumer } = options
+    const { maxBytes, minOneMessage, isForConsumer, acceptsAnyEpoch } = options
     const { indexIntervalBytes } = this.#log.config
-    const request = { startOffset, upperBoundOffset, maxBytes, minOneMessage, indexIntervalBytes, isForConsumer }
+    const request = {
+      startOffset,
+      upperBoundOffset,
+      maxBytes,
+      minOneMessage,
+      indexIntervalBytes,
+      isForConsumer,
+      acceptsAnyEpoch,
+    }
     this.#reader.read(request, (error, found, nextOffset) => {
       const isTruncating = this.#state === 'truncating'
       if (isTruncating || changes !== this.#changes || error instanceof DroppedFileError) {
@@ -254,6 +262,7 @@ export class LogReadPath {
         else this.#dependencies.readLogger.error(fields, 'a read failed')
         done(readFailure(ErrorCode.KAFKA_STORAGE_ERROR, error.message))
       } else {
+        if (found?.mismatch !== undefined) this.reportDamage(found.mismatch)
         const buffers = found === undefined ? NOTHING : [found.records]
         const blocks = found === undefined ? NO_BLOCKS : [found.block]
         done({ ok: true, buffers, blocks, sizeBytes: found?.records.length ?? 0, nextOffset })

@@ -47,6 +47,8 @@ export interface ReadOptions {
   readonly upperBoundOffset: number
   /** Consumers check CRCs themselves, so of most of their batches only the fields outside the CRC are checked. */
   readonly isForConsumer?: boolean
+  /** A leader epoch that differs from the checkpoint is reported, but does not end the read. Default: `isForConsumer`. */
+  readonly acceptsAnyEpoch?: boolean
   readonly acceptsRegion?: boolean | undefined
   /** A read of tiered records starts their download and returns nothing, rather than wait for it. */
   readonly mayMiss?: boolean

@@ -32,6 +32,7 @@ export interface DiskReadOptions {
   readonly indexIntervalBytes: number
   /** See `ReadOptions`. */
   readonly isForConsumer?: boolean | undefined
+  readonly acceptsAnyEpoch?: boolean | undefined
 }
 
 /** `found`: whole batches, undefined if there are none below the bound. */
@@ -39,6 +40,8 @@ export type DiskReadDone = (error: Error | null, found: StoredRecords | undefine
 
 /** The holder has one reference to the block. */
 interface StoredRecords {
+  /** The first of the batches whose leader epoch differs from the checkpoint. */
+  readonly mismatch: DamagedSegmentError | undefined
   readonly records: Buffer
   readonly block: Block
 }
@@ -154,10 +157,13 @@ export class LogReader {
         }
         checker.nextOffset = recordBatch.baseOffset(chunk, 0)
       }
-      const { start, end, nextOffset, isOver, problem } = findBatches(chunk, bytes, checker, options)
+      let mismatch: DamagedSegmentError | undefined
+      const { start, end, nextOffset, isOver, problem } = findBatches(chunk, bytes, checker, options, (at, reason) => {
+        mismatch ??= new DamagedSegmentError(segment, position + at, recordBatch.baseOffset(chunk, at), reason)
+      })
       if (end > start) {
         this.leaveHint(nextOffset, segment, position + end)
-        done(null, { records: chunk.subarray(start, end), block }, nextOffset)
+        done(null, { records: chunk.subarray(start, end), block, mismatch }, nextOffset)
         return
       }
       const batchBytes = bytesRead >= recordBatch.LOG_OVERHEAD ? recordBatch.sizeInBytes(chunk, 0) : Infinity
@@ -237,8 +243,15 @@ function beginsWithBatch(chunk: Buffer, lastOffset: number): boolean {
 }
 
 /** The whole, good batches in the first `limit` bytes of `chunk`, from the one that holds the offset, within bound and size. */
-function findBatches(chunk: Buffer, limit: number, checker: BatchChecker, options: DiskReadOptions): Found {
+function findBatches(
+  chunk: Buffer,
+  limit: number,
+  checker: BatchChecker,
+  options: DiskReadOptions,
+  onMismatch: (position: number, problem: string) => void,
+): Found {
   const { startOffset, upperBoundOffset, maxBytes, minOneMessage, isForConsumer = false } = options
+  const { acceptsAnyEpoch = isForConsumer } = options
   let start = 0
   let end = 0
   let nextOffset = startOffset
@@ -259,6 +272,12 @@ function findBatches(chunk: Buffer, limit: number, checker: BatchChecker, option
     if (after > startOffset) {
       const isTooLarge = batchEnd - start > maxBytes && !(isFirst && minOneMessage)
       if (after > upperBoundOffset || isTooLarge) return { start, end, nextOffset, isOver: true, problem: undefined }
+      const mismatch = checker.epochProblemAt(chunk, end)
+      if (mismatch !== undefined && !acceptsAnyEpoch) {
+        checker.nextOffset = recordBatch.baseOffset(chunk, end)
+        return { start, end, nextOffset, isOver: false, problem: mismatch }
+      }
+      if (mismatch !== undefined) onMismatch(end, mismatch)
       nextOffset = after
     } else start = batchEnd
     end = batchEnd

@@ -27,7 +27,7 @@ import type { OffsetRange } from '../log/log-parts.ts'
 import { LogSegment, MAX_RELATIVE_OFFSET, segmentFileName } from '../segment/log-segment.ts'
 import { followingOffset } from '../segment/batch-checker.ts'
 import { DamagedSegmentError } from '../segment/segment-damage.ts'
-import { scanSegment } from '../segment/segment-scan.ts'
+import { scanSegment, type ScanResult } from '../segment/segment-scan.ts'
 import { isTornWrite } from './torn-write.ts'
 
 export const RECOVERY_SUFFIX = '.log.recovered'
@@ -78,6 +78,8 @@ class Recovery {
   readonly #kept: LogSegment[] = []
   #logEndOffset = 0
   #lastBaseOffset: number | undefined
+  /** The end and the leader epoch of the last batch below the recovery point. */
+  #trusted: ScanResult | undefined
   #checkedBytes = 0
   #gap: OffsetRange | undefined
   readonly #removedSegments: number[] = []
@@ -126,7 +128,8 @@ class Recovery {
 
   /** Step 3 of a recovery that did not get that far. */
   async #cutOverlap(segment: LogSegment, offset: number): Promise<void> {
-    const { endPosition, nextOffset, problem } = await segment.restore(offset, this.#input.indexIntervalBytes)
+    this.#trusted = await segment.restore(offset, this.#input.indexIntervalBytes)
+    const { endPosition, nextOffset, problem } = this.#trusted
     this.#logEndOffset = nextOffset
     if (endPosition === segment.writtenBytes) return
     if (nextOffset === offset) await this.#cut(segment, endPosition)
@@ -155,6 +158,7 @@ class Recovery {
     if (segment.baseOffset < recoveryPoint) {
       const trusted = await segment.restore(recoveryPoint, indexIntervalBytes)
       this.#logEndOffset = trusted.nextOffset
+      this.#trusted = trusted
       position = trusted.endPosition
       // The recovery point may lie in the first batch, where the log begins since records were deleted: then all is tail.
       const isTail = position === 0 && segment.writtenBytes > 0 && trusted.problem === undefined
@@ -291,15 +295,15 @@ class Recovery {
     const isLast = following < 0 && nextBaseOffset === Infinity
     if (isLast && gap > 0 && this.#isCheckpointed(endOffset - gap) && !this.#isCheckpointed(endOffset))
       return 'offsets jump'
-    const latestEpoch = this.#input.epochs.latestEpoch() ?? -1
+    // The checkpoint alone is no reason to cut: the batch before must agree.
+    const previousEpoch = this.#trusted?.nextOffset === this.#logEndOffset ? this.#trusted.lastEpoch : undefined
+    const latestEpoch = Math.min(this.#input.epochs.latestEpoch() ?? -1, previousEpoch ?? Infinity)
     const leaderEpoch = recordBatch.partitionLeaderEpoch(buffer, position)
     if (leaderEpoch === recordBatch.NO_PARTITION_LEADER_EPOCH) return undefined
     // A log that ended with a raised epoch would outrank the intact replicas.
     const next = position + recordBatch.sizeInBytes(buffer, position)
-    const isRaised =
-      leaderEpoch > latestEpoch &&
-      following >= endOffset &&
-      recordBatch.partitionLeaderEpoch(buffer, next) < leaderEpoch
+    const nextEpoch = following >= endOffset ? recordBatch.partitionLeaderEpoch(buffer, next) : -1
+    const isRaised = nextEpoch >= Math.max(latestEpoch, 0) && nextEpoch < leaderEpoch
     return leaderEpoch < latestEpoch || isRaised ? 'leader epochs decrease' : undefined
   }
 

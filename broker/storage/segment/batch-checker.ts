@@ -64,13 +64,17 @@ export class BatchChecker {
     const jumps = baseOffset > this.nextOffset && following > this.nextOffset && following < endOffset
     if (baseOffset < 0 || endOffset <= baseOffset || endOffset > this.#endOffset || goesBack || jumps)
       return `a batch whose base offset ${baseOffset} is out of order`
-    const epoch = recordBatch.partitionLeaderEpoch(buffer, position)
-    if (!this.#isEpochOf(endOffset - 1, epoch))
-      return `a batch of leader epoch ${epoch}, where leader-epoch-checkpoint has ${this.#epoch}`
     this.nextOffset = endOffset
     this.#mayBeginEarlier = false
     this.#indexedOffset = undefined
     return undefined
+  }
+
+  /** For a good batch. The checkpoint has no checksum either, so it may be the one that is wrong. */
+  epochProblemAt(buffer: Buffer, position: number): string | undefined {
+    const epoch = recordBatch.partitionLeaderEpoch(buffer, position)
+    if (this.#isEpochOf(recordBatch.lastOffset(buffer, position), epoch)) return undefined
+    return `a batch of leader epoch ${epoch}, where leader-epoch-checkpoint has ${this.#epoch}`
   }
 
   #isEpochOf(offset: number, epoch: number): boolean {

@@ -25,6 +25,8 @@ export interface ScanResult {
   readonly endPosition: number
   /** The offset after that batch. */
   readonly nextOffset: number
+  /** The leader epoch of that batch. */
+  readonly lastEpoch?: number | undefined
   /** Whether that is the end asked for; if not, what follows is torn, corrupt or was refused by `visit`. */
   readonly isComplete: boolean
   /** What is wrong with the bytes that follow, if they are wrong. */
@@ -38,6 +40,7 @@ export async function scanSegment(file: Pick<DiskFile, 'read'>, options: ScanOpt
   let buffer = Buffer.allocUnsafeSlow(chunkBytes + LOOKAHEAD_BYTES)
   const checker = new BatchChecker(options)
   let { nextOffset } = checker
+  let lastEpoch: number | undefined
   while (filePosition < endPosition) {
     const wanted = Math.min(buffer.length, endPosition - filePosition)
     const bytesRead = await readAt(file, buffer.subarray(0, wanted), filePosition)
@@ -56,21 +59,23 @@ export async function scanSegment(file: Pick<DiskFile, 'read'>, options: ScanOpt
       if (problem !== undefined) break
       isStopped = !visit(chunk, position, filePosition + position)
       if (isStopped) break
+      lastEpoch = recordBatch.partitionLeaderEpoch(chunk, position)
       position = end
       nextOffset = checker.nextOffset
     }
     if (position > 0 && visitRun !== undefined) await visitRun(chunk.subarray(0, position))
     filePosition += position
-    if (problem !== undefined || isStopped) return { endPosition: filePosition, nextOffset, isComplete: false, problem }
+    if (problem !== undefined || isStopped)
+      return { endPosition: filePosition, nextOffset, lastEpoch, isComplete: false, problem }
     if (position > 0) continue
     // Not one whole batch in the chunk: either the file ends within it, or the batch is larger than the chunk.
     const missing = endPosition - filePosition
     const batchBytes = bytesRead >= recordBatch.LOG_OVERHEAD ? recordBatch.sizeInBytes(chunk, 0) : Infinity
     if (bytesRead < wanted || batchBytes > missing) {
-      return { endPosition: filePosition, nextOffset, isComplete: false, problem: INCOMPLETE_BATCH }
+      return { endPosition: filePosition, nextOffset, lastEpoch, isComplete: false, problem: INCOMPLETE_BATCH }
     }
     chunkBytes = batchBytes
     buffer = Buffer.allocUnsafeSlow(chunkBytes + LOOKAHEAD_BYTES)
   }
-  return { endPosition: filePosition, nextOffset, isComplete: true, problem: undefined }
+  return { endPosition: filePosition, nextOffset, lastEpoch, isComplete: true, problem: undefined }
 }
