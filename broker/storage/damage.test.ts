@@ -183,6 +183,19 @@ describe('a damaged log', () => {
     assert.deepEqual(manager.damagedSegments, [])
   })
 
+  it('is healthy once the log start has passed the whole damaged batch', async () => {
+    const { log, manager } = await open(damage(stopped.copy(), 1, FLIPS['a value']))
+    const counts = []
+    for (const offset of [2, 3, 4]) {
+      await log.deleteRecordsBefore(offset, 'test')
+      await read(log, offset)
+      counts.push(manager.damagedSegments.length)
+    }
+    assert.deepEqual(counts, [1, 1, 0])
+    assert.partialDeepStrictEqual(await log.offsetForTimestamp(0), { offset: 4 })
+    assert.deepEqual(manager.damagedSegments, [])
+  })
+
   it('names a segment that the disk cannot read, once a minute', async () => {
     const time = new ManualTime()
     const opened = await open(stopped.copy(), { time })

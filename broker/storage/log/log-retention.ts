@@ -47,6 +47,8 @@ export function advanceLogStart(log: LogCore, offset: number, reason: string): v
   const fields = { partition: log.topicPartition, firstOffset: log.logStartOffset, lastOffset: offset - 1, reason }
   log.dependencies.logger.info(fields, 'deleting records')
   log.logStartOffset = offset
+  const segment = log.parts.segments.floor(offset)
+  if (segment !== undefined) log.dependencies.damage.forgetBefore(segment, offset)
   if (offset >= (log.missing?.endOffset ?? Infinity)) log.missing = undefined
 }
 

@@ -92,7 +92,7 @@ async function scanFrom(
 ): Promise<void> {
   const fromPosition = (await segment.loadIndexes(range.indexIntervalBytes)).offsetIndex.lookup(offset)
   if (segment.writtenBytes < segment.sizeBytes) await range.whenWritten()
-  const expected = range.expectationsAt(segment, fromPosition)
+  const expected = { ...range.expectationsAt(segment, fromPosition), wantedOffset: offset }
   const options = { ...expected, fromPosition, endPosition: segment.writtenBytes, verifyCrc: true, visit }
   expectIntact(segment, await segment.withFile((file) => scanSegment(file, options)))
 }

@@ -14,7 +14,6 @@ import * as recordBatch from '../../protocol/records/record-batch.ts'
 import {
   BatchChecker,
   batchEndWithin,
-  followingOffset,
   INCOMPLETE_BATCH,
   LOOKAHEAD_BYTES,
   type Expectations,
@@ -261,13 +260,8 @@ function findBatches(
     if (batchEnd < 0) return { start, end, nextOffset, isOver: false, problem: undefined }
     const isFirst = end === start
     const problem = checker.problemAt(chunk, end, !isForConsumer || (isFirst && batchEnd - end <= MAX_SAMPLED_BYTES))
-    if (problem !== undefined) {
-      // Damage before the wanted offset is passed over.
-      const following = followingOffset(chunk, end)
-      if (following <= checker.nextOffset || following > startOffset)
-        return { start, end, nextOffset, isOver: false, problem }
-      checker.nextOffset = following
-    }
+    if (problem !== undefined && !checker.skip(chunk, end, startOffset))
+      return { start, end, nextOffset, isOver: false, problem }
     const after = checker.nextOffset
     if (after > startOffset) {
       const isTooLarge = batchEnd - start > maxBytes && !(isFirst && minOneMessage)

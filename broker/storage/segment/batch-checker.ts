@@ -70,6 +70,15 @@ export class BatchChecker {
     return undefined
   }
 
+  /** Moves past the damaged batch at `position`, if the next one begins at or below `wantedOffset`. */
+  skip(buffer: Buffer, position: number, wantedOffset: number): boolean {
+    const following = followingOffset(buffer, position)
+    if (following <= this.nextOffset || following > wantedOffset) return false
+    this.nextOffset = following
+    this.#indexedOffset = undefined
+    return true
+  }
+
   /** For a good batch. The checkpoint has no checksum either, so it may be the one that is wrong. */
   epochProblemAt(buffer: Buffer, position: number): string | undefined {
     const epoch = recordBatch.partitionLeaderEpoch(buffer, position)

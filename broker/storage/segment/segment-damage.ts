@@ -1,4 +1,4 @@
-/** Damaged and unreadable segments of a data directory: logged, and remembered until the segment is gone or the broker stops. */
+/** Damaged and unreadable segments of a data directory: logged, and remembered until the damage is deleted or the broker stops. */
 import type { Clock } from '../../../common/clock.ts'
 import type { Logger } from '../../../common/logger.ts'
 import type { LogSegment } from './log-segment.ts'
@@ -54,6 +54,11 @@ export class SegmentDamage {
   current(): DamagedSegmentError[] {
     this.forgetRemoved()
     return [...this.#reports.values()].map(({ error }) => error)
+  }
+
+  /** The log starts at `offset` now. If that is within a damaged batch, the next read reports it again. */
+  forgetBefore(segment: LogSegment, offset: number): void {
+    if ((this.#reports.get(segment)?.error.offset ?? Infinity) < offset) this.#reports.delete(segment)
   }
 
   /** Call it after a cut, before the segment grows again. */

@@ -11,6 +11,8 @@ export interface ScanOptions extends Expectations {
   /** Bytes at and past this don't exist for the scan. */
   readonly endPosition: number
   readonly verifyCrc: boolean
+  /** Damaged batches below it are skipped. Not with `visitRun`. */
+  readonly wantedOffset?: number
   /**
    * Sees each whole batch: where it lies in `buffer` and in the file. False ends the scan before that batch. The buffer
    * is used again.
@@ -34,7 +36,7 @@ export interface ScanResult {
 }
 
 export async function scanSegment(file: Pick<DiskFile, 'read'>, options: ScanOptions): Promise<ScanResult> {
-  const { endPosition, verifyCrc, visit, visitRun } = options
+  const { endPosition, verifyCrc, visit, visitRun, wantedOffset = 0 } = options
   let filePosition = options.fromPosition
   let chunkBytes = Math.min(CHUNK_BYTES, Math.max(endPosition - filePosition, 0))
   let buffer = Buffer.allocUnsafeSlow(chunkBytes + LOOKAHEAD_BYTES)
@@ -56,8 +58,9 @@ export async function scanSegment(file: Pick<DiskFile, 'read'>, options: ScanOpt
       }
       if (end < 0) break
       problem = checker.problemAt(chunk, position, verifyCrc)
-      if (problem !== undefined) break
-      isStopped = !visit(chunk, position, filePosition + position)
+      if (problem === undefined) isStopped = !visit(chunk, position, filePosition + position)
+      else if (checker.skip(chunk, position, wantedOffset)) problem = undefined
+      else break
       if (isStopped) break
       lastEpoch = recordBatch.partitionLeaderEpoch(chunk, position)
       position = end
