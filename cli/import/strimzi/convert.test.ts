@@ -24,6 +24,8 @@ describe('convertStrimzi', () => {
       '{authorization: {acls: [{resource: {type: topic, name: t}, operations: [Write]}]}}',
       'u',
     )
+    const [byDefault] = convert(list(resource('KafkaConnect', '{image: i}'))).manifests
+    assert.match(JSON.stringify(byDefault?.spec), /"adopt":\{"configTopic"/)
     const withConnector = (config: string) =>
       convert(list(connect, resource('KafkaConnector', `{class: a.B, pause: true, config: {${config}}}`, 'db'), user))
     const { manifests, isIncomplete } = withConnector('tasks.max: 2, port: 5432')

@@ -1,4 +1,6 @@
 /** A KafkaConnect becomes a ConnectCluster that adopts its group and topics, so that its connectors resume. */
+import { overlaps } from '../../../operator/resources/connect/identity.ts'
+import { SHARED_PREFIX } from '../../../operator/resources/connect/names.ts'
 import type { SourceField } from '../source-field.ts'
 import { convertPod, convertResources } from './kafka.ts'
 import { convertRule, isOfInput } from './kafka-user.ts'
@@ -19,10 +21,13 @@ const DEFAULT_WORKERS = 3
 
 export function convertKafkaConnect(source: SourceField, related: Related): Converted {
   const spec = source.at('spec')
-  const adopt = Object.entries(IDENTITY).map(
+  const identity = Object.entries(IDENTITY).map(
     ([name, [field, config, fallback]]) =>
       [name, spec.at(field).string() ?? spec.at('config', config).string() ?? fallback] as const,
   )
+  const adopt = identity.filter(([name, value]) => name !== 'groupId' || !overlaps(value, SHARED_PREFIX))
+  if (adopt.length < identity.length)
+    source.note(`its workers get a new group id, as ConnectClusters share ${SHARED_PREFIX}*; connectors still resume`)
   source.note("its workers start once a Mirror has copied Connect's topics, and you have promoted them")
   const image = spec.at('build', 'output', 'image').string() ?? spec.at('image').string()
   spec.at('build').skip('the operator builds no image, and uses the last one that Strimzi built')

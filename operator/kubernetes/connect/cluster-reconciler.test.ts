@@ -174,6 +174,19 @@ describe('a ConnectCluster', () => {
       }
     })
 
+    for (const groupId of ['connect-cluster', 'connect', 'shop.old', 'pay', 'old', 'old-eu-1']) {
+      it(`gets no User with the group id ${groupId}, which overlaps the ids of others`, async () => {
+        const grants = [...topicNamespaces, { namespace: 'pay', topicPrefix: 'pay-eu.' }]
+        world.cluster = testCluster({ ...SECURED, topicNamespaces: grants })
+        world.namespace = 'kafka'
+        const spec = { image: 'i', workers: 1, adopt: { groupId: 'old-eu', offsetTopic: 'absent' } }
+        world.api.put(CONNECT_CLUSTER, { metadata: { namespace: 'kafka', name: 'rival' }, spec })
+        await world.applyCluster({ adopt: { groupId } })
+        assert.match(await world.ready(), /^NameConflict: .* overlap/)
+        assert.deepEqual((await world.api.list(USER)).items, [])
+      })
+    }
+
     it('gets no name of another namespace, even without ACLs', async () => {
       world.cluster = testCluster({ topicNamespaces })
       for (const field of ['groupId', 'offsetTopic']) {

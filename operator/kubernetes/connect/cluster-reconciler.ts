@@ -147,7 +147,7 @@ export class ClusterReconciler {
     if (this.#access === undefined) {
       const others = this.#related.others()
       if (others === undefined) return undefined
-      requireUnshared(identity, others, cluster)
+      requireUnshared(connect, identity, others, cluster)
     }
     await requireAdoptedTopics(api, connect, cluster)
     const [client] = await Promise.all([

@@ -2,7 +2,7 @@
 import type { Cluster } from '../../../crds/types/cluster.ts'
 import type { ConnectCluster, ConnectIdentity } from '../../../crds/types/connect.ts'
 import { isInternalTopic } from '../../../crds/types/topic.ts'
-import { isInClusterNamespace } from './names.ts'
+import { isInClusterNamespace, SHARED_PREFIX } from './names.ts'
 import { NotReadyError } from './not-ready-error.ts'
 
 export const TOPIC_ROLES = ['configTopic', 'offsetTopic', 'statusTopic'] as const
@@ -11,7 +11,37 @@ export const TOPIC_ROLES = ['configTopic', 'offsetTopic', 'statusTopic'] as cons
 export function identityOf(connect: ConnectCluster, cluster: Cluster, storedGroupId?: string): ConnectIdentity {
   const identity = resolve(connect, cluster, storedGroupId)
   if (identity instanceof NotReadyError) throw identity
+  requireOwnGroup(connect, cluster)
   return identity
+}
+
+/** Whether ACLs on `prefix` reach the group, or any of its tasks' transactional ids, which start with `GROUP-`. */
+export function overlaps(groupId: string, prefix: string): boolean {
+  return groupId.startsWith(prefix) || prefix.startsWith(`${groupId}-`)
+}
+
+/** Also without ACLs or exactly-once sources: both can be turned on later, when the group id can no longer change. */
+function requireOwnGroup(connect: ConnectCluster, { metadata, spec }: Cluster): void {
+  const groupId = connect.spec.adopt?.groupId
+  if (groupId === undefined) return
+  // An application namespace stays within its own grant, and no name is outside an empty prefix.
+  const grants = (isInClusterNamespace(connect) ? (spec.topicNamespaces ?? []) : []).filter(
+    ({ namespace, topicPrefix }) => namespace !== metadata.namespace && topicPrefix !== '',
+  )
+  const taken = [
+    { prefix: SHARED_PREFIX, owner: `every ConnectCluster in ${metadata.namespace}` },
+    ...grants.map(({ namespace, topicPrefix }) => ({ prefix: topicPrefix, owner: `the namespace ${namespace}` })),
+  ].find(({ prefix }) => overlaps(groupId, prefix))
+  if (taken !== undefined)
+    throw new NotReadyError(
+      'NameConflict',
+      `spec.adopt.groupId: ${groupId} overlaps the ids ${taken.prefix}* of ${taken.owner}. Recreate this ConnectCluster without that field: connectors resume from the adopted topics.`,
+    )
+}
+
+/** Whether the prefixed ACLs of `connect`, whose group is `groupId`, reach the ids of another group. */
+function reaches(connect: ConnectCluster, groupId: string, otherId: string): boolean {
+  return otherId.startsWith(`${groupId}-`) || (!isInClusterNamespace(connect) && otherId.startsWith(`${groupId}.`))
 }
 
 export function withTopics({ spec }: ConnectCluster, groupId: string): ConnectIdentity {
@@ -25,7 +55,12 @@ export function withTopics({ spec }: ConnectCluster, groupId: string): ConnectId
 }
 
 /** Two Connect clusters that share a group or topic corrupt each other's state. `others`: of the same Cluster. Errors: NotReadyError. */
-export function requireUnshared(identity: ConnectIdentity, others: readonly ConnectCluster[], cluster: Cluster): void {
+export function requireUnshared(
+  connect: ConnectCluster,
+  identity: ConnectIdentity,
+  others: readonly ConnectCluster[],
+  cluster: Cluster,
+): void {
   for (const other of others) {
     const theirs = resolve(other, cluster)
     // A claim beyond its namespace's grant blocks nobody.
@@ -39,6 +74,15 @@ export function requireUnshared(identity: ConnectIdentity, others: readonly Conn
       throw new NotReadyError(
         'NameConflict',
         `ConnectCluster ${namespace}/${name} also uses ${shared}. Delete one of the two.`,
+      )
+    const isAdopted = [connect, other].some(({ spec }) => spec.adopt?.groupId !== undefined)
+    if (
+      isAdopted &&
+      (reaches(connect, identity.groupId, theirs.groupId) || reaches(other, theirs.groupId, identity.groupId))
+    )
+      throw new NotReadyError(
+        'NameConflict',
+        `The ids under ${identity.groupId} overlap those of ConnectCluster ${namespace}/${name}. Recreate the one with spec.adopt.groupId without that field.`,
       )
   }
 }

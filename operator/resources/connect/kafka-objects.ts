@@ -7,7 +7,13 @@ import type { AclRule, UserSpec } from '../../../crds/types/user.ts'
 import type { KubernetesObject } from '../kubernetes-object.ts'
 import { byClientPreference, METHODS_BY_CREDENTIAL } from '../security/client-files.ts'
 import { TOPIC_ROLES } from './identity.ts'
-import { clusterNamespaceOf, CONNECT_CLUSTER_LABEL, isInClusterNamespace, ownedMetadata } from './names.ts'
+import {
+  clusterNamespaceOf,
+  CONNECT_CLUSTER_LABEL,
+  isInClusterNamespace,
+  ownedMetadata,
+  SHARED_PREFIX,
+} from './names.ts'
 
 const PARTITIONS = { configTopic: 1, offsetTopic: 5, statusTopic: 3 }
 
@@ -69,7 +75,7 @@ function workerAcls(connect: ConnectCluster, identity: ConnectIdentity): AclRule
     patternType: 'Prefixed',
     operations: ['Write'],
   }
-  // An adopted group id, such as `connect-cluster`, may be the prefix of others' transactional ids.
+  // An adopted group id may be the prefix of an application's transactional ids.
   const hasTaskIds =
     adopt?.groupId === undefined || (config?.['exactly.once.source.support'] ?? 'disabled') !== 'disabled'
   return [
@@ -78,7 +84,7 @@ function workerAcls(connect: ConnectCluster, identity: ConnectIdentity): AclRule
     // Resetting a sink's offsets deletes its group.
     {
       resourceType: 'Group',
-      name: isLocal ? 'connect-' : `${groupId}.`,
+      name: isLocal ? SHARED_PREFIX : `${groupId}.`,
       patternType: 'Prefixed',
       operations: ['Read', 'Delete'],
     },

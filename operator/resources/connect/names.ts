@@ -13,6 +13,8 @@ export const PLUGINS_DIR = '/opt/connect/plugins'
 export const SECRETS_PROVIDER = 'ottla-secrets'
 /** On the internal Topics. They have no owner, so that offsets outlive the ConnectCluster. */
 export const CONNECT_CLUSTER_LABEL = 'ottla.dev/connect-cluster'
+/** Of the ids that Connect chooses: each sink's group, and each leader's transactional id. */
+export const SHARED_PREFIX = 'connect-'
 
 export function workerSelector({ metadata }: ConnectCluster): Config {
   return { 'app.kubernetes.io/name': 'kafka-connect', [INSTANCE_LABEL]: metadata.name, [MANAGER_LABEL]: FIELD_MANAGER }
