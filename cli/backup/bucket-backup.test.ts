@@ -153,6 +153,28 @@ describe('backups in the bucket', () => {
     assert.match(printed.join(), /no backup has the contents of Secret kafka\/db/)
   })
 
+  for (const hasNames of [true, false]) {
+    it(`lack only a Secret that once existed, ${hasNames ? 'with' : 'without'} the record of names`, async () => {
+      const at = (hour: number): object => ({ creationTimestamp: new Date(START_MS + hour * HOUR_MS).toISOString() })
+      const naming = (name: string): object => ({ spec: { secretConfig: { password: { name } } } })
+      const spec = { clusterNamespace: 'kafka', password: {} }
+      put('Connector', 'shop/old', naming('db'), at(-1))
+      put('Secret', 'shop/db')
+      await upload(0)
+      put('User', 'shop/refused', { spec }, at(1))
+      put('Connector', 'shop/new', naming('misspelt'), at(1))
+      await api.delete(apiKind('Secret'), { namespace: 'shop', name: 'db' })
+      if (!hasNames) assert.ok(bucket.objects.delete('id/resources/secret-names'))
+      for (const hour of [2, 3]) assert.match(await upload(hour), /partial/)
+      assert.deepEqual((await download()).missing, [])
+      put('Secret', 'shop/db')
+      for (const hour of [4, 5]) assert.doesNotMatch(await upload(hour), /partial/)
+      assert.match(printed.join(), /shop\/misspelt .* does not exist/)
+      put('User', 'shop/issued', { spec, status: { secretName: 'issued-kafka-user' } }, at(6))
+      assert.match(await upload(7), /partial/)
+    })
+  }
+
   it('keep a Secret that a namespace had lost before it was forbidden', async () => {
     put('Connector', 'shop/sink', { spec: { secretConfig: { password: { name: 'db' } } } })
     put('Secret', 'shop/db')

@@ -19,7 +19,7 @@ import {
   type SavedObject,
   type StoredObject,
 } from './saved-object.ts'
-import { isSecretName, secretsOf } from './secret-references.ts'
+import { isSecretName, mustExist, secretsOf } from './secret-references.ts'
 import { boundVolumes } from './volumes.ts'
 
 export interface BackupScope {
@@ -35,6 +35,11 @@ export interface Collection {
   readonly warnings: readonly string[]
   /** Secrets that a resource needs, and namespaces that were left out, by {@link nameOf}. */
   readonly missing: ReadonlySet<string>
+  /**
+   * Secrets that do not exist, each with the creation time of the oldest resource that names it. A refused User or a misspelt name
+   * loses nothing, so one is `missing` only if its resource or an earlier backup shows that it existed.
+   */
+  readonly absent: ReadonlyMap<string, number>
   /** Something is `missing`, or a resource was skipped. */
   readonly isPartial: boolean
 }
@@ -73,6 +78,7 @@ export async function collectObjects(api: ApiClient, scope: BackupScope): Promis
     else namespaces.push(found)
   }
   const missing = new Set<string>()
+  const absent = new Map<string, number>()
   const skipForbidden = (name: string | undefined) => (error: unknown) => {
     if (!skipsForbiddenGrants || name === namespace || !(error instanceof ApiError) || error.status !== 403) throw error
     if (!missing.has(namespaceName(name))) warnings.push(`${namespaceName(name)} is not saved: ${error.message}`)
@@ -89,12 +95,15 @@ export async function collectObjects(api: ApiClient, scope: BackupScope): Promis
   }
   let secrets: StoredObject[] = []
   for (const [name, ofNamespace] of Map.groupBy(resources, ({ metadata }) => metadata.namespace)) {
-    secrets = secrets.concat(await readSecrets(api, ofNamespace, missing, warnings).catch(skipForbidden(name)))
+    secrets = secrets.concat(
+      await readSecrets(api, ofNamespace, { missing, absent }, warnings).catch(skipForbidden(name)),
+    )
   }
   return {
     objects: [...namespaces, ...volumes, ...secrets, ...resources].map(toSaved),
     warnings: [...warnings, ...skipped],
     missing,
+    absent,
     isPartial: missing.size + skipped.length > 0,
   }
 }
@@ -115,11 +124,11 @@ async function listKind(
   }
 }
 
-/** `resources`: of one namespace. Adds to `missing` and `warnings`. */
+/** `resources`: of one namespace. Adds to `missing`, `absent` and `warnings`. */
 async function readSecrets(
   api: ApiClient,
   resources: readonly StoredObject[],
-  missing: Set<string>,
+  { missing, absent }: { missing: Set<string>; absent: Map<string, number> },
   warnings: string[],
 ): Promise<StoredObject[]> {
   const secrets = new Map<string, StoredObject | undefined>()
@@ -138,7 +147,10 @@ async function readSecrets(
       // Beyond that size the namespace cannot be saved anyway.
       if (!secrets.has(name) && missingCount < MAX_MISSING_SECRETS && sizeBytes <= MAX_OBJECTS_BYTES) {
         const found = await api.get(apiKind('Secret'), ref)
-        if (found === undefined) warnings.push(`${key} of ${nameOf(resource)} does not exist`)
+        if (found === undefined) {
+          warnings.push(`${key} of ${nameOf(resource)} does not exist`)
+          absent.set(key, Infinity)
+        }
         const secret = found && isSavable(found, warnings) ? found : undefined
         secrets.set(name, secret)
         if (secret !== undefined) sizeBytes += jsonBytes(toSaved(secret))
@@ -146,7 +158,9 @@ async function readSecrets(
           warnings.push(`${ref.namespace} lacks ${MAX_MISSING_SECRETS} Secrets, so its other Secrets are not read`)
       }
       const secret = secrets.get(name)
-      if (secret === undefined) missing.add(key)
+      const sinceMs = absent.get(key)
+      if (sinceMs !== undefined) absent.set(key, Math.min(sinceMs, Date.parse(resource.metadata.creationTimestamp)))
+      if (secret === undefined && (sinceMs === undefined || mustExist(resource, name))) missing.add(key)
       if (resource.kind !== 'Cluster' || name !== verifierSecretName(resource.metadata.name)) continue
       for (const more of overflowSecretNames(resource as Cluster, secret?.metadata.annotations)) names.add(more)
     }

@@ -10,7 +10,7 @@ import { grantedNamespaceOf, nameOf, namespaceName, type SavedObject } from './s
 
 /** `former`: the objects in the file `path`. Pure. Errors: CommandFailure. */
 export function completeBackup(
-  { objects: collected, missing, warnings: earlier, isPartial }: Collection,
+  { objects: collected, missing, absent, warnings: earlier, isPartial }: Collection,
   path: string,
   former: readonly SavedObject[],
   maxBytes = MAX_OBJECTS_BYTES,
@@ -18,7 +18,7 @@ export function completeBackup(
   const warnings = [...earlier]
   const grantOf = grantedNamespaceOf(collected)
   // The file may have the only copy.
-  const lost = former.filter((object) => missing.has(nameOf(object)))
+  const lost = former.filter((object) => missing.has(nameOf(object)) || absent.has(nameOf(object)))
   for (const object of lost) {
     const problem = `${path} has ${nameOf(object)}, which the cluster has lost`
     if (grantOf(object) === undefined)
@@ -43,8 +43,9 @@ export function completeBackup(
   return {
     objects,
     warnings,
-    missing: new Set([...missing, ...[...tooLarge].map(namespaceName)]),
-    isPartial: isPartial || tooLarge.size > 0,
+    missing: new Set([...missing, ...lost.map(nameOf), ...[...tooLarge].map(namespaceName)]),
+    absent,
+    isPartial: isPartial || missing.size + lost.length + tooLarge.size > 0,
   }
 }
 

@@ -27,6 +27,16 @@ export function secretsOf(saved: SavedObject): Set<string> {
   return new Set([...ownSecrets(saved as Cluster | User | ConnectCluster | Connector), ...namedIn(saved.spec)])
 }
 
+/** Whether the resource alone shows that a backup needs this Secret: the cluster depends on it, or the operator has written it. */
+export function mustExist(saved: SavedObject, name: string): boolean {
+  if (saved.kind === 'Cluster') return true
+  const resource = saved as User | ConnectCluster | Connector
+  if (resource.kind === 'User') return resource.status?.secretName === name
+  return (
+    resource.kind === 'ConnectCluster' && resource.status?.groupId !== undefined && ownSecrets(resource).includes(name)
+  )
+}
+
 /** The brokers' Secret is not among them: the operator derives it from the CAs. */
 function ownSecrets(resource: Cluster | User | ConnectCluster | Connector): string[] {
   switch (resource.kind) {

@@ -25,6 +25,7 @@ import { collectObjects, type Collection } from './collect-objects.ts'
 import { completeBackup } from './complete-backup.ts'
 import type { Encrypt } from './encryption.ts'
 import { apiKind, refTo } from './saved-object.ts'
+import { readSavedSecrets } from './saved-secrets.ts'
 import { selectCluster } from './select-cluster.ts'
 
 export interface Upload {
@@ -49,14 +50,16 @@ export async function uploadBackup(
   const all = await collectObjects(api, { namespace, hasVolumes: false, skipsForbiddenGrants: true })
   if (timelineOf(await owningState(api, bucket, namespace)) !== timelineOf(before)) throw refusal('was just recovered')
 
+  const { clusterId } = before.spec
+  const secrets = await readSavedSecrets(bucket, clusterId, all)
+  const missing = new Set([...all.missing, ...secrets.lost])
   const { objects } = selectCluster({ createdAt, objects: all.objects }, namespace)
-  const headerBytes = Buffer.byteLength(JSON.stringify([helmValues, ...all.missing]))
-  const saved = completeBackup({ ...all, objects }, 'the bucket', [], MAX_OBJECTS_BYTES - headerBytes)
+  const headerBytes = Buffer.byteLength(JSON.stringify([helmValues, ...missing]))
+  const saved = completeBackup({ ...all, objects, missing }, 'the bucket', [], MAX_OBJECTS_BYTES - headerBytes)
   const text = formatBackup({ createdAt, objects: saved.objects, helmValues, missing: [...saved.missing] })
   parseBackup('the new backup', Buffer.from(text))
   const content = await encrypt(text)
 
-  const { clusterId } = before.spec
   const timeline = createHash('sha256').update(timelineOf(before)).digest('hex').slice(0, 8)
   const key = resourceBackupKey(clusterId, { createdAtMs: nowMs, timeline, isPartial: saved.isPartial })
   await bucket.upload(key, [content])
@@ -64,6 +67,7 @@ export async function uploadBackup(
     await bucket.delete(key)
     throw new CommandFailure(`${key} does not read back as it was written. The older backups are kept`)
   }
+  await secrets.record(saved)
 
   const listed = await listResourceBackups(bucket, clusterId)
   const past = listed.filter(({ createdAtMs }) => createdAtMs <= nowMs)

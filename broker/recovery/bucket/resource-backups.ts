@@ -16,6 +16,7 @@ export interface ResourceBackup {
 const NAME = /^(\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d)Z-([\da-f]{8})(-partial)?\.age$/
 
 const prefixOf = (clusterId: string): string => `${clusterId}/resources/`
+export const savedSecretsKey = (clusterId: string): string => `${prefixOf(clusterId)}secret-names`
 
 export function resourceBackupKey(clusterId: string, backup: Omit<ResourceBackup, 'key' | 'name'>): string {
   const time = new Date(backup.createdAtMs).toISOString().replaceAll(/:|\.\d+/g, '')
