@@ -26,6 +26,19 @@ const client = {
 } as unknown as Client
 
 describe("a group's lag", () => {
+  it('without members counts only commits, while its range covers the whole topic', async () => {
+    const partitions = [COMMITTED, FULL, ONLY_MARKERS].map((partitionIndex) => ({ partitionIndex, leaderId: 0 }))
+    const online = Object.create(client, {
+      metadata: { value: () => ({ topics: [{ name: 't', partitions }] }) },
+    }) as Client
+    const positions = [{ topic: 't', partition: COMMITTED, offset: 110 }]
+    const given = { groupId: 'g', type: 'classic', protocolType: '', state: 'Empty', positions, assigned: [] }
+    const [group = assert.fail()] = await withLag(online, [given])
+    assert.partialDeepStrictEqual(group, { lag: 0, minLag: 0, maxLag: 100 })
+    assert.deepEqual([group, ...group.partitions].map(lagText), ['0..100', 0, '0..100'])
+    assert.deepEqual((await withLag(client, [given])).map(lagText), ['0..'])
+  })
+
   for (const [title, partitions, lag, texts] of [
     ['is a range with records and no commit', [COMMITTED, FULL], null, ['7..107', 7, '0..100']],
     ['is exact if a partition without a commit has no records', [ONLY_MARKERS], 7, [7, 7, null]],

@@ -157,19 +157,41 @@ export function positionsOf(client: Client, { groupId: group, type }: Group): Pr
   })
 }
 
-/** Partitions that are `assigned` are listed even without an offset. */
+/** By name, the partitions of the topics in which these groups have an offset. */
+async function topicsReadBy(client: Client, groups: readonly GroupProgress[]): Promise<Map<string, TopicPartition[]>> {
+  const names = new Set(groups.flatMap(({ positions }) => positions.map(({ topic }) => topic)))
+  if (names.size === 0) return new Map()
+  const { topics } = await client.retrying(() => client.metadata([...names]))
+  const all = topics.flatMap(({ name, partitions }) =>
+    partitions.map(({ partitionIndex }) => ({ topic: name ?? '', partition: partitionIndex })),
+  )
+  return Map.groupBy(all, ({ topic }) => topic)
+}
+
+/**
+ * Partitions that are `assigned` are listed even without an offset. With none assigned, so are the other partitions of the group's
+ * topics that have records. Those count only toward `maxLag`.
+ */
 export async function withLag(client: Client, groups: readonly GroupProgress[]): Promise<GroupLag[]> {
+  const topics = await topicsReadBy(
+    client,
+    groups.filter(({ assigned }) => assigned?.length === 0),
+  )
   const read = groups.map(({ positions, assigned, ...group }) => {
-    const rows = inOrder<TopicPartition & { offset?: number; lag?: number }>([...(assigned ?? []), ...positions])
-    return { group, rows, isComplete: assigned !== undefined && rows.length > 0 }
+    const isIdle = assigned?.length === 0
+    const expected = isIdle
+      ? [...new Set(positions.map(({ topic }) => topic))].flatMap((topic) => topics.get(topic) ?? [])
+      : (assigned ?? [])
+    const rows = inOrder<TopicPartition & { offset?: number; lag?: number }>([...expected, ...positions])
+    return { group, rows, isIdle, isComplete: assigned !== undefined && rows.length > 0 }
   })
   const all = read.flatMap(({ rows }) => rows)
   const uncommitted = all.filter(({ offset }) => offset === undefined)
   const starts =
     uncommitted.length > 0 ? await listOffsets(client, uncommitted, EARLIEST, { skipsOffline: true }) : undefined
   const ends = await listOffsets(client, all, LATEST, { skipsOffline: true })
-  return read.map(({ group, rows, isComplete }) => {
-    const partitions = rows.map(({ topic, partition, offset = null, lag }): PartitionLag => {
+  return read.map(({ group, rows, isIdle, isComplete }) => {
+    const lags = rows.map(({ topic, partition, offset = null, lag }): PartitionLag => {
       const key = keyOf({ topic, partition })
       const [from, end] = [offset ?? starts?.get(key)?.offset, ends.get(key)]
       if (end && from !== undefined)
@@ -177,10 +199,13 @@ export async function withLag(client: Client, groups: readonly GroupProgress[]):
       const maxLag = lag === undefined || lag < 0 ? null : lag
       return { topic, partition, offset, endOffset: end?.offset ?? null, lag: offset === null ? null : maxLag, maxLag }
     })
+    const isCounted = ({ offset }: PartitionLag): boolean => !isIdle || offset !== null
+    const partitions = lags.filter((each) => isCounted(each) || each.maxLag !== 0)
+    const isKnown = isComplete && lags.filter(isCounted).every(({ lag, maxLag }) => lag !== null || maxLag === 0)
     const minLag = partitions.reduce((sum, { lag }) => sum + (lag ?? 0), 0)
     const bound = partitions.reduce((sum, { maxLag }) => sum + (maxLag ?? Infinity), 0)
     const maxLag = isComplete && bound < Infinity ? bound : null
-    return { ...group, lag: minLag === maxLag ? minLag : null, minLag, maxLag, partitions }
+    return { ...group, lag: isKnown ? minLag : null, minLag, maxLag, partitions }
   })
 }
 
@@ -190,7 +215,8 @@ export function lagText({
   minLag = 0,
   maxLag,
 }: Pick<GroupLag, 'lag' | 'maxLag'> & { minLag?: number }): string | number | null {
-  return lag ?? (minLag || maxLag ? `${minLag}..${maxLag ?? ''}` : null)
+  if (lag !== null && lag === maxLag) return lag
+  return lag !== null || minLag || maxLag ? `${minLag}..${maxLag ?? ''}` : null
 }
 
 /** Sorted, with only the last entry for each partition. */

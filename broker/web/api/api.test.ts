@@ -369,11 +369,17 @@ describe('the API of the web port', () => {
       groups.push(fakeGroup('new', { members: () => [member('m', [0, 1]), waiting] }))
       assert.partialDeepStrictEqual((await listGroups(sources(), query())).groups, [
         { groupId: 'busy', lag: 2, unknownLagCount: 1, maxLag: 5 },
-        { groupId: 'idle', lag: 3, unknownLagCount: 0, maxLag: 3 },
+        { groupId: 'idle', lag: 3, unknownLagCount: 0, maxLag: 9 },
         { groupId: 'new', lag: 0, unknownLagCount: 2, maxLag: 6, topicCount: 2 },
       ])
       const { partitions } = await describeGroup(sources(), 'busy')
       assert.partialDeepStrictEqual(partitions[1], { lag: null, maxLag: 3, logStartOffset: 0 })
+    })
+
+    it('without members have a range that covers the partitions without a commit', async () => {
+      groups = [fakeGroup('left', { committed: [committed('a', 0, 3)] })]
+      const partitions = [{ lag: 0 }, { partition: 1, lag: null, maxLag: 3 }]
+      assert.partialDeepStrictEqual(await describeGroup(sources(), 'left'), { lag: 0, maxLag: 6, partitions })
     })
 
     it('of the share type leave their finished records out of the lag', async () => {

@@ -42,7 +42,7 @@ export interface GroupSummary {
 export interface GroupDetails extends GroupSummary {
   /** Up to 1,000. */
   readonly members: readonly GroupMemberView[]
-  /** Assigned partitions and those with a committed offset, sorted; up to 5,000. */
+  /** Partitions that are assigned, have a commit, or count toward `maxLag`, sorted; up to 5,000. */
   readonly partitions: readonly GroupPartitionView[]
   readonly partitionCount: number
 }
@@ -120,6 +120,22 @@ function* groupIds({ groups }: ApiSources): Generator<string> {
   for (const { groupId } of groups.groups()) yield groupId
 }
 
+/** Of a group without members: the partitions of its topics that have no commit, and may have records. */
+function* unreadOf(
+  { metadata, ends }: ApiSources['broker'],
+  group: GroupView,
+): Generator<{ topicName: string; partition: number; behind: number | undefined }> {
+  if (group.memberCount > 0) return
+  for (const [topicName, offsets] of Map.groupBy(group.offsets(), (each) => each.topicName)) {
+    const committed = new Set(offsets.map(({ partition }) => partition))
+    for (const partition of metadata.topic(topicName)?.partitions.keys() ?? []) {
+      if (committed.has(partition)) continue
+      const behind = ends.lag(topicName, partition, 0, { skipsDeleted: true })
+      if (behind !== 0 && behind !== 'no-partition') yield { topicName, partition, behind }
+    }
+  }
+}
+
 function summaryOf({ broker }: ApiSources, group: GroupView): GroupSummary {
   const topics = new Set<string>()
   let [lag, maxLag, unknownLagCount] = [0, 0, 0]
@@ -133,6 +149,7 @@ function summaryOf({ broker }: ApiSources, group: GroupView): GroupSummary {
   }
   for (const each of group.offsets()) add(each.topicName, each.partition, progressOf(each))
   for (const { topicName, partition } of uncommittedOf(group)) add(topicName, partition)
+  for (const { behind } of unreadOf(broker, group)) maxLag += behind ?? Infinity
   const { groupId, type, stateName, protocolType, memberCount } = group
   const lags = { lag, unknownLagCount, maxLag: maxLag === Infinity ? null : maxLag }
   return { groupId, type, state: stateName, protocolType, memberCount, topicCount: topics.size, ...lags }
@@ -159,6 +176,8 @@ function partitionsOf(
     const { topicName, partition } = committed
     if (sources.broker.ends.lag(topicName, partition, 0) !== 'no-partition') put(topicName, partition, { committed })
   }
+  for (const { topicName, partition } of unreadOf(sources.broker, group))
+    put(topicName, partition, { committed: undefined })
   for (const { memberId, assignment } of members) {
     for (const { topicName, partitions } of assignment) {
       for (const partition of partitions)

@@ -101,7 +101,7 @@ export function nextRecordsRoute(group, { topicName, partition, committedOffset,
 /** @param {Group} group */
 export function lagText({ lag, maxLag, unknownLagCount, topicCount }) {
   if (topicCount === 0) return '–'
-  if (unknownLagCount === 0) return formatCount(lag)
+  if (unknownLagCount === 0 && (maxLag === undefined || maxLag === lag)) return formatCount(lag)
   return maxLag ? `${formatCount(lag)} to ${formatCount(maxLag)}` : `≥ ${formatCount(lag)}`
 }
 
