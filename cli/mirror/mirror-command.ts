@@ -10,7 +10,7 @@ import { timers } from '../shared/polling.ts'
 import { linesText } from '../shared/text-table.ts'
 import { DEFAULT_HTTP, WebClient, webUrl } from '../shared/web-client.ts'
 import { dryRun } from './dry-run.ts'
-import { allTopics, chosenTopics, findMirror, type MirrorTarget } from './mirror-target.ts'
+import { findMirror, type MirrorTarget } from './mirror-target.ts'
 import { cancelPromotion, promote, type PromoteRequest } from './promote.ts'
 import { orphansText, statusText } from './status-text.ts'
 import { namesText } from './summary.ts'
@@ -96,10 +96,9 @@ async function verifyCommand(args: Arguments): Promise<Result> {
   const [name = '', ...topics] = args.operands
   const maxListed = maxListedOf(args, true)
   const { verify } = await import('./verify/verify.ts')
-  return verify(args, maxListed, async () => {
-    const mirror = findMirror(await withTarget(args, (target) => target.read()), name)
-    return topics.length === 0 ? allTopics(mirror) : chosenTopics(mirror, topics)
-  })
+  return verify(args, maxListed, topics, async () =>
+    findMirror(await withTarget(args, (target) => target.read()), name),
+  )
 }
 
 async function promoteCommand(args: Arguments): Promise<Result> {

@@ -26,7 +26,10 @@ interface Copy {
   readonly isFollowing: boolean
 }
 
-export function isSelected({ topics, excludeTopics = [] }: MirrorSpec, name: string): boolean {
+export function isSelected(
+  { topics, excludeTopics = [] }: Pick<MirrorSpec, 'topics' | 'excludeTopics'>,
+  name: string,
+): boolean {
   if (isInternalTopic(name) || matchesAny(excludeTopics, name)) return false
   return name.startsWith('__') ? topics.includes(name) : matchesAny(topics, name)
 }

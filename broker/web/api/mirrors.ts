@@ -4,6 +4,7 @@ import {
   type ConfigComparison,
   type Mirror,
   type MirroredTopicStatus,
+  type MirrorSpec,
   type OffsetCopyStatus,
   type Promotion,
 } from '../../../crds/types/mirror.ts'
@@ -30,6 +31,8 @@ export interface MirrorView {
   readonly topics: readonly MirroredTopicView[]
   /** The viewer may not describe all of its topics, so `topics` lacks some. */
   readonly hasHiddenTopics?: true
+  /** Absent from older brokers, and if it could name a topic that the viewer may not describe. */
+  readonly selection?: Pick<MirrorSpec, 'topics' | 'excludeTopics'>
   readonly configs?: readonly ConfigComparison[]
 }
 
@@ -81,6 +84,10 @@ function mirrorView({ metadata, spec, status = {} }: Mirror, access: Access | un
       ),
     }))
     .filter((each) => each.topics.length > 0)
+  const selection = { topics: spec.topics, excludeTopics: spec.excludeTopics ?? [] }
+  const showsSelection =
+    visible.length === topics.length &&
+    [...selection.topics, ...selection.excludeTopics].every((name) => name.includes('*') || sees('Topic', name))
   const notReady = conditions?.find((each) => each.type === 'Ready' && each.status !== 'True')
   return {
     name: metadata.name,
@@ -112,6 +119,7 @@ function mirrorView({ metadata, spec, status = {} }: Mirror, access: Access | un
       }
     }),
     ...(visible.length < topics.length && { hasHiddenTopics: true }),
+    ...(showsSelection && { selection }),
     ...(configs && { configs }),
   }
 }

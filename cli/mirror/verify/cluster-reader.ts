@@ -59,6 +59,13 @@ export class ClusterReader {
     return this.#named(async () => (await this.#client.metadata([])).clusterId)
   }
 
+  /** Without internal topics. */
+  topicNames(): Promise<string[]> {
+    return this.#named(async () =>
+      (await this.#client.metadata(null)).topics.flatMap(({ name, isInternal }) => (isInternal ? [] : (name ?? []))),
+    )
+  }
+
   cleanup(topic: string): Promise<Cleanup> {
     return this.#named(async () => {
       const resources = [{ resourceType: TOPIC_RESOURCE, resourceName: topic, configurationKeys: null }]

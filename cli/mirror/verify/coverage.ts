@@ -1,7 +1,18 @@
 /** Whether a comparison covers all that the source had committed when it began. */
+import { isSelected } from '../../../broker/mirror/discovery/topic-selection.ts'
+import type { MirrorView } from '../../../broker/web/api/mirrors.ts'
 import { sleep } from '../../../common/timers.ts'
 import { POLL_INTERVAL_MS, type PollContext } from '../../shared/polling.ts'
 import type { Log, PartitionResult } from './compare-partition.ts'
+
+/** The source's topics that the Mirror selects, and has not found yet. Undefined if its selection is unknown. */
+export function undiscoveredTopics(
+  { selection, topics }: Pick<MirrorView, 'selection'> & { readonly topics: readonly { readonly name: string }[] },
+  sourceNames: readonly string[],
+): string[] | undefined {
+  const known = new Set(topics.map(({ name }) => name))
+  return selection && sourceNames.filter((name) => !known.has(name) && isSelected(selection, name)).sort()
+}
 
 /** Resolves with the number of offsets that the copy still lacks after `timeoutMs`. */
 export async function awaitCopy(

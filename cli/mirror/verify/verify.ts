@@ -1,18 +1,20 @@
 /** `ottla mirror verify`. It reads both clusters as a client, so it relies on nothing that did the copying. */
-import type { MirroredTopicView } from '../../../broker/web/api/mirrors.ts'
+import type { MirroredTopicView, MirrorView } from '../../../broker/web/api/mirrors.ts'
 import { systemClock } from '../../../common/clock.ts'
 import { forEachConcurrently } from '../../../common/for-each-concurrently.ts'
 import type { Arguments } from '../../shared/arguments.ts'
 import { clientSettings } from '../../client/client-settings.ts'
 import { Client, isRetriable } from '../../client/client.ts'
-import type { Result } from '../../shared/command.ts'
+import { warn } from '../../client/output.ts'
+import { EXIT_INCOMPLETE, type Result } from '../../shared/command.ts'
 import { CommandFailure, UsageError } from '../../shared/errors.ts'
 import { timers } from '../../shared/polling.ts'
 import { bytesText, linesText } from '../../shared/text-table.ts'
+import { allTopics, chosenTopics } from '../mirror-target.ts'
 import { problemText } from '../status-text.ts'
 import { ClusterReader } from './cluster-reader.ts'
 import { comparePartition } from './compare-partition.ts'
-import { awaitCopy, coverageProblem } from './coverage.ts'
+import { awaitCopy, coverageProblem, undiscoveredTopics } from './coverage.ts'
 import { isEqual, resultLines, type TopicResult } from './results.ts'
 
 interface Run {
@@ -30,11 +32,12 @@ const SAMPLE_FETCH_BYTES = 64 * 1024
 const MIN_BYTES_PER_SECOND = 1024
 const PROGRESS_INTERVAL_MS = 5000
 
-/** Errors: UsageError, CommandFailure. */
+/** Without `names`, all topics. Errors: UsageError, CommandFailure. */
 export async function verify(
   args: Arguments,
   maxListed: number,
-  readTopics: () => Promise<readonly MirroredTopicView[]>,
+  names: readonly string[],
+  readMirror: () => Promise<MirrorView>,
 ): Promise<Result> {
   args.atLeastOne('source-bootstrap-server')
   const sample = args.integer('sample', 1)
@@ -46,11 +49,13 @@ export async function verify(
   const copyClient = new Client(settings)
   const source = new ClusterReader('the source', sourceClient, limits)
   const copy = new ClusterReader('the copy', copyClient, limits)
-  const topics = await readTopics()
+  const mirror = await readMirror()
+  const topics = names.length === 0 ? allTopics(mirror) : chosenTopics(mirror, names)
   if (topics.length === 0) throw new UsageError('the Mirror has copied no topic (see ottla mirror status)')
   const results: TopicResult[] = []
   const total = topics.reduce((sum, { partitions }) => sum + partitions, 0)
   let done = 0
+  let undiscovered: string[] | undefined = []
   const progress = setInterval(() => {
     const percent = Math.min(99, Math.floor((100 * done) / Math.max(1, total)))
     process.stderr.write(
@@ -67,15 +72,23 @@ export async function verify(
       catchUpMs: settings.timeoutMs,
       onProgress: (partitions) => (done += partitions),
     }
+    if (names.length === 0) undiscovered = undiscoveredTopics(mirror, await source.topicNames())
     for (const topic of topics) results.push(await verifyTopic(run, topic))
   } finally {
     clearInterval(progress)
     sourceClient.close()
     copyClient.close()
   }
+  for (const name of undiscovered ?? [])
+    results.push({ name, partitions: [], error: 'not copied (the Mirror has not found it yet)' })
+  if (undiscovered === undefined)
+    warn(
+      'new topics of the source were not looked for: that needs a newer broker, or Describe on each topic that the Mirror names',
+    )
   const json = { isEqual: results.every(isEqual), sample, topics: results }
-  const text = linesText(resultLines(results, topics.length > maxListed, sample))
-  return { json, text, exitCode: json.isEqual ? 0 : 1 }
+  const text = linesText(resultLines(results, results.length > maxListed, sample))
+  if (!json.isEqual) return { json, text, exitCode: 1 }
+  return { json, text, exitCode: undiscovered === undefined ? EXIT_INCOMPLETE : 0 }
 }
 
 /** A topic that cannot be read does not keep the others from being compared. */
