@@ -1,4 +1,5 @@
 import assert from 'node:assert/strict'
+import { VERSION } from '../common/version.ts'
 import { candidates } from './completion/candidates.ts'
 import { COMMANDS } from './program.ts'
 import { Arguments, parseOptions } from './shared/arguments.ts'
@@ -37,6 +38,18 @@ describe('the table of commands', () => {
   it('does not take -h with a value for a request for help', async () => {
     for (const command of ['health -h 127.0.0.1', 'topic produce orders -h source=shell'])
       await ottla.exits(2, command, /see ottla .* --help/)
+  })
+
+  it("does not take an option's value for a request for help", async () => {
+    for (const words of ['--key -h', '--key --help', '-b -h'])
+      await ottla.exits(2, `topic produce t ${words}`, /ambiguous/)
+    assert.match(await ottla.text('topic produce t --key k --json -h'), /--key/)
+  })
+
+  it('prints the version as text or JSON', async () => {
+    assert.equal(await ottla.text('--version'), `${VERSION}\n`)
+    for (const flag of ['--json', '-o json'])
+      assert.deepEqual(JSON.parse(await ottla.text(`--version ${flag}`)), { version: VERSION })
   })
 
   it('quotes no password of --http', async () => {

@@ -3,8 +3,8 @@ import { fstatSync, writeFileSync } from 'node:fs'
 import { isNoSpace } from '../common/disk.ts'
 import { VERSION } from '../common/version.ts'
 import { line } from './client/output.ts'
-import type { Arguments } from './shared/arguments.ts'
-import { lookUp, parseArguments, type Action, type CommandTable } from './shared/command.ts'
+import { parseOptions, type Arguments, type Options } from './shared/arguments.ts'
+import { lookUp, optionsOf, parseArguments, type Action, type CommandTable } from './shared/command.ts'
 import { CommandFailure, UsageError } from './shared/errors.ts'
 
 export const COMMANDS: CommandTable = {
@@ -89,9 +89,13 @@ const EXIT_FAILURE = 1
 
 const HELP_FLAGS = ['--help', '-h']
 
+const VERSION_ACTION: Action = {
+  summary: 'Prints the version.',
+  run: () => Promise.resolve({ json: { version: VERSION }, text: `${VERSION}\n` }),
+}
+
 /** Resolves with the exit code. Errors: UsageError, CommandFailure. */
 export async function runCommand([name, ...words]: readonly string[]): Promise<number> {
-  if (name === '--version') return print(`${VERSION}\n`)
   if (name === undefined || name === 'help' || HELP_FLAGS.includes(name)) {
     const help = (await import('./shared/help.ts')).programHelp(COMMANDS)
     if (name === undefined) throw new UsageError(help)
@@ -102,15 +106,15 @@ export async function runCommand([name, ...words]: readonly string[]): Promise<n
     const { candidates } = await import('./completion/candidates.ts')
     return print(`${(await candidates(COMMANDS, words.slice(1))).join('\n')}\n`)
   }
-  const command = await lookUp(COMMANDS, name)?.load()
+  const command = name === '--version' ? VERSION_ACTION : await lookUp(COMMANDS, name)?.load()
   if (command === undefined) throw new UsageError(`unknown command '${name}' (see ottla --help)`)
   const [verb, ...rest] = words
-  if (asksForHelp(words)) {
+  const action = 'actions' in command ? lookUp(command.actions, verb) : command
+  if (asksForHelp(words, action ? optionsOf(command, action) : {})) {
     const { commandHelp, GLOBAL_HELP } = await import('./shared/help.ts')
     return print(`${commandHelp(name, command, verb)}\n${GLOBAL_HELP}`)
   }
   if (!('actions' in command)) return await runAction(command, parseArguments(name, command, command, words))
-  const action = lookUp(command.actions, verb)
   if (action === undefined)
     throw new UsageError(
       `expected an action first: ${Object.keys(command.actions).join(', ')} (see ottla ${name} --help)`,
@@ -118,10 +122,18 @@ export async function runCommand([name, ...words]: readonly string[]): Promise<n
   return await runAction(action, parseArguments(`${name} ${verb}`, command, action, rest))
 }
 
-/** `-h VALUE` is meant as a host or a header, and must not succeed without doing the work. */
-function asksForHelp(words: readonly string[]): boolean {
+/** `-h VALUE` is meant as a host or a header, and `--key -h` as a value. Neither may succeed without doing the work. */
+function asksForHelp(words: readonly string[], options: Options): boolean {
+  const takesValue = (word?: string): boolean =>
+    parseOptions(options).some(
+      ({ name, short, placeholder }) =>
+        placeholder !== undefined && (word === `--${name}` || (short !== undefined && word === `-${short}`)),
+    )
   const own = words.includes('--') ? words.slice(0, words.indexOf('--')) : words
-  return own.some((word, at) => word === '--help' || (word === '-h' && (own[at + 1]?.startsWith('-') ?? true)))
+  return own.some(
+    (word, at) =>
+      (word === '--help' || (word === '-h' && (own[at + 1]?.startsWith('-') ?? true))) && !takesValue(own[at - 1]),
+  )
 }
 
 async function runAction(action: Action, args: Arguments): Promise<number> {
