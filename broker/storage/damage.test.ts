@@ -350,6 +350,26 @@ describe('a damaged log', () => {
 })
 
 describe('an intact log', () => {
+  for (const [title, isClean, recoveryPoints] of [
+    ['is missing after a crash', false, '0\n0\n'],
+    ['is stale after a clean stop', true, '0\n1\nt 0 2\n'],
+  ] as const) {
+    it(`keeps its compacted segments if the recovery point ${title}`, async () => {
+      const config = { cleanupPolicy: { compact: true, delete: false } }
+      const { disk, log, manager } = await open(new MemoryDisk(), { config, cleanerKernel: new InlineKernel() })
+      append(log, encodeBatch({ records: ['c', 'd'].map((key) => ({ timestamp: NOW_MS, key, value: 'v' })) }))
+      for (let i = 0; i < BATCH_COUNT; i++) append(log, batch(i))
+      await log.flush()
+      log.updateHighWatermark(log.logEndOffset)
+      await manager.compact()
+      await (isClean ? manager.close({ brokerEpoch: 1 }) : manager.checkpointAll())
+      const copy = disk.copy()
+      copy.poke('/data/recovery-point-offset-checkpoint', Buffer.from(recoveryPoints))
+      const again = await open(copy)
+      assert.deepEqual([baseOffsets(await readAll(again.log)), again.errors], [[0, 22, 24], []])
+    })
+  }
+
   for (const [title, offsets] of [
     ['a gap before its last batch', [0, 3]],
     ['a gap before its only batch', [3]],

@@ -282,6 +282,7 @@ async function recover(
     rewriteInPlaceBytes: dependencies.rewriteInPlaceBytes,
     // Compaction leaves gaps on purpose; a broker loads its logs before it knows their topics' policies.
     mayHaveGaps: input.config.cleanupPolicy.compact || input.cleanerCheckpoint !== undefined,
+    durableOffset: input.isClean ? Infinity : (input.cleanerCheckpoint ?? 0),
     logger,
     reportDamage: (error) => dependencies.damage.report(topicPartition, error),
     reportLoss: () => dependencies.host.logLost(topicPartition),

@@ -48,6 +48,8 @@ export interface RecoveryInput {
   readonly rewriteInPlaceBytes: number
   /** Offsets may be missing between batches. */
   readonly mayHaveGaps: boolean
+  /** All below it was durable too, even if the recovery point is missing or stale. */
+  readonly durableOffset: number
   readonly logger: Logger
   readonly reportDamage: (error: DamagedSegmentError) => void
   /** Records that may have been acknowledged are about to be cut off. Durable when it resolves. */
@@ -148,7 +150,8 @@ class Recovery {
    */
   #isStranded(segment: LogSegment): boolean {
     const gap = segment.baseOffset - this.#logEndOffset
-    return this.#logEndOffset >= this.#input.recoveryPoint && gap > 0 && gap <= MAX_RELATIVE_OFFSET
+    const { recoveryPoint, durableOffset } = this.#input
+    return this.#logEndOffset >= Math.max(recoveryPoint, durableOffset) && gap > 0 && gap <= MAX_RELATIVE_OFFSET
   }
 
   /** Returns what is wrong with the bytes at which the log ends now, if they are wrong. */
@@ -182,6 +185,7 @@ class Recovery {
   /** An empty segment that starts past the end of the log: what lay before was lost. */
   async #dropIfStranded(segment: LogSegment): Promise<boolean> {
     if (this.#kept.length === 0 || segment.baseOffset <= this.#logEndOffset) return false
+    if (this.#logEndOffset >= this.#input.recoveryPoint && segment.baseOffset <= this.#input.durableOffset) return false
     await segment.remove()
     await this.#disk.syncFolder(this.#input.folder)
     return true
