@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { ManualTime } from '../../../common/testing/manual-time.ts'
+import { recordingLogger } from '../../../common/testing/recording-logger.ts'
 import type { ClusterState, Ownership } from '../../../crds/types/cluster-state.ts'
 import { isObjectStoreError } from '../../storage/remote/object-store.ts'
 import { MemoryObjectStore } from '../../storage/remote/testing/memory-object-store.ts'
@@ -66,8 +67,9 @@ describe('the sweep of a deleted topic', () => {
     const bucket = new MemoryObjectStore()
     const time = new ManualTime()
     const state = stateOf()
+    const { logger, lines } = recordingLogger()
     const topics = new DeletedTopics({
-      ...{ bucket, state, clusterId: 'c', clock: time, metadata: { cluster: state } },
+      ...{ bucket, state, logger, clusterId: 'c', clock: time, metadata: { cluster: state } },
       store: { list: () => Promise.resolve([]), get: () => Promise.resolve(state) },
       checkWritable: () => Promise.resolve(),
     } as unknown as BackupContext)
@@ -84,6 +86,8 @@ describe('the sweep of a deleted topic', () => {
       return [marker, upload].filter((key) => bucket.objects.has(key))
     }
     assert.deepEqual(await leftAfter(0), [marker])
+    const fields = { topicId: TOPIC_ID, objectCount: 1, reason: 'the topic was deleted' }
+    assert.deepEqual(lines, [{ level: 'info', msg: 'deleted objects from the bucket', ...fields }])
     assert.deepEqual(await leftAfter(HOUR_MS - 1), [marker, upload])
     assert.deepEqual(await leftAfter(1), [marker])
     assert.deepEqual(await leftAfter(7 * 24 * HOUR_MS), [marker])

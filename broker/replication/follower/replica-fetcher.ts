@@ -18,7 +18,8 @@ import {
   type SessionEntry,
   type SessionRequest,
 } from './fetch-session-client.ts'
-import { TRUNCATION_REASONS, truncationFor, truncationOutOfRange, type Truncation } from './follower-truncation.ts'
+import { type TRUNCATION_REASONS, truncationFor, truncationOutOfRange, type Truncation } from './follower-truncation.ts'
+import { TruncationLog } from './truncation-log.ts'
 import { areCompacted } from './leftover-log.ts'
 import { FIRST_PROBE_OFFSET, stepAfterProbe } from './missing-records.ts'
 import type { OffsetRange } from '../../storage/log/log-parts.ts'
@@ -99,6 +100,7 @@ const FETCH_API = { ...fetchApi, apiVersion: FETCH_VERSION }
 
 export class ReplicaFetcher {
   readonly #options: FetcherOptions
+  readonly #truncations = new TruncationLog()
   readonly #session = new FetchSessionClient<FollowedPartition>()
   readonly #followed = new Set<FollowedPartition>()
   /** Those that the last request left out since they are throttled. */
@@ -326,6 +328,7 @@ export class ReplicaFetcher {
         this.#take(entry.state, entry.asked, data)
       }
     }
+    this.#truncations.flush(logger, leaderId)
     this.#advance()
   }
 
@@ -454,12 +457,13 @@ export class ReplicaFetcher {
     else {
       const offset = Math.max(log.logStartOffset, history.logStartOffset, leaderLogStartOffset)
       this.#truncate(state, { kind: 'cut', offset, isFull: true, history }, 'tiered')
+      this.#truncations.flush(this.#options.logger, this.#options.leaderId)
     }
   }
 
   #truncate(state: FollowedPartition, truncation: Truncation, cause: keyof typeof TRUNCATION_REASONS): void {
     const { partition } = state
-    const { listener, logger, leaderId } = this.#options
+    const { listener, logger } = this.#options
     this.#drop(state)
     if (truncation.kind === 'regressed') {
       listener.regressed(partition, truncation.reason)
@@ -467,16 +471,17 @@ export class ReplicaFetcher {
     }
     const { offset, isFull, history } = truncation
     const { nextOffset: from, highWatermark } = partition.log
-    const change = { from, to: offset, isFull, reason: TRUNCATION_REASONS[cause] }
-    const fields = { partition: partition.key, leaderId, leaderEpoch: state.leaderEpoch, ...change }
-    if (history !== undefined)
-      logger.info({ ...fields, to: history.endOffset }, 'skipping the records that are in tiered storage')
-    else if (offset >= highWatermark || highWatermark === 0 || partition.isLeftover || cause === 'missing')
-      logger.info(fields, 'truncating the log to match the leader')
-    else {
-      const lost = highWatermark - offset
-      logger.warn({ ...fields, highWatermark, lost }, 'committed records are lost: the leader was elected uncleanly')
-    }
+    const to = history?.endOffset ?? offset
+    const isLoss = offset < highWatermark && !partition.isLeftover && cause !== 'missing' && cause !== 'tiered'
+    const loss = isLoss && highWatermark > 0 ? { highWatermark, lost: highWatermark - offset } : undefined
+    this.#truncations.add(cause, {
+      partition: partition.key,
+      leaderEpoch: state.leaderEpoch,
+      from,
+      to,
+      isFull,
+      ...loss,
+    })
     const truncated = (): void => listener.truncated(partition)
     partition.truncate(offset, isFull, history).then(truncated, (error: unknown) => {
       logger.error({ partition: partition.key, err: error }, 'a truncation failed')

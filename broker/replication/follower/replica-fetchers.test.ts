@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { silentLogger } from '../../../common/logger.ts'
+import { recordingLogger } from '../../../common/testing/recording-logger.ts'
 import { MemoryDisk } from '../../../common/testing/memory-disk.ts'
 import type { PartitionEntry } from '../../../crds/types/partition-slice.ts'
 import type { BrokerImage, MetadataCache } from '../../metadata/metadata-cache.ts'
@@ -26,6 +26,7 @@ interface Sent {
 /** A broker that follows partitions 0 and 1 of a topic, and the requests of its two lanes that wait at their leader. */
 async function start() {
   const time = new ManualTime()
+  const { logger, lines } = recordingLogger()
   const held: (() => void)[] = []
   let throttledForMs = 0
   let brokersChanged: (delta: { brokersChanged: boolean }) => void = () => undefined
@@ -108,7 +109,7 @@ async function start() {
     } as unknown as ReplicationThrottle,
     hasSpaceFor: () => true,
     timers: time,
-    logger: silentLogger,
+    logger,
     onTruncated: () => truncatedCount++,
     onRegressed: () => undefined,
   })
@@ -142,6 +143,13 @@ async function start() {
       const partition = { partitionIndex, errorCode, highWatermark: 0, logStartOffset, records: records ?? null }
       const responses = partitionIndex === undefined ? [] : [{ topicId: TOPIC_ID, partitions: [partition] }]
       sent.answer({ sessionId: 7, responses })
+      await settled()
+    },
+    lines,
+    /** Gives both partitions the same answer. */
+    answerBoth: async (lane: number, data: object) => {
+      const both = [0, 1].map((partitionIndex) => ({ partitionIndex, highWatermark: 0, logStartOffset: 0, ...data }))
+      waiting[lane]?.answer({ sessionId: 7, responses: [{ topicId: TOPIC_ID, partitions: both }] })
       await settled()
     },
     /** The offsets that the waiting request of each lane names, by partition. */
@@ -204,6 +212,30 @@ describe('ReplicaFetchers', () => {
     await answer(IN_SYNC, 0, batchOf(3, { baseOffset: 1 }), 0, 2)
     assert.equal(truncatedCount(), 1)
   })
+
+  for (const [reason, data, change] of [
+    [
+      'the leader does not have these records of an earlier leader',
+      { divergingEpoch: { epoch: 0, endOffset: 1 } },
+      { to: 1, isFull: false },
+    ],
+    [
+      "this log ends outside the leader's",
+      { errorCode: ErrorCode.OFFSET_OUT_OF_RANGE, logStartOffset: 5 },
+      { to: 5, isFull: true },
+    ],
+  ] as const) {
+    it(`logs the truncations of a response in one line: ${reason}`, async () => {
+      const { answer, answerBoth, lines } = await start()
+      await answer(CATCHING_UP)
+      await answerBoth(CATCHING_UP, { records: batchOf(2, { partitionLeaderEpoch: 0 }) })
+      await answer(IN_SYNC)
+      await answerBoth(IN_SYNC, data)
+      const partitions = ['t-0', 't-1'].map((partition) => ({ partition, leaderEpoch: 0, from: 2, ...change }))
+      const msg = 'truncating the log to match the leader'
+      assert.deepEqual(lines, [{ level: 'info', msg, leaderId: LEADER, reason, partitions }])
+    })
+  }
 
   it('asks less often for new partitions, once it knows them all, than where a leadership has passed', async () => {
     const { answer, setLeaderEpoch, waitMsOf } = await start()
