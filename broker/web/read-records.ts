@@ -49,7 +49,12 @@ export interface ReadableRecords {
   readonly highWatermark: number
   read(
     startOffset: number,
-    options: { readonly maxBytes: number; readonly minOneMessage: boolean; readonly upperBoundOffset: number },
+    options: {
+      readonly maxBytes: number
+      readonly minOneMessage: boolean
+      readonly upperBoundOffset: number
+      readonly acceptsAnyEpoch: boolean
+    },
     done: (result: ReadResult) => void,
   ): void
   estimateBytesBetween(startOffset: number, endOffset: number): number
