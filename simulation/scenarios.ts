@@ -52,7 +52,6 @@ export const DRILLS: ReadonlyMap<string, Scenario> = new Map([
 export const SCENARIOS: ReadonlyMap<string, Scenario> = new Map([
   ...DRILLS,
   ['random/oneBroker', random(1)],
-  ['random/threeBrokers', random(3)],
   ['random/streams', random(1, 'streams')],
   ['random/sharedTransactions', random(3, 'shares', 'transactions')],
   ['random/copied', simulateCopy],

@@ -129,16 +129,17 @@ const DRILLS = {
 
   /** Groups commit while the brokers know only those partitions of the new offsets topic that came in its first slice. */
   async partialOffsetsTopic(drill) {
-    const { brokers, world } = drill.cluster
+    const { brokers, world, workload } = drill.cluster
     const groups = ['a', 'b', 'c', 'd', 'e', 'f']
     await drill.createTopic()
     const watch = world.store.current?.watch('PartitionSlice', (event) => {
       if (event.type !== 'put' || !(`${GROUP_METADATA_TOPIC}-0` in event.object.spec.entries)) return
       for (const { storeLink } of brokers) storeLink.silentKind = 'PartitionSlice'
     })
+    // This creates the topic. A client that remembers a coordinator commits without such a request.
+    await drill.client.coordinator('first')
     for (const group of groups) {
-      await commit(drill, group)
-      await drill.client.sleep(200)
+      for (const { brokerId } of brokers) await workload.commitOnce(drill.client, brokerId, group, TOPIC, 1)
     }
     watch?.close()
     for (const { storeLink } of brokers) storeLink.silentKind = undefined

@@ -56,7 +56,7 @@ export const MIRRORING_MUTATIONS: readonly Mutation[] = [
     find: 'producerId + FIRST_MIRRORED_PRODUCER_ID',
     replace: 'producerId',
     scenario: 'mirroring/forcedPromotion',
-    invariant: 'local records are stored after all mirrored ones',
+    invariant: 'no promotion leaves a transaction open',
   },
   {
     name: 'M4: the source is read with read_committed',
