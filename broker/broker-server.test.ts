@@ -16,6 +16,9 @@ import { ErrorCode } from './protocol/error-codes.ts'
 import { offsetFetchApi } from './protocol/messages/09-offset-fetch.ts'
 import { findCoordinatorApi } from './protocol/messages/10-find-coordinator.ts'
 import { joinGroupApi } from './protocol/messages/11-join-group.ts'
+import { clusterStateRef } from '../crds/types/cluster-state.ts'
+import { ObjectStoreError } from './storage/remote/object-store.ts'
+import { MemoryObjectStore } from './storage/remote/testing/memory-object-store.ts'
 import { BrokerServer, defaultListener } from './broker-server.ts'
 import type { BrokerDependencies } from './broker.ts'
 
@@ -72,6 +75,28 @@ describe('a broker with its ports', () => {
       assert.equal(await liveness(), 503)
     } finally {
       await assert.rejects(server.close(), /not closed cleanly/).finally(() => controllers.close())
+    }
+  })
+
+  it('stops although its last save to the bucket fails, and says so', async () => {
+    const objectStore = new MemoryObjectStore()
+    const { store } = dependencies
+    const spec = { clusterId: 'c', brokers: 1, config: {}, nextProducerId: 0 }
+    await store.create({ kind: 'ClusterState', metadata: clusterStateRef(store.namespace), spec })
+    dependencies = { ...dependencies, objectStore }
+    const server = makeServer(new BrokerConfig())
+    const controllers = startControllers({ ...dependencies, config: new BrokerConfig() })
+    try {
+      await server.listen()
+      await server.join()
+      await waitFor('the first save', ANSWER_TIMEOUT_MS, () => objectStore.objects.get('c/metadata'))
+      objectStore.before = () => {
+        throw new ObjectStoreError('AccessDenied', 'refused')
+      }
+    } finally {
+      await assert
+        .rejects(server.close({ requiresSave: true }), /last save to the bucket failed/)
+        .finally(() => controllers.close())
     }
   })
 

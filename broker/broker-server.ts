@@ -73,6 +73,8 @@ export interface SharedProcess {
 }
 
 export interface CloseOptions {
+  /** Rejects, once all is closed, if the last save to the bucket failed. */
+  readonly requiresSave?: boolean
   /** Hands no leadership over and waits for no client: for a cluster that is being deleted. */
   readonly isImmediate?: boolean
 }
@@ -277,7 +279,7 @@ export class BrokerServer {
   }
 
   /** Stops in order; safe at any time after construction. */
-  async close({ isImmediate = false }: CloseOptions = {}): Promise<void> {
+  async close({ isImmediate = false, requiresSave = false }: CloseOptions = {}): Promise<void> {
     this.#state = 'stopping'
     this.#quantileTimer?.cancel()
     this.#historyTimer?.cancel()
@@ -291,6 +293,8 @@ export class BrokerServer {
       await this.#broker.close()
       if (!isImmediate && this.#broker.logs.isOffline)
         throw new Error('the data directory is offline, so its logs were not closed cleanly')
+      if (requiresSave && this.#broker.hasLastSaveFailed)
+        throw new Error('the logs are closed, but the last save to the bucket failed')
     } finally {
       this.#consolePeers.close()
       // A port that stays open keeps the process alive, although it has said that it stopped.

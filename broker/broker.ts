@@ -140,6 +140,10 @@ export class Broker {
   readonly groups: GroupCoordinator
   readonly transactions: Transactions
   readonly features: FinalizedFeatures
+  /** Whether {@link controlledShutdown} could not save to the bucket. */
+  hasLastSaveFailed = false
+  /** Those of `KAFKA_CREATE_TOPICS`, each with the reason. */
+  uncreatedTopics: ReadonlyMap<string, string | undefined> = new Map()
   /** What the lag of groups is told by. */
   readonly ends: PartitionEnds
   readonly fetchSessions: FetchSessionCache
@@ -325,7 +329,7 @@ export class Broker {
     const status = this.#status
     if (incarnation === undefined || status === undefined) return
     // While it still coordinates its groups.
-    if (this.backup !== undefined && this.tiering?.problem === undefined) await this.backup.saveBeforeStop()
+    if (this.tiering !== undefined) this.hasLastSaveFailed = await this.tiering.backup.saveBeforeStop(this.tiering)
     if (!config.get('controlled.shutdown.enable')) return
     await controlledShutdown({
       ...{ store, status, metadata: this.metadata, timers, logger, brokerId, incarnation },

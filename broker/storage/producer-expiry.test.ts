@@ -55,6 +55,7 @@ describe('the producers that a broker remembers', () => {
     }
     assert.deepEqual([...idsOf(even), ...idsOf(odd)], [0, 16, 18, 20, 15, 17, 19])
     assert.equal(manager.producerLimit.evictedCount, 14)
+    assert.equal(manager.producerLimit.lastEvictionMs, time.monotonicMs() - 1000)
     await manager.close(1)
     const smaller = await openManager(disk, { time, producerStateBytes: 4 * BYTES_PER_PRODUCER_STATE })
     assert.deepEqual([smaller.producerLimit.count, idsOf(await openLog(smaller))], [3, [0, 20]])

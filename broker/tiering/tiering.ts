@@ -129,6 +129,10 @@ export class Tiering {
     return this.#hasWritten
   }
 
+  get holdsLease(): boolean {
+    return this.#lease.isHeld
+  }
+
   get stats(): Readonly<TieringStats> {
     return this.bucket.stats
   }

@@ -128,7 +128,7 @@ export async function runBroker(
     },
     { web },
   )
-  closers.push(() => server.close())
+  closers.push(() => server.close({ requiresSave: true }))
   // The first probe would do it, and all partitions whose ISR the broker has just joined would wait for that.
   await web.load()
   await server.listen()

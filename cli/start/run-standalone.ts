@@ -156,12 +156,12 @@ export async function runStandalone(
     explain: (error) => asError(explain(error)).message,
     logger,
   })
-  closers.push(() => brokers.close())
+  closers.push(() => brokers.close({ requiresSave: true }))
   await brokers.listen()
   await growCluster(store, cluster, brokerCount)
   await brokers.join()
   const first = brokers.joined(0)
-  if (first) await createInitialTopics(options.topics, first.topicAdmin, logger)
+  if (first) first.uncreatedTopics = await createInitialTopics(options.topics, first.topicAdmin, logger)
   await brokers.serve()
   return { brokers, controllers, store, clientListeners: security ? listeners.slice(0, -1) : listeners }
 }

@@ -134,6 +134,12 @@ const CASES: readonly Case[] = [
     silent: [9, 60],
   },
   {
+    alert: 'OttlaProducersEvicted',
+    series: { [`ottla_producer_states_evicted_total{${OF_BROKER}}`]: '0x9 500x50' },
+    fires: [11, 20],
+    silent: [9, 30],
+  },
+  {
     alert: 'OttlaScrapeProblem',
     // Other targets have alerts of their own.
     series: { [`up{${OF_BROKER}}`]: '1x9 0x29 1x20', 'up{job="other"}': '0x60' },

@@ -86,8 +86,9 @@ export class OttlaBroker implements BrokerProcess {
     return performance.now() - startedMs
   }
 
-  async stop(): Promise<void> {
+  async stop({ mayLackBucket = false } = {}): Promise<void> {
     const exit = await this.#running().stop()
+    if (mayLackBucket && exit.code === 1 && this.logTail().includes('the last save to the bucket failed')) return
     if (exit.code !== 0) throw new Error(`Ottla ended with ${JSON.stringify(exit)} on SIGTERM\n${this.logTail()}`)
   }
 

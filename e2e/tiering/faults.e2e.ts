@@ -47,7 +47,7 @@ describe('faults of the bucket', () => {
   }
 
   async function restart(bucket?: string): Promise<void> {
-    await ottla.stop()
+    await ottla.stop({ mayLackBucket: true })
     await start(bucket)
   }
 
@@ -94,7 +94,7 @@ describe('faults of the bucket', () => {
   after(async () => {
     await Promise.all([admin, ...readers].map((client) => client.kill()))
     await Promise.all([proxy.close(), store.close()])
-    await ottla.stop()
+    await ottla.stop({ mayLackBucket: true })
   })
 
   const faults: Record<string, [ObjectStoreErrorReason, Fault]> = {

@@ -31,7 +31,7 @@ describe('the page with tiered storage', () => {
   })
   afterEach(() => assert.deepEqual(tab.problems.splice(0), []))
   after(async () => {
-    await broker.stop()
+    await broker.stop({ mayLackBucket: true })
     rmSync(folder, { recursive: true })
   })
 

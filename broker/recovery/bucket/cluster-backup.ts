@@ -39,6 +39,8 @@ interface Task {
   readonly work: () => Promise<boolean>
   dueAtMs: number
   running?: Promise<void> | undefined
+  /** Of the last attempt. */
+  outcome?: 'done' | 'deferred' | 'failed'
 }
 
 const TICK_MS = 1000
@@ -118,15 +120,32 @@ export class ClusterBackup {
     this.#ticks.runNow()
   }
 
-  /** Saves once more, but waits only briefly for the bucket. */
-  async saveBeforeStop(): Promise<void> {
-    if (isDrill(this.#options.state.spec)) return
+  /** Saves once more, but waits only briefly, and not at all for a bucket with a `problem`. Resolves with whether the bucket failed. */
+  async saveBeforeStop(tiering: {
+    readonly problem: { readonly reason: string } | undefined
+    readonly holdsLease: boolean
+  }): Promise<boolean> {
+    const { state, timers, logger } = this.#options
+    if (isDrill(state.spec)) return false
+    const unsaved = (reason: string, isFailure: boolean): boolean => {
+      logger[isFailure ? 'error' : 'warn'](
+        { reason },
+        'the bucket may lack the latest offsets and metadata; stopping anyway',
+      )
+      return isFailure
+    }
+    const { problem, holdsLease } = tiering
+    if (problem !== undefined) return unsaved(problem.reason, true)
     const saves = [this.#metadataTask, this.#offsetsTask].map(async (each) => {
       await each.running
       await this.#run(each)
+      return each.outcome
     })
-    if ((await within(this.#options.timers, MAX_STOP_DELAY_MS, Promise.all(saves))) !== undefined) return
-    this.#options.logger.warn({}, 'the bucket is slow, and may lack the latest offsets and metadata; stopping anyway')
+    const outcomes = await within(timers, MAX_STOP_DELAY_MS, Promise.all(saves))
+    // Every restart waits for the lease, and brokers that stop together hand over to each other. Neither is a failure.
+    if (outcomes === undefined) return unsaved(holdsLease ? 'TimedOut' : 'AwaitingLease', holdsLease)
+    if (outcomes.includes('failed')) return unsaved('SaveFailed', true)
+    return outcomes.includes('deferred') && unsaved('ChangedMeanwhile', false)
   }
 
   close(): void {
@@ -190,9 +209,11 @@ export class ClusterBackup {
     task.dueAtMs = clock.monotonicMs() + configs.current.get('ottla.remote.backup.interval.ms')
     try {
       const isDone = await task.work()
+      task.outcome = isDone ? 'done' : 'deferred'
       report(task.name, undefined)
       if (isDone) return
     } catch (error) {
+      task.outcome = 'failed'
       if (!this.#isClosed) report(task.name, error)
     }
     task.dueAtMs = Math.min(task.dueAtMs, clock.monotonicMs() + RETRY_MS)

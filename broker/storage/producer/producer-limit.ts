@@ -26,6 +26,8 @@ export interface ProducerLimitOptions {
 export class ProducerLimit implements ProducerCounter {
   readonly maxCount: number
   evictedCount = 0
+  /** By the monotonic clock. */
+  lastEvictionMs = -Infinity
   readonly #options: ProducerLimitOptions
   /** How many states may be added before they are counted again. */
   #room: number
@@ -80,6 +82,7 @@ export class ProducerLimit implements ProducerCounter {
       await pause()
     }
     this.evictedCount += evicted
+    if (evicted > 0) this.lastEvictionMs = clock.monotonicMs()
     logger.warn(
       { evicted, limit: this.maxCount, idleSeconds: Math.floor(clock.monotonicMs() / 1000) - newestSecond },
       'producer state reached its share of the memory limit, so the longest idle producers were forgotten; a late retry of theirs ' +

@@ -2,6 +2,8 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { parse } from 'yaml'
 import { systemClock } from '../../../common/clock.ts'
+import { silentLogger } from '../../../common/logger.ts'
+import { createInitialTopics } from '../../lifecycle/create-initial-topics.ts'
 import type { Cluster } from '../../../crds/types/cluster.ts'
 import type { GroupView } from '../../coordinator/group/group-view.ts'
 import { committed, fakeGroup, fakeGroups } from '../../testing/fake-groups.ts'
@@ -75,6 +77,9 @@ const uncommitted = (end: number): ReturnType<Fault> => ({
   broker: { ends: { highWatermark: () => end, lag: (_topic: string, _partition: number, from: number) => end - from } },
 })
 const exhausted = broker({ shares: { views: () => [{ groupId: 'g', topicName: 't', counts: { exhausted: 1 } }] } })
+const evicted = (minutesAgo: number): ReturnType<Fault> => ({
+  broker: { logs: { producerLimit: { lastEvictionMs: systemClock.monotonicMs() - minutesAgo * 60_000 } } },
+})
 const UNSEEN = { metadata: { name: 't', generation: 2 }, spec: {}, status: { observedGeneration: 1 } }
 
 const FAULTS: Readonly<Record<string, Fault>> = {
@@ -91,6 +96,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
   DiskFull: broker({ logs: { isBelowFloor: true } }),
   DamagedSegment: broker({ logs: { damagedSegments: [{ message: 'a batch with a wrong CRC' }] } }),
   CompactionFails: broker({ logs: { cleanerStats: { uncleanablePartitionsCount: 1 } } }),
+  ProducersEvicted: () => evicted(14),
   UncleanElection: () => ({ broker: { replicas: { uncleanElections: 1, lastUncleanElectionMs: Date.now() } } }),
   ConsumerGroupLag: (minute) => lagging({ committed: [committed('t', 0, 9 * minute)] }),
   GroupNotCommitting: uncommitted,
@@ -158,6 +164,16 @@ describe('the health of a cluster', () => {
     } as unknown as ApiSources)
   }
 
+  it('warns of a failed entry of KAFKA_CREATE_TOPICS until its topic exists', async () => {
+    const real = secured.cluster.broker
+    const topic = { name: 'wide', partitions: 1, replicationFactor: 3, assignments: undefined, configs: {} }
+    real.uncreatedTopics = await createInitialTopics([topic], real.topicAdmin, silentLogger)
+    const health = await healthWith(() => ({}))
+    await secured.cluster.createTopic('wide')
+    assert.partialDeepStrictEqual(health, { status: 'warning', problems: [{ code: 'NotReady', topic: 'wide' }] })
+    assert.equal((await healthWith(() => ({}))).status, 'healthy')
+  })
+
   for (const { alert, labels } of ALERTS) {
     it(`knows the problem of ${alert}`, async () => {
       const name = alert.replace(/^Ottla/, '')
@@ -173,6 +189,7 @@ describe('the health of a cluster', () => {
   }
 
   for (const [state, fault] of Object.entries<Fault>({
+    'an old eviction of producers': () => evicted(16),
     'an idle broker': () => ({}),
     'a group that keeps up': (minute) => lagging({ committed: [committed('t', 0, 11 * minute)] }),
     'an idle group whose records have just arrived': (minute) => lagging({}, minute < 19 ? 0 : 5),

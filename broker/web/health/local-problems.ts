@@ -28,6 +28,8 @@ function* brokerProblems(sources: ApiSources): Generator<Problem> {
   if (damage !== undefined) yield own('DamagedSegment', 'has damaged or unreadable records', damage.message)
   const { deadThreadCount, uncleanablePartitionsCount } = logs.cleanerStats
   if (deadThreadCount + uncleanablePartitionsCount > 0) yield own('CompactionFails', 'cannot compact all of its logs')
+  if (clock.monotonicMs() - logs.producerLimit.lastEvictionMs < 15 * MINUTE_MS)
+    yield own('ProducersEvicted', 'forgot idle producers for lack of memory, so a late retry may be stored twice')
   if (replicas.uncleanElections > 0 && clock.wallMs() - replicas.lastUncleanElectionMs < 15 * MINUTE_MS)
     yield own('UncleanElection', 'won an unclean election, so acknowledged records may be lost')
   if (broker.storeContactAgeMs > 30_000) yield own('ApiContactLost', 'has lost contact with the metadata store')
@@ -38,6 +40,10 @@ function* brokerProblems(sources: ApiSources): Generator<Problem> {
         'CertificateExpiring',
         `has a certificate on ${listener} that is valid only until ${expiry.toISOString()}`,
       )
+  }
+  for (const [topic, detail] of broker.uncreatedTopics) {
+    if (broker.metadata.topic(topic) === undefined)
+      yield problem('NotReady', `Topic ${topic} of KAFKA_CREATE_TOPICS could not be created.`, { topic, detail })
   }
   const maxTransactionMs = configs.current.get('transaction.max.timeout.ms')
   for (const { isLeader, log, topicName: topic, key } of replicas.partitions()) {

@@ -14,6 +14,7 @@ export const SEVERITY_BY_CODE = {
   UncleanElection: 'critical',
   DamagedSegment: 'critical',
   CompactionFails: 'warning',
+  ProducersEvicted: 'warning',
   ScrapeProblem: 'warning',
   ConsumerGroupLag: 'warning',
   GroupNotCommitting: 'warning',

@@ -122,6 +122,15 @@ groups:
             broker's log names the partition and the error.
           runbook: docs/operate/monitoring.md#ottlacompactionfails
 
+      - alert: OttlaProducersEvicted
+        expr: increase(ottla_producer_states_evicted_total[15m]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.pod }} forgot idle producers for lack of memory'
+          description: >-
+            A late retry of such a producer is stored twice. Reuse producers, lower producer.id.expiration.ms, or add memory.
+          runbook: docs/operate/monitoring.md#ottlaproducersevicted
+
       - alert: OttlaScrapeProblem
         expr: up{ottla_cluster!=""} == 0
         for: 5m
