@@ -17,7 +17,8 @@ import { mayBeSameTopic, SourceMetadata, type SourceTopic } from '../source-meta
 import { ChangeGate } from './change-gate.ts'
 import { copyConfig, keepingAll, describeConfigs, type DescribedConfig } from './copy-config.ts'
 import { findSourceAdvances } from './source-advance.ts'
-import { isSelected, selectTopics } from './topic-selection.ts'
+import { isSelected } from '../../../crds/rules/mirror-selection.ts'
+import { selectTopics } from './topic-selection.ts'
 
 export type DiscoveryContext = Pick<
   MirrorContext,

@@ -1,5 +1,5 @@
 /** Which topics of the source a Mirror copies. A name that is in use here is never taken over (M9). */
-import { matchesAny } from '../../../crds/rules/name-patterns.ts'
+import { isSelected } from '../../../crds/rules/mirror-selection.ts'
 import {
   MAX_MIRRORED_TOPICS,
   type Mirror,
@@ -7,7 +7,7 @@ import {
   type MirrorProblem,
   type MirrorSpec,
 } from '../../../crds/types/mirror.ts'
-import { isInternalTopic, topicNameProblem } from '../../../crds/types/topic.ts'
+import { topicNameProblem } from '../../../crds/types/topic.ts'
 import type { MetadataCache } from '../../metadata/metadata-cache.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import { ErrorCode } from '../../protocol/error-codes.ts'
@@ -24,14 +24,6 @@ export interface Selection {
 interface Copy {
   readonly origin: MirroredFrom
   readonly isFollowing: boolean
-}
-
-export function isSelected(
-  { topics, excludeTopics = [] }: Pick<MirrorSpec, 'topics' | 'excludeTopics'>,
-  name: string,
-): boolean {
-  if (isInternalTopic(name) || matchesAny(excludeTopics, name)) return false
-  return name.startsWith('__') ? topics.includes(name) : matchesAny(topics, name)
 }
 
 export function selectTopics(mirror: Mirror, source: SourceMetadata, metadata: MetadataCache): Selection {

@@ -22,7 +22,7 @@ import type { MetadataCache, TopicImage } from '../../metadata/metadata-cache.ts
 import type { PeerPool } from '../../peers/peer-pool.ts'
 import { SourceError } from '../../peers/source-error.ts'
 import { ErrorCode, KafkaError } from '../../protocol/error-codes.ts'
-import { isSelected } from '../discovery/topic-selection.ts'
+import { isSelected } from '../../../crds/rules/mirror-selection.ts'
 import type { SourceCluster } from '../source-cluster.ts'
 import { OTHER_CLUSTER } from '../source-metadata.ts'
 import { mirroredEnds, withSourceEpochs, type DescribedTopic } from './mirrored-ends.ts'

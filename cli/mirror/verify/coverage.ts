@@ -1,7 +1,7 @@
 /** Whether a comparison covers all that the source had committed when it began. */
-import { isSelected } from '../../../broker/mirror/discovery/topic-selection.ts'
 import type { MirrorView } from '../../../broker/web/api/mirrors.ts'
 import { sleep } from '../../../common/timers.ts'
+import { isSelected } from '../../../crds/rules/mirror-selection.ts'
 import { POLL_INTERVAL_MS, type PollContext } from '../../shared/polling.ts'
 import type { Log, PartitionResult } from './compare-partition.ts'
 
