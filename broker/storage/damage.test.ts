@@ -352,6 +352,7 @@ describe('a damaged log', () => {
 describe('an intact log', () => {
   for (const [title, isClean, recoveryPoints] of [
     ['is missing after a crash', false, '0\n0\n'],
+    ['and all other checkpoints are missing after a crash', false, undefined],
     ['is stale after a clean stop', true, '0\n1\nt 0 2\n'],
   ] as const) {
     it(`keeps its compacted segments if the recovery point ${title}`, async () => {
@@ -364,8 +365,13 @@ describe('an intact log', () => {
       await manager.compact()
       await (isClean ? manager.close({ brokerEpoch: 1 }) : manager.checkpointAll())
       const copy = disk.copy()
-      copy.poke('/data/recovery-point-offset-checkpoint', Buffer.from(recoveryPoints))
+      if (recoveryPoints !== undefined) copy.poke('/data/recovery-point-offset-checkpoint', Buffer.from(recoveryPoints))
+      else
+        for (const { name } of await copy.list('/data'))
+          if (name.endsWith('-checkpoint')) await copy.remove(`/data/${name}`)
       const again = await open(copy)
+      const afterNextCrash = await open(copy.copy())
+      assert.deepEqual(baseOffsets(await readAll(afterNextCrash.log)), [0, 22, 24])
       assert.deepEqual([baseOffsets(await readAll(again.log)), again.errors], [[0, 22, 24], []])
     })
   }

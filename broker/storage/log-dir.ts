@@ -84,13 +84,13 @@ export class LogDir {
     }
   }
 
-  /** A missing or unreadable checkpoint is empty: its values are lower bounds that others make good. */
-  async readCheckpoint(file: string, logger: Logger): Promise<OffsetCheckpoint> {
+  /** Undefined if it is missing or unreadable: its values are lower bounds that others make good. */
+  async readCheckpoint(file: string, logger: Logger): Promise<OffsetCheckpoint | undefined> {
     const content = await this.#disk.readFile(`${this.folder}/${file}`)
     const offsets = content && parseOffsetCheckpoint(content.toString('utf8'))
     if (content !== undefined && offsets === undefined)
       logger.error({ file: `${this.folder}/${file}` }, 'ignoring a damaged checkpoint; check the disk')
-    return offsets ?? new Map<string, number>()
+    return offsets
   }
 
   async writeCheckpoint(file: string, offsets: Iterable<readonly [string, number]>): Promise<void> {

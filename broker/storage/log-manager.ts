@@ -472,7 +472,7 @@ export class LogManager {
     const logStartOffsets = await dir.readCheckpoint(checkpointFiles.logStartOffset, logger)
     const highWatermarks = await dir.readCheckpoint(checkpointFiles.highWatermark, logger)
     const cleanerCheckpoints = await dir.readCheckpoint(checkpointFiles.cleanerCheckpoint, logger)
-    const offsetOf = (offsets: OffsetCheckpoint, name: string): number => offsets.get(name) ?? 0
+    const offsetOf = (offsets: OffsetCheckpoint | undefined, name: string): number => offsets?.get(name) ?? 0
     const names = (await disk.list(dir.folder)).filter((entry) => entry.isFolder).map((entry) => entry.name)
     const loading = { found: names.length, loaded: 0 }
     this.#loading = loading
@@ -481,11 +481,11 @@ export class LogManager {
       if (suffix === '-delete' || suffix === '-new') {
         await disk.removeFolder(`${dir.folder}/${name}`)
       } else if (suffix === undefined) {
-        await this.#loadIfLog(name, {
+        await this.#loadIfLog(name, recoveryPoints === undefined, {
           recoveryPoint: offsetOf(recoveryPoints, name),
-          logStartOffset: logStartOffsets.get(name),
+          logStartOffset: logStartOffsets?.get(name),
           highWatermark: offsetOf(highWatermarks, name),
-          cleanerCheckpoint: cleanerCheckpoints.get(name),
+          cleanerCheckpoint: cleanerCheckpoints?.get(name),
         })
       }
       loading.loaded++
@@ -493,7 +493,7 @@ export class LogManager {
     this.#loading = undefined
     const present = new Set(names)
     // A log with few records may have had no checkpoint yet.
-    for (const name of new Set([...recoveryPoints.keys(), ...highWatermarks.keys()])) {
+    for (const name of new Set([...(recoveryPoints?.keys() ?? []), ...(highWatermarks?.keys() ?? [])])) {
       const recoveryPoint = offsetOf(recoveryPoints, name)
       if (Math.max(recoveryPoint, offsetOf(highWatermarks, name)) === 0 || present.has(name)) continue
       logger.error({ log: name, recoveryPoint }, 'the directory of a log is missing, with all its records')
@@ -502,7 +502,7 @@ export class LogManager {
   }
 
   /** Opens the log in a folder, if the folder's name is that of one. What is wrong with it concerns no other log. */
-  async #loadIfLog(name: string, offsets: CheckpointedOffsets): Promise<void> {
+  async #loadIfLog(name: string, isRecoveryPointLost: boolean, offsets: CheckpointedOffsets): Promise<void> {
     const parsed = parseLogFolderName(name)
     if (parsed === undefined) return
     const { logger } = this.#dependencies
@@ -512,7 +512,16 @@ export class LogManager {
       const { logConfigOf, producerIdExpirationMs } = this.#options
       const isClean = this.#openDir.cleanShutdownEpoch !== undefined
       const config = logConfigOf(topicName)
-      const input = { folder, topicName, partitionIndex, config, isClean, producerIdExpirationMs, ...offsets }
+      const input = {
+        folder,
+        topicName,
+        partitionIndex,
+        config,
+        isClean,
+        isRecoveryPointLost,
+        producerIdExpirationMs,
+        ...offsets,
+      }
       const log = await loadLog(input, this.#logDependencies)
       this.#logs.set(name, log)
       // Only now can its producers be evicted.

@@ -35,6 +35,8 @@ export interface LoadInput {
   readonly config: LogConfig
   /** Whether the last stop of the data dir was clean. */
   readonly isClean: boolean
+  /** Its checkpoint is missing or damaged. Nothing then tells compaction's gaps from an interrupted write, so all segments stay. */
+  readonly isRecoveryPointLost: boolean
   /** From the checkpoints of the data dir; 0 where they have none. */
   readonly recoveryPoint: number
   readonly highWatermark: number
@@ -134,7 +136,8 @@ export async function loadLog(input: LoadInput, dependencies: UnifiedLogDependen
   )
   // What was recovered is on disk; with its indexes and producer state there too, the next start need not look at it. For
   // a short tail that can wait for the checkpoints of every day: thousands of logs may have one.
-  if (log.needsCheckpoint && end.checkedBytes > CHECKPOINT_AT_ONCE_BYTES) await log.checkpoint()
+  if (log.needsCheckpoint && (input.isRecoveryPointLost || end.checkedBytes > CHECKPOINT_AT_ONCE_BYTES))
+    await log.checkpoint()
   return log
 }
 
@@ -282,7 +285,7 @@ async function recover(
     rewriteInPlaceBytes: dependencies.rewriteInPlaceBytes,
     // Compaction leaves gaps on purpose; a broker loads its logs before it knows their topics' policies.
     mayHaveGaps: input.config.cleanupPolicy.compact || input.cleanerCheckpoint !== undefined,
-    durableOffset: input.isClean ? Infinity : (input.cleanerCheckpoint ?? 0),
+    durableOffset: input.isClean || input.isRecoveryPointLost ? Infinity : (input.cleanerCheckpoint ?? 0),
     logger,
     reportDamage: (error) => dependencies.damage.report(topicPartition, error),
     reportLoss: () => dependencies.host.logLost(topicPartition),
