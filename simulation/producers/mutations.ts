@@ -52,7 +52,7 @@ export const PRODUCER_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'a restart renews idle producers',
-    file: 'broker/storage/producer/producer-state-manager.ts',
+    file: 'broker/storage/producer/idle-producers.ts',
     find: 'Math.abs(wallMs - lastTimestamp)',
     replace: '0',
     scenario: 'producers/expiryAfterRestart',
@@ -60,7 +60,7 @@ export const PRODUCER_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'a restart forgets a producer with old timestamps at once',
-    file: 'broker/storage/producer/producer-state-manager.ts',
+    file: 'broker/storage/producer/idle-producers.ts',
     find: 'producerIdExpirationMs - graceMs',
     replace: 'producerIdExpirationMs',
     scenario: 'producers/expiryAfterRestart',
@@ -68,7 +68,7 @@ export const PRODUCER_MUTATIONS: readonly Mutation[] = [
   },
   {
     name: 'the producer of an open transaction is evicted',
-    file: 'broker/storage/producer/producer-state-manager.ts',
+    file: 'broker/storage/producer/idle-producers.ts',
     find: 'entry.currentTxnFirstOffset === NO_TXN && (',
     replace: '(',
     scenario: 'transactions/evictedProducers',

@@ -32,15 +32,12 @@ import { FIRST_MIRRORED_PRODUCER_ID } from '../../protocol/producer-ids.ts'
 import { NO_TXN, type ProducerStateEntry } from './producer-state.ts'
 import { ProducerTable } from './producer-table.ts'
 import { checkBatch } from './check-batch.ts'
+import { evictable, idleSeconds } from './idle-producers.ts'
 import { checksumOf, type Comparison } from './retries.ts'
 import { readEndTransactionMarker } from '../../protocol/records/control-record.ts'
 
 /** A transaction counts as late when its timeout and this have passed since its last append. */
 const LATE_TRANSACTION_BUFFER_MS = 5 * 60 * 1000
-/** The grace period is a twelfth of the expiry, up to this: several times a client's default delivery timeout. */
-const MAX_GRACE_MS = 15 * 60 * 1000
-/** A write that awaits its coordinator's confirmation relies on the producer's last marker (T6). */
-const MIN_MARKER_AGE_SECONDS = 60
 
 /**
  * Takes the place of the last snapshot when that is deleted. Without any snapshot a load would take it that no producer had
@@ -203,7 +200,8 @@ export class ProducerStateManager {
   /** The batch that was just applied was first appended at some earlier time. */
   backdate(records: Buffer, position: number): void {
     const entry = this.#producers.get(recordBatch.producerId(records, position))
-    if (entry !== undefined) entry.lastAppendSeconds -= this.#ageSeconds(entry, this.#options.clock.wallMs())
+    const { clock, producerIdExpirationMs } = this.#options
+    if (entry !== undefined) entry.lastAppendSeconds -= idleSeconds(entry, clock.wallMs(), producerIdExpirationMs)
   }
 
   /** No further producer has written before `offset`. */
@@ -276,14 +274,14 @@ export class ProducerStateManager {
 
   /** Adds the producers that may be forgotten early to the counts, by the second of their last append. */
   countEvictable(countsBySecond: Map<number, number>): void {
-    for (const { lastAppendSeconds } of this.#evictable())
+    for (const { lastAppendSeconds } of evictable(this.#producers, this.#nowSeconds()))
       countsBySecond.set(lastAppendSeconds, (countsBySecond.get(lastAppendSeconds) ?? 0) + 1)
   }
 
   /** Forgets such producers while the quota of their second lasts. Returns how many. */
   evict(quotasBySecond: Map<number, number>): number {
     const before = this.#producers.size
-    for (const { producerId, lastAppendSeconds } of this.#evictable()) {
+    for (const { producerId, lastAppendSeconds } of evictable(this.#producers, this.#nowSeconds())) {
       const quota = quotasBySecond.get(lastAppendSeconds) ?? 0
       if (quota === 0) continue
       quotasBySecond.set(lastAppendSeconds, quota - 1)
@@ -412,24 +410,6 @@ export class ProducerStateManager {
     await this.#deleteSnapshots((snapshotOffset) => snapshotOffset === offset)
   }
 
-  #evictable(): Iterable<ProducerStateEntry> {
-    const newest = this.#nowSeconds() - MIN_MARKER_AGE_SECONDS
-    return this.#producers
-      .values()
-      .filter(
-        (entry) =>
-          entry.currentTxnFirstOffset === NO_TXN && (entry.coordinatorEpoch < 0 || entry.lastAppendSeconds <= newest),
-      )
-  }
-
-  /** A timestamp in the future is as doubtful as one in the past, and must not keep a producer through every restart. */
-  #ageSeconds({ lastTimestamp, currentTxnFirstOffset }: ProducerStateEntry, wallMs: number): number {
-    if (currentTxnFirstOffset !== NO_TXN) return 0
-    const { producerIdExpirationMs } = this.#options
-    const graceMs = Math.min(producerIdExpirationMs / 12, MAX_GRACE_MS)
-    return Math.floor(Math.min(Math.abs(wallMs - lastTimestamp), producerIdExpirationMs - graceMs) / 1000)
-  }
-
   #applyMarker(entry: ProducerStateEntry, records: Buffer, position: number): CompletedTxn | undefined {
     const found = readEndTransactionMarker(records, position)
     if (found === undefined) return undefined
@@ -487,7 +467,7 @@ export class ProducerStateManager {
     const nowSeconds = this.#nowSeconds()
     const wallMs = this.#options.clock.wallMs()
     for (const entry of producers.values()) {
-      entry.lastAppendSeconds = nowSeconds - this.#ageSeconds(entry, wallMs)
+      entry.lastAppendSeconds = nowSeconds - idleSeconds(entry, wallMs, this.#options.producerIdExpirationMs)
       if (entry.coordinatorEpoch >= 0) this.#hasMarkers = true
     }
     const open = [...producers.values().filter((entry) => entry.currentTxnFirstOffset !== NO_TXN)]
